@@ -34,13 +34,13 @@ sys.path.insert(0, str(ROOT))
 from bevel_tui.diagnosis.diagnose import diagnose  # noqa: E402
 from bevel_tui.diagnosis.snapshot_file import from_tree  # noqa: E402
 from tests.diagnosis import broken_networks  # noqa: E402
-from tests.diagnosis.fixture_files import FILES, read  # noqa: E402
-from tests.diagnosis.reported import KNOWN, Reported, evaluate  # noqa: E402
+from tests.diagnosis.fixture_files import FILES, read_fixture  # noqa: E402
+from tests.diagnosis.reported import KNOWN, ReportedFault, evaluate  # noqa: E402
 from tests.diagnosis.reported.collection import collect  # noqa: E402
 from tests.diagnosis.reported.unseen import UNSEEN  # noqa: E402
 
 
-def kubectl_tells(fault: Reported) -> tuple[bool, bool]:
+def kubectl_tells(fault: ReportedFault) -> tuple[bool, bool]:
     """Whether a warning event holds the cause in its own words, and whether the objects that `kubectl describe` shows do."""
     events = [event for cluster in fault.snapshot.clusters for event in cluster.of("Event")]
     named = {key.partition("/")[2] for key in fault.about.split()}
@@ -61,7 +61,7 @@ def kubectl_tells(fault: Reported) -> tuple[bool, bool]:
 
 def false_alarms() -> list[str]:
     """Findings of the fixtures' healthy states."""
-    healthy = [(path, read(path)) for path in FILES if path.stem.startswith("near")]
+    healthy = [(path, read_fixture(path)) for path in FILES if path.stem.startswith("near")]
     return [
         f"{path.parent.name}/{path.stem}: {finding.code}"
         for path, fixture in healthy
@@ -70,7 +70,7 @@ def false_alarms() -> list[str]:
     ]
 
 
-def judge_reports(title: str, faults: tuple[Reported, ...]) -> None:
+def judge_reports(title: str, faults: tuple[ReportedFault, ...]) -> None:
     """Judge faults after public reports, and print their sums."""
     grades: Counter[str] = Counter()
     remedies: Counter[str] = Counter()
@@ -101,24 +101,24 @@ def reports() -> None:
 
 
 @asynccontextmanager
-async def planes(folder: Path) -> AsyncIterator[broken_networks.Person]:
+async def planes(folder: Path) -> AsyncIterator[broken_networks.ShellUser]:
     """The network on a real control plane, whose nodes and pods are played."""
     from tests.control_plane import binary
     from tests.control_plane.planes import start, write_kubeconfig
-    from tests.control_plane.playing import Player
+    from tests.control_plane.playing import SimulatorProcess
 
     built = binary.find()
     if built is None:
-        raise SystemExit(f"The control plane is not built: {binary.HOW}")
+        raise SystemExit(f"The control plane is not built: {binary.INSTALL_HINT}")
     started = await asyncio.to_thread(start, built, folder / "planes", [broken_networks.CONTEXT])
     player = None
     try:
         simulator = write_kubeconfig(folder / "simulator", started, user="simulator")
         domains = [c.domain for c in broken_networks.network().clusters if c.domain]
         player = await asyncio.to_thread(
-            lambda: Player(simulator, [broken_networks.CONTEXT], domains=domains, speed=20.0)
+            lambda: SimulatorProcess(simulator, [broken_networks.CONTEXT], domains=domains, speed=20.0)
         )
-        person = broken_networks.Person(str(write_kubeconfig(folder / "kubeconfig", started)), folder)
+        person = broken_networks.ShellUser(str(write_kubeconfig(folder / "kubeconfig", started)), folder)
         await person.deploy()
         yield person
     finally:
@@ -134,10 +134,10 @@ async def deployed(where: str) -> None:
         made = planes(Path(folder)) if where == "planes" else broken_networks.sandbox(Path(folder))
         async with made as person:
             played = []
-            for fault in broken_networks.BROKEN:
+            for fault in broken_networks.MANUAL_FAULTS:
                 if fault.simulated and where == "planes":
                     continue
-                played.append(one := await broken_networks.play(fault, person))
+                played.append(one := await broken_networks.inject_and_repair(fault, person))
                 said = f"{one.first.code}: {one.first.cause}" if one.first else "nothing"
                 print(f"{one.grade:7} {'heals' if one.healed else '-':6} {fault.name:30} {said[:140]}", flush=True)
                 if one.left:

@@ -41,8 +41,8 @@ async def steps() -> None:
 
     from bevel_tui.network.wizard.questions import SECTIONS
     from bevel_tui.ui.wizard.step import create_step_screen
-    from tests.ui.snapshot import running
-    from tests.ui.wizard import ready, wizard
+    from tests.ui.snapshot import run_app
+    from tests.ui.wizard import open_wizard, ready_context
 
     class Empty(Screen[None]):
         def compose(self) -> Any:
@@ -53,11 +53,11 @@ async def steps() -> None:
     monkeypatch = pytest.MonkeyPatch()
     with tempfile.TemporaryDirectory() as folder:
         home = Path.cwd()
-        rows = [ready(f"kind-c{i:03}", storage_class="standard") for i in range(200)]
-        app, setup = wizard(monkeypatch, Path(folder), rows)
+        rows = [ready_context(f"kind-c{i:03}", storage_class="standard") for i in range(200)]
+        app, setup = open_wizard(monkeypatch, Path(folder), rows)
         setup.draft.pick([rows[0].context, rows[1].context])
         setup.draft.set(("clusters", 0, "domain"), "c000.example.com")
-        async with running(app, (120, 40)) as pilot:
+        async with run_app(app, (120, 40)) as pilot:
             await app.workers.wait_for_complete()
 
             async def push(make: Any) -> float:

@@ -11,9 +11,9 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, settings
 
-from tests.guard import guarded
+from tests.guard import guard_kubeconfigs
 from tests.offline.attempts import guard_environment, take_attempts
-from tests.stories import Story
+from tests.stories import SampleRuns
 
 pytest_plugins = ["tests.timing", "tests.selection", "tests.reported_bugs"]
 
@@ -84,7 +84,7 @@ def _own_home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.fixture(autouse=True)
 def _kubeconfig_is_only_read(_own_home: None) -> Iterator[None]:
     """Fail a test during which a kubeconfig changes, or a file appears beside one."""
-    with guarded():
+    with guard_kubeconfigs():
         yield
     assert not (Path.home() / ".kube" / "cache").exists(), "Helm's discovery cache belongs elsewhere"
 
@@ -104,6 +104,6 @@ def kubectl_cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.fixture
-def story() -> Story:
+def sample_runs() -> SampleRuns:
     """The events of sample deployments, for tests of views."""
-    return Story()
+    return SampleRuns()

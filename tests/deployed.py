@@ -30,7 +30,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.records.events import AnyEvent
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
-from tests.guard import guarded
+from tests.guard import guard_kubeconfigs
 from tests.sequences.copies import run_in_copy
 from tests.virtual import VirtualLoop, keep_helm_processes
 
@@ -38,7 +38,7 @@ SPEED = 30.0
 
 
 @dataclass(frozen=True)
-class Deployed:
+class DeployedNetwork:
     """A running network, with the options and events of the run that deployed and checked it."""
 
     network: Network
@@ -48,7 +48,7 @@ class Deployed:
 
 
 @contextlib.asynccontextmanager
-async def _deploy_in_sandbox(preset: str) -> AsyncIterator[Deployed]:
+async def _deploy_in_sandbox(preset: str) -> AsyncIterator[DeployedNetwork]:
     network = api.load(preset)
     specs = [ClusterSpec(cluster.context) for cluster in network.clusters]
     domains = [cluster.domain for cluster in network.clusters if cluster.domain]
@@ -57,11 +57,11 @@ async def _deploy_in_sandbox(preset: str) -> AsyncIterator[Deployed]:
             options = RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False)
             events = [event async for event in api.deploy(network, options)]
             assert events[-1].outcome == "ok", events[-1]
-            yield Deployed(network, sandbox, options, events)
+            yield DeployedNetwork(network, sandbox, options, events)
 
 
 def with_deployed_copy(preset: str) -> Callable[[Callable[..., Awaitable[None]]], Callable[..., None]]:
-    """Decorate an async test whose first parameter is a `Deployed`. `preset` is a shipped preset's name, or a path."""
+    """Decorate an async test whose first parameter is a `DeployedNetwork`. `preset` is a shipped preset's name, or a path."""
 
     def decorate(test: Callable[..., Awaitable[None]]) -> Callable[..., None]:
         @functools.wraps(test)
@@ -78,7 +78,7 @@ def with_deployed_copy(preset: str) -> Callable[[Callable[..., Awaitable[None]]]
     return decorate
 
 
-async def _deploy_and_run(preset: str, test: Callable[[Deployed], Awaitable[None]]) -> None:
+async def _deploy_and_run(preset: str, test: Callable[[DeployedNetwork], Awaitable[None]]) -> None:
     async with _deploy_in_sandbox(preset) as deployed:
         await test(deployed)
 
@@ -99,13 +99,13 @@ class _PausedNetwork:
         self._run(self._wait_for_helm_exit())
         atexit.register(self._close)
 
-    def run_test(self, test: Callable[[Deployed], Awaitable[None]]) -> None:
+    def run_test(self, test: Callable[[DeployedNetwork], Awaitable[None]]) -> None:
         """Run a test in a copy of this process, and fail with its traceback if it raises anything."""
         test_folder = Path.cwd()
 
         def run_and_report() -> None:
             try:
-                with contextlib.chdir(test_folder), guarded():
+                with contextlib.chdir(test_folder), guard_kubeconfigs():
                     self._run(test(self._deployed))
                 self._run(self._wait_for_helm_exit())
             except BaseException:

@@ -27,7 +27,7 @@ _CHANGES = {"os.rename": (0, 1), "os.remove": (0,), "os.truncate": (0,), "os.chm
 State = tuple[bytes, int, frozenset[str]]
 
 
-class Guard:
+class KubeconfigGuard:
     """The recorded state of the kubeconfig files in the current test."""
 
     def __init__(self) -> None:
@@ -154,7 +154,7 @@ def _writer(frame: FrameType | None) -> str | None:
     return None
 
 
-GUARD = Guard()
+GUARD = KubeconfigGuard()
 
 
 def _handle_audit_event(event: str, arguments: tuple[Any, ...]) -> None:
@@ -167,7 +167,7 @@ sys.addaudithook(_handle_audit_event)
 
 
 @contextlib.contextmanager
-def guarded() -> Iterator[None]:
+def guard_kubeconfigs() -> Iterator[None]:
     """Guard the kubeconfig files during one test. Raises AssertionError if one has changed."""
     GUARD.begin()
     yield

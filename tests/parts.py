@@ -7,7 +7,7 @@ from dataclasses import replace
 from bevel_tui.plan.graph import Plan
 
 
-def up_to(plan: Plan, *ids: str) -> Plan:
+def trim_plan_to(plan: Plan, *ids: str) -> Plan:
     """Return the plan with only these steps and their direct and indirect dependencies."""
     steps = {step.id: step for step in plan.steps}
     wanted: set[str] = set()

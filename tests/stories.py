@@ -196,7 +196,7 @@ def failing() -> list[AnyEvent]:
     ]  # fmt: skip
 
 
-def failed() -> list[AnyEvent]:
+def build_failed_run() -> list[AnyEvent]:
     """The events of a run that fails because an image cannot be pulled."""
     ns = "supplychain-bes"
     return [
@@ -274,7 +274,7 @@ ENDPOINTS = (
 )  # fmt: skip
 
 
-def done() -> list[AnyEvent]:
+def build_successful_run() -> list[AnyEvent]:
     """The events of a successful run."""
     events = healthy_start()
     time = T0 + 20
@@ -303,7 +303,7 @@ def done() -> list[AnyEvent]:
     return events  # fmt: skip
 
 
-class Story:
+class SampleRuns:
     """Provides the sample runs as attributes, with sequence numbers and a run ID."""
 
     t0 = T0
@@ -311,5 +311,10 @@ class Story:
     endpoints = ENDPOINTS
 
     def __getattr__(self, name: str) -> list[AnyEvent]:
-        told: Callable[[], list[AnyEvent]] = {"healthy_start": healthy_start, "failing": failing, "failed": failed, "done": done}[name]  # fmt: skip
+        told: Callable[[], list[AnyEvent]] = {
+            "healthy_start": healthy_start,
+            "failing": failing,
+            "failed": build_failed_run,
+            "done": build_successful_run,
+        }[name]
         return [event.model_copy(update={"seq": i, "run": "r1"}) for i, event in enumerate(told())]

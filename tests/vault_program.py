@@ -88,7 +88,7 @@ class VaultServer:
 
 
 @contextmanager
-def vault_server(home: Path) -> Iterator[VaultServer]:
+def run_vault_server(home: Path) -> Iterator[VaultServer]:
     """A running Vault. `home` is an empty folder."""
     with socket.socket() as free:
         free.bind(("127.0.0.1", 0))

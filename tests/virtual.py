@@ -210,7 +210,7 @@ class _CountedContext(zmq.asyncio.Context):
         cast("VirtualLoop", asyncio.get_running_loop()).zmq_clients += difference
 
 
-def play(what: Coroutine[Any, Any, T]) -> T:
+def run_in_virtual_time(what: Coroutine[Any, Any, T]) -> T:
     """Run a coroutine to completion in virtual time, and return its result."""
     with virtual_time() as runner:
         return runner.run(what)

@@ -7,14 +7,14 @@ from collections.abc import Callable
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import urlsplit
 
-Answer = tuple[int, dict[str, str], bytes]
+Response = tuple[int, dict[str, str], bytes]
 
 
-class Web:
+class LoopbackServer:
     """Responds by path, and records the requests. After `answers` responses, if set, it drops every connection."""
 
     def __init__(self) -> None:
-        self.pages: dict[str, bytes | Callable[[dict[str, str]], Answer]] = {}
+        self.pages: dict[str, bytes | Callable[[dict[str, str]], Response]] = {}
         self.asked: list[tuple[str, dict[str, str]]] = []
         self.answers: int | None = None
         web = self

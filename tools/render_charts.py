@@ -88,12 +88,12 @@ def check_charts(*, may_write: bool, demands_revisions: bool) -> list[str]:
             faults += (f"{preset}: {step.id}: {one}" for one in chart_checks.compare_with_placeholder(step, objects))
     locked = chart_lock.read_lock()["charts"]
     if demands_revisions:
-        faults += chart_lock.demand_revisions(list(releases.values()), digests, locked)
+        faults += chart_lock.find_missing_revisions(list(releases.values()), digests, locked)
     print(f"Rendered {len(digests)} distinct charts.")
     if may_write and not faults:
         chart_lock.write_lock(digests)
     elif not may_write and (digests != locked or chart_lock.list_changed_sources()):
-        faults.append(f"the lock is outdated: {chart_lock.HOW}")
+        faults.append(f"the lock is outdated: {chart_lock.UPDATE_HINT}")
     return list(dict.fromkeys(faults))
 
 

@@ -17,7 +17,7 @@ from bevel_tui.records.events import RunFinished
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.views.deployment.next_steps import suggest_for_open_items
-from tests.operations.deploy.commands import bevel_tui
+from tests.operations.deploy.commands import run_bevel_tui
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.asyncio(loop_scope="module")]
 
@@ -47,7 +47,7 @@ async def deploy(running: RunningSandbox, network=NETWORK) -> None:
 
 async def backup(running: RunningSandbox, folder: Path) -> tuple[int, str, str]:
     options = ("--to", str(KEY.to_public()), "-o", str(folder))
-    return await bevel_tui(running, "backup", "--preset", "besu-two-clusters", *options)
+    return await run_bevel_tui(running, "backup", "--preset", "besu-two-clusters", *options)
 
 
 def saved(folder: Path) -> dict[str, set[str]]:
@@ -60,7 +60,7 @@ def saved(folder: Path) -> dict[str, set[str]]:
 async def test_the_suggested_command_creates_a_key_that_opens_the_backup(running, tmp_path, monkeypatch) -> None:
     monkeypatch.chdir(tmp_path)
     _, *words = shlex.split(suggest_for_open_items(NETWORK, None)["back-up"].command)
-    code, _, told = await bevel_tui(running, *words)
+    code, _, told = await run_bevel_tui(running, *words)
     assert code == 0, told
     key = (tmp_path / "backup-key.txt").read_bytes()
     opened = {api.unseal_backup(file.read_bytes(), [key]).organization for file in tmp_path.glob("*.age")}
@@ -85,7 +85,7 @@ async def test_a_second_backup_with_fewer_keys_keeps_the_first_and_says_so(
 
         (tmp_path / "key").write_text(str(KEY))
         file = next(name for name, names in first.items() if VALIDATOR_KEYS.name in names)
-        code, told, _ = await bevel_tui(running, "restore", str(folder / file), "--key", str(tmp_path / "key"))
+        code, told, _ = await run_bevel_tui(running, "restore", str(folder / file), "--key", str(tmp_path / "key"))
         assert code == 0 and told.startswith("1 of ")
         restored = await client.get(VALIDATOR_KEYS)
         assert restored is not None and key is not None and restored["data"] == key["data"]
@@ -110,7 +110,7 @@ async def test_a_lost_organization_comes_back_into_a_changed_network(running: Ru
 
         (tmp_path / "key").write_text(str(KEY))
         file = next(name for name, names in saved(tmp_path / "old").items() if MEMBER_KEYS.name in names)
-        code, _, told = await bevel_tui(
+        code, _, told = await run_bevel_tui(
             running, "restore", str(tmp_path / "old" / file), "--key", str(tmp_path / "key")
         )
         assert code == 0, told

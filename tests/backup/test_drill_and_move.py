@@ -15,7 +15,7 @@ from bevel_tui.network.ownership import seen_by
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import Workload
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
-from tests.operations.deploy.commands import bevel_tui
+from tests.operations.deploy.commands import run_bevel_tui
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -85,13 +85,13 @@ async def test_a_drill_a_move_and_the_way_back(tmp_path: Path) -> None:
         drill_kubeconfig.write_text(sandbox.kubeconfig.read_text().replace("name: west", "name: hidden"))
         await api.restore_backup(backup, "spare", kubeconfig=str(drill_kubeconfig))
         writes = count_writes(sandbox, "east", "west")
-        assert (await bevel_tui(sandbox, "destroy", "pay", "--context", "spare", "--purge-data"))[0] == 2
+        assert (await run_bevel_tui(sandbox, "destroy", "pay", "--context", "spare", "--purge-data"))[0] == 2
         purge = api.RunOptions(kubeconfig=kubeconfig, journal=False, purge_data=True)
         assert [event async for event in api.destroy(MOVED, purge)][-1].code == Code.DESTRUCTIVE
         assert await deploy(sandbox, MOVED) == Code.DESTRUCTIVE  # the nodes in west still run
         with pytest.raises(BevelError, match="Context spare holds a copy"):
             await api.domains(MOVED, api.RunOptions(kubeconfig=kubeconfig))
-        code, _, errors = await bevel_tui(sandbox, "cleanup", "pay", "--context", "spare")
+        code, _, errors = await run_bevel_tui(sandbox, "cleanup", "pay", "--context", "spare")
         assert code == 0 and "To delete in west (context spare)" in errors, errors
         assert await list_namespaces(sandbox, "spare") - {"bevel-tui"} == empty
         assert count_writes(sandbox, "east", "west") == writes
@@ -111,7 +111,7 @@ async def test_a_drill_a_move_and_the_way_back(tmp_path: Path) -> None:
         requests = []
         sandbox.clusters["spare"].faults.append(lambda request: requests.append((request.method, request.path)))
         writes = count_writes(sandbox, "east", "west")
-        code, _, errors = await bevel_tui(sandbox, "cleanup", "pay", "--context", "spare")
+        code, _, errors = await run_bevel_tui(sandbox, "cleanup", "pay", "--context", "spare")
         assert code == 0, errors
         assert await list_namespaces(sandbox, "spare") - {"bevel-tui"} == empty
         assert not [path for method, path in requests if method == "POST" and path.endswith("/jobs")]

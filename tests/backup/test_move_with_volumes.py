@@ -20,7 +20,7 @@ from bevel_tui.records.errors import Code
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.marks import repeat_except
-from tests.sequences.networks import preset
+from tests.sequences.networks import make_preset
 
 pytestmark = pytest.mark.sandbox
 
@@ -87,7 +87,7 @@ def start_clusters(folder):
 @pytest.mark.parametrize("platform", repeat_except(["besu", "fabric", "quorum", "substrate"], "besu"))
 async def test_a_network_moves_and_returns_without_consent(platform, tmp_path):
     async with start_clusters(tmp_path) as sandbox:
-        mover = Mover(sandbox, preset(platform, 1), tmp_path)
+        mover = Mover(sandbox, make_preset(platform, 1), tmp_path)
         assert await mover.deploy("east") is None
         await mover.scale_to_zero("east")
         await mover.copy("east", "spare")
@@ -108,7 +108,7 @@ async def test_a_network_moves_and_returns_without_consent(platform, tmp_path):
 @pytest.mark.parametrize("platform", ["corda", "corda-enterprise"])
 async def test_a_corda_member_moves_without_consent(platform, tmp_path):
     async with start_clusters(tmp_path) as sandbox:
-        mover = Mover(sandbox, preset(platform, 2), tmp_path)
+        mover = Mover(sandbox, make_preset(platform, 2), tmp_path)
         assert await mover.deploy("west") is None
         await mover.scale_to_zero("west")
         await mover.copy("west", "spare")
@@ -117,7 +117,7 @@ async def test_a_corda_member_moves_without_consent(platform, tmp_path):
 
 
 async def test_a_copy_is_outdated_once_a_stopped_network_has_run_again(tmp_path):
-    document = preset("besu", 1)
+    document = make_preset("besu", 1)
     del document["organizations"][1]
     async with start_clusters(tmp_path) as sandbox:
         mover = Mover(sandbox, document, tmp_path)

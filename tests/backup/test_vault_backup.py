@@ -21,8 +21,8 @@ from bevel_tui.backup import vault_secrets
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError, Code
 from tests.clusters.kube.certificate_authority import Authority
-from tests.network.documents import FABRIC, change, network
-from tests.reachability.realdns import free_port
+from tests.network.documents import FABRIC, build_network, with_values
+from tests.reachability.realdns import find_free_port
 from tests.vault_program import INSTALL, VAULT
 
 pytestmark = pytest.mark.outside
@@ -71,7 +71,7 @@ async def stand_in(tls: ssl.SSLContext | None = None, *, is_sealed: bool = False
 @contextlib.asynccontextmanager
 async def real() -> AsyncIterator[str]:
     """Vault with its storage in memory."""
-    where = f"127.0.0.1:{free_port()}"
+    where = f"127.0.0.1:{find_free_port()}"
     options = ("-dev", f"-dev-listen-address={where}", "-dev-no-store-token", f"-dev-root-token-id={TOKEN}")
     process = await asyncio.create_subprocess_exec(
         str(VAULT), "server", *options, stdout=asyncio.subprocess.PIPE, stderr=asyncio.subprocess.DEVNULL
@@ -101,7 +101,9 @@ async def address(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatc
 
 
 def with_vault(address: str, **settings: Any) -> Network:
-    return network(change(FABRIC, ("vault", {"address": address, "token": {"env": "VAULT_TOKEN"}, **settings})))
+    return build_network(
+        with_values(FABRIC, ("vault", {"address": address, "token": {"env": "VAULT_TOKEN"}, **settings}))
+    )
 
 
 async def test_secrets_come_back_into_an_empty_vault(address: str) -> None:

@@ -38,7 +38,7 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.apiserver.volume_files import pack_files
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from tests.backup.snapshot_controller import VERSION, SnapshotController
-from tests.operations.deploy.commands import bevel_tui
+from tests.operations.deploy.commands import run_bevel_tui
 from tests.operations.deploy.raft_logs import log_leadership
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300), pytest.mark.asyncio(loop_scope="module")]
@@ -133,7 +133,7 @@ async def refused_without_its_files(empty: RunningSandbox, backup: Backup, folde
     folder.mkdir()
     (folder / "main.age").write_bytes(api.seal_backup(backup, PUBLIC))
     (folder / "key").write_bytes(PRIVATE[0])
-    code, _, told = await bevel_tui(empty, "restore", str(folder / "main.age"), "--key", str(folder / "key"))
+    code, _, told = await run_bevel_tui(empty, "restore", str(folder / "main.age"), "--key", str(folder / "key"))
     assert code == 2 and "cannot be read" in told and "--without-volumes" in told
     async with await KubeClient.connect(CONTEXT, str(empty.kubeconfig)) as client:
         assert await client.get(ObjectRef("v1", "Namespace", SPACE)) is None
@@ -469,9 +469,9 @@ async def test_the_commands_keep_and_find_the_files(running: RunningSandbox, tmp
     folder = tmp_path / "backups"
     options = ("--to", PUBLIC[0], "-o", str(folder), "--volumes", "copy", "--release", "supplychain-ca")
     preset = ("--preset", "fabric-one-cluster", "--as", "supplychain")
-    code, listed, told = await bevel_tui(running, "backup", *preset, *options)
+    code, listed, told = await run_bevel_tui(running, "backup", *preset, *options)
     files = sorted(folder.iterdir())
     assert code == 0 and len(files) == 2 and all(f"{file}: " in listed for file in files), told
-    code, listed, told = await bevel_tui(running, "restore", str(files[0]), "--key", str(tmp_path / "key"))
+    code, listed, told = await run_bevel_tui(running, "restore", str(files[0]), "--key", str(tmp_path / "key"))
     assert code == 0 and "0 of 1 volumes were created" in listed, told
     assert "is left unchanged, so its data differs from the backup" in told

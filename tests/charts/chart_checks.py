@@ -14,7 +14,7 @@ from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.steps import ReleaseStep
 from tests.charts.rendering import Objects, resolved
-from tests.charts.summaries import summary, workload
+from tests.charts.summaries import summarize_manifest, summarize_workload
 
 WORKLOADS = ("Job", "StatefulSet", "Deployment")
 
@@ -70,7 +70,7 @@ def _index(objects: Sequence[Mapping[str, Any]]) -> dict[str, Mapping[str, Any]]
 
 
 def _summarize(manifest: Mapping[str, Any]) -> dict[str, Any]:
-    facts = summary(manifest)
+    facts = summarize_manifest(manifest)
     facts.pop("keys", None)
     if manifest["kind"] == "ConfigMap":
         facts["data"] = list(manifest.get("data") or ())
@@ -78,7 +78,7 @@ def _summarize(manifest: Mapping[str, Any]) -> dict[str, Any]:
         for key in ("provisioner", "parameters", "volumeBindingMode", "allowedTopologies"):
             facts[key] = manifest.get(key)
     if manifest["kind"] in WORKLOADS:
-        facts.update(workload(manifest))
+        facts.update(summarize_workload(manifest))
         facts["account"] = facts["account"] or "default"
         facts["container ports"] = facts.pop("ports")
         # charts look in the cluster for the founder's own map; offline they take the other

@@ -21,7 +21,7 @@ from bevel_tui.platforms.patch_catalogue import load_patches
 from bevel_tui.records.steps import ReleaseStep
 
 LOCK_FILE = Path(__file__).with_name("charts.lock")
-HOW = "run `.venv/bin/python tools/render_charts.py` with Bevel's charts, and commit the lock file"
+UPDATE_HINT = "run `.venv/bin/python tools/render_charts.py` with Bevel's charts, and commit the lock file"
 
 _PACKAGE = Path(__file__).parents[2] / "bevel_tui"
 _PATCH_CODE = (
@@ -67,7 +67,7 @@ def list_changed_sources() -> list[str]:
     return sorted({path for path, _ in digest_sources().items() ^ read_lock()["sources"].items()})
 
 
-def demand_revisions(steps: list[ReleaseStep], digests: dict[str, str], locked: dict[str, str]) -> Iterator[str]:
+def find_missing_revisions(steps: list[ReleaseStep], digests: dict[str, str], locked: dict[str, str]) -> Iterator[str]:
     """Yield a fault if a chart's content differs from the lock although its patches have the same revisions."""
     compared = [(step, locked[key] == digests[key]) for step in steps if (key := name_chart(step)) in locked]
     changed_steps = [step for step, is_same in compared if not is_same]

@@ -22,7 +22,7 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ReleaseStep
 from tests.charts.long_names import make_longest
 from tests.charts.shipped_presets import PRESETS, read_preset
-from tests.charts.topologies import GROWN, MORE, TOPOLOGIES
+from tests.charts.topologies import EXTRA_TOPOLOGIES, GROWN_TOPOLOGIES, TOPOLOGIES
 from tests.gateways.pairs import make_pair
 from tests.platforms.besu.partners import make_settings
 from tests.platforms.networks import CLUSTERS, NO_CA, besu, fabric, quorum
@@ -65,7 +65,7 @@ def _plan_networks() -> Iterator[tuple[str, list[ReleaseStep]]]:
             yield f"{path.stem}, open", list_releases(read_preset(path, exposure="open"))
     for path in _PLAN_CASES:
         yield f"case {path.stem}", list_releases(load(str(path)))
-    for topology in (*TOPOLOGIES, *MORE, *GROWN):
+    for topology in (*TOPOLOGIES, *EXTRA_TOPOLOGIES, *GROWN_TOPOLOGIES):
         recorded_state = (
             RecordedState.of(Network.model_validate(topology.founded)).after(topology.network)
             if topology.founded

@@ -29,7 +29,7 @@ TWO = [
     {"name": "south", "cluster": "west", "corda": {"nodes": 2}},
 ]
 #: name, platform's settings, gateway, organizations, which of (registry, vault, placement)
-MORE: tuple[tuple[str, dict[str, Any], str, list[dict[str, Any]], tuple[str, ...]], ...] = (
+EXTRA_TOPOLOGIES: tuple[tuple[str, dict[str, Any], str, list[dict[str, Any]], tuple[str, ...]], ...] = (
     (
         "corda-two-clusters",
         {"type": "corda", "version": "4.9", "validating": False, "password": {"env": "P"}, "cordapps": APPS},

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 
-def summary(manifest: Mapping[str, Any]) -> dict[str, Any]:
+def summarize_manifest(manifest: Mapping[str, Any]) -> dict[str, Any]:
     """A manifest in the contract's own terms."""
     metadata, spec = manifest["metadata"], manifest.get("spec", {})
     found: dict[str, Any] = {"apiVersion": manifest["apiVersion"]}
@@ -43,7 +43,7 @@ def summary(manifest: Mapping[str, Any]) -> dict[str, Any]:
     return found
 
 
-def workload(manifest: Mapping[str, Any]) -> dict[str, Any]:
+def summarize_workload(manifest: Mapping[str, Any]) -> dict[str, Any]:
     """What a workload's pods consist of and must find in the cluster."""
     pod = manifest["spec"]["template"]["spec"]
     init, main = pod.get("initContainers") or [], pod["containers"]

@@ -13,13 +13,13 @@ from tests.platforms.networks import besu
 
 
 def test_patch_sources_match_the_chart_lock() -> None:
-    assert chart_lock.list_changed_sources() == [], chart_lock.HOW
+    assert chart_lock.list_changed_sources() == [], chart_lock.UPDATE_HINT
 
 
 def test_every_patched_chart_is_in_the_lock() -> None:
     locked = chart_lock.read_lock()["charts"]
     missing = [name for name, step in find_distinct_releases().items() if chart_lock.name_chart(step) not in locked]
-    assert missing == [], chart_lock.HOW
+    assert missing == [], chart_lock.UPDATE_HINT
 
 
 def test_every_patch_is_used_by_a_network() -> None:
@@ -33,7 +33,7 @@ def test_changed_result_demands_a_new_revision(monkeypatch: pytest.MonkeyPatch) 
 
     def list_faults() -> list[str]:
         digests = {chart_lock.name_chart(step): "after", chart_lock.name_chart(unchanged_step): "same"}
-        return list(chart_lock.demand_revisions([step, unchanged_step], digests, locked))
+        return list(chart_lock.find_missing_revisions([step, unchanged_step], digests, locked))
 
     (fault,) = list_faults()
     assert fault.endswith(f": {patch.name}")

@@ -22,7 +22,7 @@ from bevel_tui.platforms.common.container_changes import (
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.text.shell import read_script
 from tests.charts.rendering import from_bevels_charts, list_pods, render_tree
-from tests.charts.topologies import MORE
+from tests.charts.topologies import EXTRA_TOPOLOGIES
 from tests.tools import binaries
 
 WORKLOADS = b"""\
@@ -123,7 +123,7 @@ def test_no_script_of_bevels_charts_downloads_a_program(tmp_path: Path) -> None:
         pytest.skip("BEVEL_CHARTS does not name an unpacked Bevel v1.3.0")
     steps = {
         step.chart: step
-        for topology in MORE
+        for topology in EXTRA_TOPOLOGIES
         if topology.network.has_current_defaults
         for step in topology.steps
         if isinstance(step, ReleaseStep) and step.origin == "ledger"

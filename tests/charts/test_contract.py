@@ -19,7 +19,7 @@ import yaml
 
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.steps import ReleaseStep, Step
-from tests.charts.summaries import summary
+from tests.charts.summaries import summarize_manifest
 from tests.charts.topologies import TOPOLOGIES, Topology
 
 pytestmark = pytest.mark.outside
@@ -154,7 +154,7 @@ def test_plan_installs_what_the_readme_installs(topology: Topology, contract: An
             problems.append(
                 f"{namespace}/{name}: {step.chart} {step.chart_version} instead of {line['chart']} {line['version']}"
             )
-        ours = {f"{m['kind']}/{m['metadata']['name']}": summary(m) for m in module.manifests(step)}
+        ours = {f"{m['kind']}/{m['metadata']['name']}": summarize_manifest(m) for m in module.manifests(step)}
         assert list(ours) == [f"{e.ref.kind}/{e.ref.name}" for e in step.expects], "expects follows from the sketch"
         for difference in differences(contract_objects(line, name), ours):
             if not deviations.allowed(topology.name, f"{namespace}/{name}", difference):

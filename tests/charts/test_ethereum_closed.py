@@ -19,7 +19,7 @@ from bevel_tui.platforms.ethereum.exposure import find_exposures
 from bevel_tui.platforms.ethereum.rpc_interfaces import TOKEN_PORT
 from bevel_tui.records.steps import ReleaseStep
 from tests.charts.rendering import from_bevels_charts
-from tests.platforms.ethereum.networks import as_open
+from tests.platforms.ethereum.networks import with_open_defaults
 from tests.platforms.networks import NO_CA, besu, quorum
 from tests.tools import binaries
 
@@ -50,7 +50,7 @@ def run_shell(script: str, **environment: str) -> str:
 @both
 def test_only_the_open_form_is_reported(make: Callable[..., Network], tmp_path: Path) -> None:
     codes = []
-    for number, network in enumerate((as_open(make(**TESSERA)), make(**TESSERA))):
+    for number, network in enumerate((with_open_defaults(make(**TESSERA)), make(**TESSERA))):
         (tmp_path / str(number)).mkdir()
         objects = render_member(network, tmp_path / str(number))
         codes.append({exposure.code for exposure in find_exposures(network, network.organizations[0], objects)})

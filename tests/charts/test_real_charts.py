@@ -23,7 +23,7 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.steps import ReleaseStep
 from tests.charts.chart_checks import compare_with_placeholder, find_unknown_containers
 from tests.charts.rendering import from_bevels_charts
-from tests.charts.topologies import GROWN, MORE, TOPOLOGIES, Topology
+from tests.charts.topologies import EXTRA_TOPOLOGIES, GROWN_TOPOLOGIES, TOPOLOGIES, Topology
 from tests.tools import binaries
 
 pytestmark = pytest.mark.bevel_charts
@@ -49,7 +49,9 @@ def find_chart(root: Path, name: str) -> Path:
     return next(path for f in FOLDERS if (path := root / "platforms" / f / "charts" / name).is_dir())
 
 
-TOPOLOGY_CASES = pytest.mark.parametrize("topology", (*TOPOLOGIES, *MORE, *GROWN), ids=lambda topology: topology.name)
+TOPOLOGY_CASES = pytest.mark.parametrize(
+    "topology", (*TOPOLOGIES, *EXTRA_TOPOLOGIES, *GROWN_TOPOLOGIES), ids=lambda topology: topology.name
+)
 
 
 def list_releases(topology: Topology) -> list[ReleaseStep]:

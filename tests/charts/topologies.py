@@ -203,7 +203,7 @@ REGISTRY = {"server": "registry.example.com", "username": {"env": "U"}, "passwor
 PLACEMENT = {"node_selector": {"pool": "ledger"}, "tolerations": [{"key": "ledger", "operator": "Exists"}]}
 
 #: shapes that no README has, for comparison with the charts themselves
-MORE = (
+EXTRA_TOPOLOGIES = (
     Topology(
         "besu-two-clusters",
         "besu",
@@ -436,7 +436,7 @@ TOPOLOGIES += tuple(
     for name, platform, lines, gateway, organizations, vault in corda_topologies.DOCUMENTED
 )
 CHOICES = {"registry": REGISTRY, "vault": VAULT, "placement": PLACEMENT}
-MORE += tuple(
+EXTRA_TOPOLOGIES += tuple(
     Topology(
         name,
         platform["type"],
@@ -449,18 +449,18 @@ MORE += tuple(
             **{choice: CHOICES[choice] for choice in chosen},
         ),
     )
-    for name, platform, gateway, organizations, chosen in corda_topologies.MORE
+    for name, platform, gateway, organizations, chosen in corda_topologies.EXTRA_TOPOLOGIES
 )
 
 
 def _vary(name: str, defaults: int, **settings: str) -> Topology:
     """A topology with other defaults and other settings of its platform."""
-    topology = next(topology for topology in (*TOPOLOGIES, *MORE) if topology.name == name)
+    topology = next(topology for topology in (*TOPOLOGIES, *EXTRA_TOPOLOGIES) if topology.name == name)
     document = {**topology.document, "defaults": defaults, "platform": {**topology.document["platform"], **settings}}
     return replace(topology, name="-".join((name, str(defaults), *settings.values())), document=document)
 
 
-MORE += (
+EXTRA_TOPOLOGIES += (
     _vary("fabric-orderers-everywhere", 2024, version="2.5.16"),
     _vary("fabric-two-clusters-vault", 2026, version="3.1.5", state_database="leveldb"),
     _vary("fabric-two-two-clusters", 2026),
@@ -477,7 +477,7 @@ _OWN_CODE = {
     "collections": [{"name": "prices", "organizations": ["north"]}],
     "init": ["Init"],
 }
-MORE += (
+EXTRA_TOPOLOGIES += (
     Topology(
         "fabric-own-code",
         "fabric",
@@ -512,7 +512,7 @@ _NORTH = {"name": "north", "cluster": "east", "fabric": {"orderers": 3, "peers":
 _SOUTH = {"name": "south", "cluster": "west", "fabric": {"peers": 1}}
 
 #: networks that have changed: what was added to them
-GROWN = (
+GROWN_TOPOLOGIES = (
     *(
         _grown(f"fabric-{version}-organization", {"type": "fabric", "version": version}, [_NORTH], [_NORTH, _SOUTH])
         for version in ("2.5.4", "2.2.2")

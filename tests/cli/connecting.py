@@ -20,7 +20,7 @@ from bevel_tui.records.steps import ObjectRef
 from tests.cli.operating import CONTEXTS, Operator
 
 
-def profiles(operator: Operator, folder: Path) -> dict[str, dict[str, Any]]:
+def read_profiles(operator: Operator, folder: Path) -> dict[str, dict[str, Any]]:
     """The Fabric connection profile of each organization, as `bevel-tui connect` writes it now; JSON and YAML agree."""
     done = operator("connect", "--output", str(folder), "--force")
     assert (done.returncode, done.stderr) == (0, ""), done.stderr
@@ -29,7 +29,7 @@ def profiles(operator: Operator, folder: Path) -> dict[str, dict[str, Any]]:
     return found
 
 
-def handshakes(kubeconfig: str, profile: dict[str, Any]) -> list[str]:
+def check_tls_handshakes(kubeconfig: str, profile: dict[str, Any]) -> list[str]:
     """Greets every orderer, peer and CA of a profile as an SDK does: its address, the name it overrides, its CA
     certificate and no other. Raises ssl.SSLError for a name or a certificate that is not what the gateway serves."""
     simulation = asyncio.run(_simulation(kubeconfig))
@@ -52,7 +52,7 @@ def handshakes(kubeconfig: str, profile: dict[str, Any]) -> list[str]:
     return greeted
 
 
-def leaked(kubeconfig: str, folder: Path) -> list[str]:
+def find_leaked_secrets(kubeconfig: str, folder: Path) -> list[str]:
     """Secrets of the clusters of which a private value stands in a file of the folder."""
     texts = "\n".join(path.read_text() for path in folder.rglob("*") if path.is_file())
     return [name for name, value in asyncio.run(_private(kubeconfig)) if value in texts]

@@ -116,7 +116,9 @@ def operators(preset: str, tmp_path: Path) -> Iterator[tuple[Operator, ...]]:
     assert process.wait(60) == 0
 
 
-def carry(bevel: Run, preset: str, sender: Operator, receiver: Operator, path: Path, sent: dict[str, Any]) -> None:
+def transfer_bundle(
+    bevel: Run, preset: str, sender: Operator, receiver: Operator, path: Path, sent: dict[str, Any]
+) -> None:
     """Take a bundle from one operator to the other, if there is news in it."""
     wanted = [flag for name in receiver.organizations for flag in ("--for", name)]
     made = bevel(

@@ -75,20 +75,20 @@ class Operator:
 
     def refused(self, *words: str) -> None:
         """Assert that both the plan and the deployment exit with code 2, and change nothing."""
-        before = versions(self.kubeconfig)
+        before = read_resource_versions(self.kubeconfig)
         for command in (("--yes",), ("plan", "--diff")):
             result = self(*command)
             assert result.returncode == 2, result.stdout + result.stderr
             for word in words:
                 assert word in result.stdout + result.stderr, result.stdout + result.stderr
-        assert versions(self.kubeconfig) == before
+        assert read_resource_versions(self.kubeconfig) == before
 
 
-def versions(kubeconfig: str) -> Versions:
+def read_resource_versions(kubeconfig: str) -> Versions:
     return asyncio.run(_versions(kubeconfig))
 
 
-def touched(before: Versions, after: Versions) -> tuple[set[str], set[str], set[str]]:
+def list_changed_objects(before: Versions, after: Versions) -> tuple[set[str], set[str], set[str]]:
     """Objects added, changed and gone, as ``kind namespace/name``.
 
     What follows every node is left out: the gateway's ports, Helm's records of the policies, and the fingerprints.
@@ -121,11 +121,11 @@ def _is_changed(old: dict[str, Any], new: dict[str, Any]) -> bool:
     return old != new
 
 
-def applied(events: list[dict[str, Any]]) -> dict[str, str]:
+def read_release_actions(events: list[dict[str, Any]]) -> dict[str, str]:
     return {e["release"]: e["action"] for e in events if e["type"] == "release-applied"}
 
 
-async def find_door(kubeconfig: str, port: int) -> str:
+async def find_gateway_address(kubeconfig: str, port: int) -> str:
     """The loopback address of a port of the founder's gateway."""
     async with await KubeClient.connect("bevel-east", kubeconfig) as client:
         found = await client.get(ObjectRef("v1", "ConfigMap", CONFIGMAP_NAME, CONFIGMAP_NAMESPACE))
@@ -140,7 +140,7 @@ async def _rpc(kubeconfig: str, release: str, method: str) -> Any:
     """Call the administration API of one of the founder's nodes. A temporary route replaces a port-forward."""
     import aiohttp
 
-    target, host = await find_door(kubeconfig, 80), "administration.east.example.test"
+    target, host = await find_gateway_address(kubeconfig, 80), "administration.east.example.test"
     ref = ObjectRef("getambassador.io/v3alpha1", "Mapping", "administration", "ambassador")
     async with await KubeClient.connect("bevel-east", kubeconfig) as client, aiohttp.ClientSession() as session:
         chart = "quorum-node" if method.startswith("istanbul") else "besu-node"
@@ -160,6 +160,8 @@ async def _rpc(kubeconfig: str, release: str, method: str) -> Any:
             await client.delete(ref)
 
 
-def validators(kubeconfig: str, node: str = "validator-1", method: str = "qbft_getValidatorsByBlockNumber") -> int:
+def count_validators(
+    kubeconfig: str, node: str = "validator-1", method: str = "qbft_getValidatorsByBlockNumber"
+) -> int:
     """The number of validators, according to one of the founder's nodes."""
     return len(asyncio.run(_rpc(kubeconfig, node, method)))

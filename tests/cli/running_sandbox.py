@@ -16,7 +16,7 @@ import yaml
 ROOT = Path(__file__).parents[2]
 
 
-def preset(name: str) -> dict[str, Any]:
+def load_preset_document(name: str) -> dict[str, Any]:
     document: dict[str, Any] = yaml.safe_load((ROOT / "presets" / f"{name}.yaml").read_text())
     return document
 

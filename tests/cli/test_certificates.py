@@ -11,7 +11,7 @@ from click.testing import CliRunner, Result
 from bevel_tui import api
 from bevel_tui.cli import cli
 from bevel_tui.records.snapshot import Snapshot
-from tests.diagnosis.certificate_facts import fact, seen
+from tests.diagnosis.certificate_facts import make_certificate_facts, make_snapshot
 
 
 def certificates(folder: Path, snapshot: Snapshot, *words: str) -> Result:
@@ -21,7 +21,13 @@ def certificates(folder: Path, snapshot: Snapshot, *words: str) -> Result:
 
 
 def test_rows_say_what_ends_when(tmp_path: Path) -> None:
-    done = certificates(tmp_path, seen(fact("peer0-tls", "servercrt", 200), fact("orderer1-tls", "servercrt", 41)))
+    done = certificates(
+        tmp_path,
+        make_snapshot(
+            make_certificate_facts("peer0-tls", "servercrt", 200),
+            make_certificate_facts("orderer1-tls", "servercrt", 41),
+        ),
+    )
     assert done.exit_code == 0, done.output
     head, first, second, *_ = done.output.splitlines()
     assert head.split() == ["EXPIRES", "LEFT", "CLUSTER", "ORGANIZATION", "SECRET", "CERTIFICATE"]
@@ -40,19 +46,21 @@ def test_rows_say_what_ends_when(tmp_path: Path) -> None:
     ],
 )
 def test_exit_code_tells_whether_one_ends_within_the_period(tmp_path: Path, words: tuple[str, ...], code: int) -> None:
-    done = certificates(tmp_path, seen(fact("orderer1-tls", "servercrt", 41)), *words)
+    done = certificates(tmp_path, make_snapshot(make_certificate_facts("orderer1-tls", "servercrt", 41)), *words)
     assert done.exit_code == code, done.output
 
 
 def test_exit_code_tells_that_secrets_could_not_be_read(tmp_path: Path) -> None:
-    blind = seen(fact("orderer1-tls", "servercrt", 200), unreadable={"Secret": "forbidden"})
+    blind = make_snapshot(make_certificate_facts("orderer1-tls", "servercrt", 200), unreadable={"Secret": "forbidden"})
     done = certificates(tmp_path, blind, "--exit-code")
     assert done.exit_code == 3
     assert any("Secrets" in line and "east" in line for line in done.output.splitlines())
 
 
 def test_json_holds_what_ends_within_the_period(tmp_path: Path) -> None:
-    snapshot = seen(fact("orderer1-tls", "servercrt", 41), fact("peer0-tls", "servercrt", 200))
+    snapshot = make_snapshot(
+        make_certificate_facts("orderer1-tls", "servercrt", 41), make_certificate_facts("peer0-tls", "servercrt", 200)
+    )
     document = json.loads(certificates(tmp_path, snapshot, "-o", "json", "--within", "90").output)
     assert [one["place"] for one in document["certificates"]] == ["org-net/orderer1-tls"]
     assert document["version"] == 1 and document["certificates"][0]["ends"] == "2026-02-11"

@@ -8,9 +8,16 @@ from typing import Any
 
 import pytest
 
-from tests.cli.connecting import handshakes, leaked, profiles
-from tests.cli.operating import Operator, Run, applied, touched, validators, versions
-from tests.cli.running_sandbox import kubeconfig, preset
+from tests.cli.connecting import check_tls_handshakes, find_leaked_secrets, read_profiles
+from tests.cli.operating import (
+    Operator,
+    Run,
+    count_validators,
+    list_changed_objects,
+    read_release_actions,
+    read_resource_versions,
+)
+from tests.cli.running_sandbox import kubeconfig, load_preset_document
 
 __all__ = ["kubeconfig"]
 # Each test runs a dozen deployments, which can take longer than the usual limit on a busy machine.
@@ -18,7 +25,7 @@ pytestmark = [pytest.mark.repeated, pytest.mark.sandbox, pytest.mark.timeout(120
 
 
 def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path: Path) -> None:
-    operator = Operator(bevel, kubeconfig, tmp_path, preset("besu-two-clusters"))
+    operator = Operator(bevel, kubeconfig, tmp_path, load_preset_document("besu-two-clusters"))
     operator.deploy()
     assert operator.diff() == {}
     founder, carrier = operator.document["organizations"]
@@ -34,13 +41,13 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
     (ports,) = diff["east/gateway"]["differences"]
     assert ports["path"].startswith("service.ports[tcp-")
     assert ports["observed"] is None
-    before = versions(kubeconfig)
-    assert applied(operator.deploy()) == {
+    before = read_resource_versions(kubeconfig)
+    assert read_release_actions(operator.deploy()) == {
         "emissary-ingress": "upgrade",
         "ledger-policies": "upgrade",
         "member-supplychain-2": "install",
     }
-    added, changed, gone = touched(before, versions(kubeconfig))
+    added, changed, gone = list_changed_objects(before, read_resource_versions(kubeconfig))
     assert all("member-supplychain-2" in name for name in added), added
     assert not gone
     assert changed <= {"ConfigMap supplychain-bes/besu-peers"}
@@ -48,18 +55,18 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
 
     # an organization: the founder's nodes are not touched at all
     operator.document["organizations"].append({"name": "broker", "cluster": "west", "besu": {"members": 1}})
-    before = versions(kubeconfig)
-    events = applied(operator.deploy())
+    before = read_resource_versions(kubeconfig)
+    events = read_release_actions(operator.deploy())
     del events["ledger-policies"]  # the new organization's, and those that admit it
     assert events == {"genesis": "install", "member-broker-1": "install", "emissary-ingress": "upgrade"}
-    added, changed, gone = touched(before, versions(kubeconfig))
+    added, changed, gone = list_changed_objects(before, read_resource_versions(kubeconfig))
     assert not gone
     assert not changed
     assert all("broker" in name for name in added), added
     assert operator.diff() == {}
 
     # a validator: with a key of its own, voted in by those that are there
-    assert validators(kubeconfig) == 4
+    assert count_validators(kubeconfig) == 4
     founder["besu"]["validators"] = 5
     diff = operator.diff()
     assert {name for name, row in diff.items() if row["group"] == "add"} == {
@@ -67,12 +74,12 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
         "east/supplychain-bes/announce-validators",
         "east/supplychain-bes/admit-validators",
     }
-    before = versions(kubeconfig)
+    before = read_resource_versions(kubeconfig)
     operator.deploy()
-    _, changed, gone = touched(before, versions(kubeconfig))
+    _, changed, gone = list_changed_objects(before, read_resource_versions(kubeconfig))
     assert not gone
     assert changed <= {"ConfigMap supplychain-bes/besu-peers"}
-    assert validators(kubeconfig) == 5
+    assert count_validators(kubeconfig) == 5
     assert operator.diff() == {}
 
     # a version: all nodes, in place; genesis and volumes stay
@@ -81,9 +88,9 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
     nodes = {name for name in diff if "validator-" in name or "member" in name}
     assert set(diff) == nodes
     assert {d["path"] for d in diff["east/supplychain-bes/validator-1"]["differences"]} == {"image.besu.tag"}
-    before = versions(kubeconfig)
-    assert set(applied(operator.deploy()).values()) == {"upgrade"}
-    _, changed, gone = touched(before, versions(kubeconfig))
+    before = read_resource_versions(kubeconfig)
+    assert set(read_release_actions(operator.deploy()).values()) == {"upgrade"}
+    _, changed, gone = list_changed_objects(before, read_resource_versions(kubeconfig))
     assert not [
         name for name in (*changed, *gone) if name.startswith(("ConfigMap supplychain-bes/besu-genesis", "Pers"))
     ]
@@ -101,22 +108,22 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
     assert diff["east/supplychain-bes/validator-5"]["group"] == "remove"
     assert diff["east/supplychain-bes/admit-validators"]["group"] == "change"
     operator.deploy("--allow-destructive", "validator-5")
-    assert validators(kubeconfig) == 4
-    left = versions(kubeconfig)
+    assert count_validators(kubeconfig) == 4
+    left = read_resource_versions(kubeconfig)
     assert not [key for key in left if "besu-node-validator-5" in key[3]]
     assert operator.diff() == {}
 
     # an organization leaves: its neighbours in the cluster stay as they are
     operator.document["organizations"].pop()
     operator.refused("--allow-destructive broker")
-    before = versions(kubeconfig)
+    before = read_resource_versions(kubeconfig)
     events = operator.deploy("--allow-destructive", "broker")
-    assert applied(events)["member-broker-1"] == "uninstall"
-    added, changed, gone = touched(before, versions(kubeconfig))
+    assert read_release_actions(events)["member-broker-1"] == "uninstall"
+    added, changed, gone = list_changed_objects(before, read_resource_versions(kubeconfig))
     assert not added
     assert not changed
     assert all("broker" in name for name in gone), gone
-    assert not [key for key in versions(kubeconfig) if "broker" in key[2] or "broker" in key[3]]
+    assert not [key for key in read_resource_versions(kubeconfig) if "broker" in key[2] or "broker" in key[3]]
     assert operator.diff() == {}
     assert operator("check").returncode == 0
 
@@ -125,69 +132,69 @@ def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path:
 
 
 def test_a_quorum_network_gets_a_validator(bevel: Run, kubeconfig: str, tmp_path: Path) -> None:
-    operator = Operator(bevel, kubeconfig, tmp_path, preset("quorum-two-clusters"))
+    operator = Operator(bevel, kubeconfig, tmp_path, load_preset_document("quorum-two-clusters"))
     operator.deploy()
     operator.document["organizations"][0]["quorum"]["validators"] = 5
-    before = versions(kubeconfig)
-    events = applied(operator.deploy())
+    before = read_resource_versions(kubeconfig)
+    events = read_release_actions(operator.deploy())
     assert events == {"validator-4": "install", "propose-validator-4": "install", "emissary-ingress": "upgrade"}
-    _, changed, gone = touched(before, versions(kubeconfig))
+    _, changed, gone = list_changed_objects(before, read_resource_versions(kubeconfig))
     assert not gone
     assert changed <= {"ConfigMap supplychain-quo/quorum-peers"}
-    assert validators(kubeconfig, "validator-0", "istanbul_getValidators") == 5
+    assert count_validators(kubeconfig, "validator-0", "istanbul_getValidators") == 5
     assert operator.diff() == {}
     assert operator("destroy", "--yes", "--purge-data").returncode == 0
 
 
 def test_a_fabric_network_gets_a_peer_and_a_channel(bevel: Run, kubeconfig: str, tmp_path: Path) -> None:
-    operator = Operator(bevel, kubeconfig, tmp_path, preset("fabric-two-clusters"))
+    operator = Operator(bevel, kubeconfig, tmp_path, load_preset_document("fabric-two-clusters"))
     operator.deploy()
     assert operator.diff() == {}
     carrier = operator.document["organizations"][1]
 
     carrier["fabric"]["peers"] = 2
-    before = versions(kubeconfig)
-    assert applied(operator.deploy()) == {
+    before = read_resource_versions(kubeconfig)
+    assert read_release_actions(operator.deploy()) == {
         "ledger-policies": "upgrade",
         "peer1": "install",
         "peer1-allchannel": "install",
     }
-    added, changed, gone = touched(before, versions(kubeconfig))
+    added, changed, gone = list_changed_objects(before, read_resource_versions(kubeconfig))
     assert (changed, gone) == ({"Secret carrier-net/fabric-passwords"}, set())
     assert not [name for name in added if "anchorpeer" in name]
     assert operator.diff() == {}
 
     operator.document["platform"]["channels"].append({"name": "second"})
-    before = versions(kubeconfig)
-    events = applied(operator.deploy())
+    before = read_resource_versions(kubeconfig)
+    events = read_release_actions(operator.deploy())
     assert set(events) == {"genesis-second", "second", "peer0-second", "peer1-second"}
-    added, changed, gone = touched(before, versions(kubeconfig))
+    added, changed, gone = list_changed_objects(before, read_resource_versions(kubeconfig))
     assert (changed, gone) == (set(), set())
     assert "ConfigMap supplychain-net/second-genesis" in added
     assert operator.diff() == {}
 
     # what an application gets of it: two channels, the new peer, names and CA certificates as the gateways have them
-    material = profiles(operator, tmp_path / "connection")
+    material = read_profiles(operator, tmp_path / "connection")
     assert set(material) == {"supplychain", "carrier", "supplychain.in-cluster", "carrier.in-cluster"}
     assert set(material["carrier"]["channels"]) == {"allchannel", "second"}
     assert len(material["carrier"]["peers"]) == 2
     for profile in (material["supplychain"], material["carrier"]):
         nodes = profile["orderers"], profile["peers"], profile["certificateAuthorities"]
-        assert len(handshakes(kubeconfig, profile)) == sum(map(len, nodes)) >= 5
-    assert leaked(kubeconfig, tmp_path / "connection") == []
+        assert len(check_tls_handshakes(kubeconfig, profile)) == sum(map(len, nodes)) >= 5
+    assert find_leaked_secrets(kubeconfig, tmp_path / "connection") == []
 
     # an organization into both channels, one update after the other in each: it says who it is, two sign, it joins
     operator.document["organizations"].append({"name": "broker", "cluster": "west", "fabric": {"peers": 1}})
     operator.document["platform"]["channels"][0]["participants"].append("broker")
     cause = operator.diff()["west/carrier-net/allchannel-update-1"]["cause"]
     assert cause.endswith("broker joins channel allchannel, signed by supplychain, carrier")
-    before = versions(kubeconfig)
+    before = read_resource_versions(kubeconfig)
     events = operator.deploy()
     installed = [event["release"] for event in events if event["type"] == "release-applied"]
     newcomer = {"ledger-policies", "broker-ca", "peer0", "definition", "peer0-allchannel", "peer0-second"}
     assert set(installed) == {*newcomer, "allchannel-update-1", "second-update-1"}
     assert installed.count("allchannel-update-1") == 2  # supplychain and carrier are two of two
-    added, changed, gone = touched(before, versions(kubeconfig))
+    added, changed, gone = list_changed_objects(before, read_resource_versions(kubeconfig))
     assert (changed, gone) == (set(), set())
     assert not [name for name in added if "anchorpeer" in name]
     assert operator.diff() == {}
@@ -196,7 +203,7 @@ def test_a_fabric_network_gets_a_peer_and_a_channel(bevel: Run, kubeconfig: str,
     operator.document["organizations"].pop()
     operator.document["platform"]["channels"][0]["participants"].remove("broker")
     operator.refused("broker", "--allow-destructive broker")
-    events = applied(operator.deploy("--allow-destructive", "broker"))
+    events = read_release_actions(operator.deploy("--allow-destructive", "broker"))
     installed = {name for name, action in events.items() if action == "install"}
     assert installed == {"allchannel-update-2", "second-update-2"}
     assert operator.diff() == {}
@@ -204,8 +211,8 @@ def test_a_fabric_network_gets_a_peer_and_a_channel(bevel: Run, kubeconfig: str,
     # an orderer joins both channels and follows them, then an update of each makes it one that agrees on blocks
     supplychain = operator.document["organizations"][0]
     supplychain["fabric"]["orderers"] = 4
-    before = versions(kubeconfig)
-    events = applied(operator.deploy())
+    before = read_resource_versions(kubeconfig)
+    events = read_release_actions(operator.deploy())
     assert events == {
         "ledger-policies": "upgrade",
         "orderer4": "install",
@@ -216,12 +223,12 @@ def test_a_fabric_network_gets_a_peer_and_a_channel(bevel: Run, kubeconfig: str,
         "peer0": "upgrade",
         "peer1": "upgrade",
     }
-    _, changed, gone = touched(before, versions(kubeconfig))
+    _, changed, gone = list_changed_objects(before, read_resource_versions(kubeconfig))
     assert not [name for name in (*changed, *gone) if "orderer1" in name]
     assert operator.diff() == {}
     supplychain["fabric"]["orderers"] = 3
     operator.refused("orderer4", "--allow-destructive")
-    events = applied(operator.deploy("--allow-destructive", "orderer4"))
+    events = read_release_actions(operator.deploy("--allow-destructive", "orderer4"))
     assert {name for name, action in events.items() if action == "install"} == {
         "allchannel-update-4",
         "second-update-4",
@@ -233,14 +240,14 @@ def test_a_fabric_network_gets_a_peer_and_a_channel(bevel: Run, kubeconfig: str,
 
 
 def small_network() -> dict[str, Any]:
-    document = preset("besu-two-clusters")
+    document = load_preset_document("besu-two-clusters")
     document["organizations"][0]["besu"]["validators"] = 1
     return document
 
 
 def other_network() -> dict[str, Any]:
     """A Besu network that is at home where the first one only has a member."""
-    document = preset("besu-two-clusters")
+    document = load_preset_document("besu-two-clusters")
     document["name"] = "other"
     document["organizations"] = [
         {"name": "ledgerco", "cluster": "west", "besu": {"validators": 1, "members": 0}},
@@ -253,11 +260,11 @@ def test_two_networks_share_the_gateways_of_their_clusters(bevel: Run, kubeconfi
     one = Operator(bevel, kubeconfig, tmp_path, small_network())
     two = Operator(bevel, kubeconfig, tmp_path, other_network())
     one.deploy()
-    before = versions(kubeconfig)
-    events = applied(two.deploy())
+    before = read_resource_versions(kubeconfig)
+    events = read_release_actions(two.deploy())
     assert events["emissary-ingress"] == "upgrade"
     assert "emissary-crds" not in events
-    _, changed, gone = touched(before, versions(kubeconfig))
+    _, changed, gone = list_changed_objects(before, read_resource_versions(kubeconfig))
     assert (changed, gone) == (set(), set())
     # both are as their presets say, whoever asks, and both are reached
     assert one.diff() == {}
@@ -273,7 +280,7 @@ def test_two_networks_share_the_gateways_of_their_clusters(bevel: Run, kubeconfi
 
     # the one that brought the gateways goes: they stay, with the other's routes
     assert one("destroy", "--yes", "--purge-data").returncode == 0
-    left = versions(kubeconfig)
+    left = read_resource_versions(kubeconfig)
     assert ("bevel-east", "Deployment", "ambassador", "emissary-ingress") in left
     assert not [key for key in left if key[2] == "supplychain-bes"]
     assert two("check").returncode == 0
@@ -282,7 +289,7 @@ def test_two_networks_share_the_gateways_of_their_clusters(bevel: Run, kubeconfi
     assert two.diff() == {}
     assert two("check").returncode == 0
     assert two("destroy", "--yes", "--purge-data").returncode == 0
-    left = versions(kubeconfig)
+    left = read_resource_versions(kubeconfig)
     assert not [key for key in left if key[1] == "Deployment" and key[2] == "ambassador"]
 
 
@@ -295,9 +302,9 @@ def test_new_ledger_or_moved_organization_needs_confirmation(bevel: Run, kubecon
     operator.deploy()
     operator.document["organizations"][1]["namespace"] = "carrier-two"
     operator.refused("organizations[1].namespace", "--allow-destructive carrier")
-    before = versions(kubeconfig)
+    before = read_resource_versions(kubeconfig)
     operator.deploy("--allow-destructive", "carrier")
-    added, changed, gone = touched(before, versions(kubeconfig))
+    added, changed, gone = list_changed_objects(before, read_resource_versions(kubeconfig))
     assert all("carrier" in name for name in (*added, *changed, *gone)), (added, changed, gone)
     assert operator.diff() == {}
 
@@ -306,8 +313,8 @@ def test_new_ledger_or_moved_organization_needs_confirmation(bevel: Run, kubecon
     operator.refused("chain_id", "--allow-destructive genesis")
     operator.deploy("--allow-destructive", "genesis")
     # two from the beginning: nobody has to be voted in
-    assert validators(kubeconfig) == 2
-    assert not [key for key in versions(kubeconfig) if "propose" in key[3]]
+    assert count_validators(kubeconfig) == 2
+    assert not [key for key in read_resource_versions(kubeconfig) if "propose" in key[3]]
     assert operator.diff() == {}
     assert operator("check").returncode == 0
     assert operator("destroy", "--yes", "--purge-data").returncode == 0

@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from tests.cli.handoff_operators import ROOT, Operator, Run, carry, operators
+from tests.cli.handoff_operators import ROOT, Operator, Run, operators, transfer_bundle
 from tests.marks import repeat_except
 
 __all__ = ["operators"]
@@ -47,7 +47,7 @@ def test_two_operators_without_a_common_kubeconfig(
                     progress = (len(sender.events), int(time.monotonic() / 3))
                     if sender is not receiver and seen.get(receiver.cluster) != progress:
                         seen[receiver.cluster] = progress
-                        carry(bevel, preset, sender, receiver, tmp_path / "bundle.yaml", sent)
+                        transfer_bundle(bevel, preset, sender, receiver, tmp_path / "bundle.yaml", sent)
         time.sleep(0.1)
     for operator in operators:
         assert operator.process is not None

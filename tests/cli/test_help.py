@@ -14,7 +14,7 @@ from click.testing import CliRunner
 from bevel_tui.cli import SECTIONS, cli
 from bevel_tui.cli.common.help_format import GROUPS
 from tests.cli.command_tree import COMMANDS
-from tests.docs.argument_parsing import taken
+from tests.docs.argument_parsing import parse_arguments
 
 #: commands that are too simple to need an example
 WITHOUT_EXAMPLES = ("bevel-tui completion", "bevel-tui paths")
@@ -41,7 +41,7 @@ def test_examples_in_help_are_valid_command_lines(path: str) -> None:
         command, *arguments = shlex.split(command_line)
         while arguments and f"{command} {arguments[0]}" in COMMANDS:
             command += f" {arguments.pop(0)}"
-        taken(COMMANDS[command], click.Context(cli), arguments)
+        parse_arguments(COMMANDS[command], click.Context(cli), arguments)
 
 
 @pytest.mark.parametrize("path", [path for path in COMMANDS if path.count(" ") <= 1 and path not in WITHOUT_EXAMPLES])

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 import yaml
 
-from tests.cli.handoff_operators import Operator, Run, carry, operators
+from tests.cli.handoff_operators import Operator, Run, operators, transfer_bundle
 
 __all__ = ["operators"]
 pytestmark = pytest.mark.sandbox
@@ -51,14 +51,14 @@ def test_a_newcomer_with_a_cluster_of_its_own(
     bundle = tmp_path / "bundle.yaml"
     deadline = time.monotonic() + 60
     while not sent and time.monotonic() < deadline:
-        carry(bevel, preset, founder, newcomer, bundle, sent)
+        transfer_bundle(bevel, preset, founder, newcomer, bundle, sent)
     told = yaml.safe_load(bundle.read_text())["memory"]
     assert json.loads(told["updates.json"])[0]["signers"] == ["supplychain"]
     newcomer.start(preset, tmp_path / "newcomer")
     while (founder.runs or newcomer.runs) and time.monotonic() < deadline + 60:
         for sender, receiver in ((founder, newcomer), (newcomer, founder)):
             if receiver.runs and receiver.waits:
-                carry(bevel, preset, sender, receiver, bundle, sent)
+                transfer_bundle(bevel, preset, sender, receiver, bundle, sent)
         time.sleep(0.1)
     for operator in operators:
         assert operator.process is not None

@@ -10,23 +10,23 @@ import pytest
 from bevel_tui.cli.common.options import PlaceOrFormat
 from tests.cli.command_tree import COMMANDS
 from tests.cli.conftest import Run
-from tests.ui.pseudo import pseudo
+from tests.ui.pseudo import run_in_pseudo_terminal
 
 
 def test_long_output_goes_through_the_pager(tmp_path: Path) -> None:
-    with pseudo(tmp_path, "plan", "--preset", "besu-two-clusters", PAGER="sed s/^/paged:/") as person:
+    with run_in_pseudo_terminal(tmp_path, "plan", "--preset", "besu-two-clusters", PAGER="sed s/^/paged:/") as person:
         person.wait("paged:")
 
 
 def test_short_output_needs_no_pager(tmp_path: Path) -> None:
-    with pseudo(tmp_path, "help", "lease-held", PAGER="sed s/^/paged:/") as person:
+    with run_in_pseudo_terminal(tmp_path, "help", "lease-held", PAGER="sed s/^/paged:/") as person:
         person.wait("Error lease-held", "exit code 3")
         assert not person.said("paged:")
 
 
 def test_markdown_is_rendered_on_a_terminal_only(tmp_path: Path, bevel: Run) -> None:
     assert bevel("help", "wl-zero").stdout.startswith("# WL-ZERO: ")
-    with pseudo(tmp_path, "help", "wl-zero", NO_COLOR="1") as person:
+    with run_in_pseudo_terminal(tmp_path, "help", "wl-zero", NO_COLOR="1") as person:
         person.wait("WL-ZERO: ", "report this as")
         assert "# WL-ZERO" not in person.written
 

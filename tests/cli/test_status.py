@@ -51,7 +51,7 @@ def test_default_status_fits_in_an_80_by_24_terminal(tmp_path: Path) -> None:
 
 
 def test_status_shows_a_problem_and_exits_with_code_7(tmp_path: Path) -> None:
-    path = save_snapshot(recorded.image_gone(), tmp_path)
+    path = save_snapshot(recorded.with_missing_image(), tmp_path)
     result = run_status("--snapshot", path)
     assert result.exit_code == 7
     assert (
@@ -61,7 +61,7 @@ def test_status_shows_a_problem_and_exits_with_code_7(tmp_path: Path) -> None:
 
 
 def test_json_status_has_the_problem_count_and_the_states(tmp_path: Path) -> None:
-    path = save_snapshot(recorded.image_gone(), tmp_path)
+    path = save_snapshot(recorded.with_missing_image(), tmp_path)
     document = json.loads(run_status("--snapshot", path, "-o", "json").output)
     assert document["problems"] == 1
     assert document["network_states"] == {"besu-two-clusters": "degraded"}
@@ -69,14 +69,14 @@ def test_json_status_has_the_problem_count_and_the_states(tmp_path: Path) -> Non
 
 
 def test_status_reports_an_unreachable_cluster_and_exits_with_code_7(tmp_path: Path) -> None:
-    result = run_status("--snapshot", save_snapshot(recorded.cluster_dead(), tmp_path))
+    result = run_status("--snapshot", save_snapshot(recorded.with_unreachable_cluster(), tmp_path))
     assert result.exit_code == 7
     assert "connection refused" in result.output
 
 
 @pytest.mark.parametrize("command", ["status", "diagnose"])
 def test_unknown_ledger_is_not_reported_as_free_of_problems(tmp_path: Path, command: str) -> None:
-    path = save_snapshot(recorded.unasked(), tmp_path)
+    path = save_snapshot(recorded.before_first_query(), tmp_path)
     result = CliRunner().invoke(cli, [command, "--snapshot", path])
     assert "Unknown" in result.output and "No problem" not in result.output
 

@@ -1,5 +1,5 @@
 """The clusters in memory, which the tests of deployments define."""
 
-from tests.operations.deploy.conftest import world
+from tests.operations.deploy.conftest import harness
 
-__all__ = ["world"]
+__all__ = ["harness"]

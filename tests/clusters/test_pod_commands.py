@@ -13,16 +13,16 @@ from bevel_tui.platforms.common.pod_commands import PodCommand
 COMMAND = PodCommand(cluster="east", namespace="alpha", role="greeting", image="alpine", script="echo hello")
 
 
-async def test_a_user_without_the_rights_gets_their_names(world: Any) -> None:
-    world.clusters["east"].denied = {("create", "jobs")}
-    writes = world.writes()
-    access = ConnectedCluster("east", "east", Path("kubeconfig"), world.clusters["east"])
-    answer = await ClusterPods(world.network, {"east": access}).run(COMMAND)
+async def test_a_user_without_the_rights_gets_their_names(harness: Any) -> None:
+    harness.clusters["east"].denied = {("create", "jobs")}
+    writes = harness.writes()
+    access = ConnectedCluster("east", "east", Path("kubeconfig"), harness.clusters["east"])
+    answer = await ClusterPods(harness.network, {"east": access}).run(COMMAND)
     assert answer.problem.code == DENIED
     assert all(fact in answer.refused for fact in ("east", "alpha", "create jobs.batch"))
-    assert world.writes() == writes
+    assert harness.writes() == writes
 
 
-async def test_a_user_who_wants_no_pods_gets_none(world: Any) -> None:
-    answer = await ClusterPods(world.network, {}, "only this machine checks").run(COMMAND)
+async def test_a_user_who_wants_no_pods_gets_none(harness: Any) -> None:
+    answer = await ClusterPods(harness.network, {}, "only this machine checks").run(COMMAND)
     assert answer.refused == "only this machine checks"

@@ -6,7 +6,7 @@ from bevel_tui.clusters.nodes.node_states import NodeReader
 from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.network.services import list_services
 from bevel_tui.plan.build import build
-from tests.network.documents import FABRIC, change, network
+from tests.network.documents import FABRIC, build_network, with_values
 
 
 class NoClustersError(Exception):
@@ -14,8 +14,8 @@ class NoClustersError(Exception):
 
 
 def make_network(orderers):
-    return network(
-        change(
+    return build_network(
+        with_values(
             FABRIC,
             ("organizations.0.fabric", {"orderers": orderers, "peers": 1}),
             ("organizations.1.fabric", {"orderers": 0, "peers": 1}),

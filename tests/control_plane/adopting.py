@@ -20,13 +20,13 @@ from bevel_tui.network.model import Network
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.start import StartScreen
-from tests.control_plane.customer import Customer, facts
-from tests.control_plane.planes import Plane
+from tests.control_plane.customer import ControlPlaneUser, describe_network
+from tests.control_plane.planes import ControlPlane
 from tests.interop.adoption.operating import Operator
 
 
 @dataclass(frozen=True, kw_only=True)
-class Expected:
+class ExpectedAdoption:
     """`unknown`: fields that the clusters do not tell. `routes`: releases that the first deployment adds, because Bevel's
     charts lack them. `joins`: the organization that is added then, and `installs` some of its releases.
     `fails`: checks that the charts' network does not pass."""
@@ -39,14 +39,14 @@ class Expected:
     fails: Sequence[str] = ()
 
 
-async def adopt(somebody: Customer, planes: Sequence[Plane], expected: Expected) -> None:
+async def check_adoption(user: ControlPlaneUser, planes: Sequence[ControlPlane], expected: ExpectedAdoption) -> None:
     """Adopt a network, test it and manage it. Then add an organization to it, if one is expected,
     and deploy twice."""
     contexts = [plane.name for plane in planes]
-    found = await api.adopt(contexts, namespaces=expected.namespaces, kubeconfig=somebody.kubeconfig)
+    found = await api.adopt(contexts, namespaces=expected.namespaces, kubeconfig=user.kubeconfig)
     assert [path for path, _ in found.unknown] == list(expected.unknown), found.unknown
-    await _offered_elsewhere(somebody, found.network, expected.namespaces)
-    operator = Operator(somebody, found.network)
+    await _offered_elsewhere(user, found.network, expected.namespaces)
+    operator = Operator(user, found.network)
     operator.options = replace(operator.options, charts=os.environ.get("BEVEL_CHARTS"))
     assert {change.step.rpartition("/")[2] for change in await operator.diff()} == expected.routes
     if not expected.routes:
@@ -65,38 +65,38 @@ async def adopt(somebody: Customer, planes: Sequence[Plane], expected: Expected)
 
     if expected.joins is None:
         return
-    kept = await facts(somebody, expected.namespaces)
+    kept = await describe_network(user, expected.namespaces)
     document = operator.document
     document["organizations"].append(dict(expected.joins))
     operator.edit(document)
     applied = await operator.deploy(*expected.fails)
     assert set(applied.values()) == {"install"}, applied
     assert expected.installs <= applied.keys()
-    now = await facts(somebody, expected.namespaces)
+    now = await describe_network(user, expected.namespaces)
     assert {key: (was, now.get(key)) for key, was in kept.items() if now.get(key) != was} == {}
     assert await operator.diff() == []
     assert await operator.check() == []
     assert await operator.deploy(*expected.fails) == {}
 
 
-async def _offered_elsewhere(somebody: Customer, network: Network, namespaces: Sequence[str]) -> None:
+async def _offered_elsewhere(user: ControlPlaneUser, network: Network, namespaces: Sequence[str]) -> None:
     """`import --existing` and the wizard describe the same network."""
     running = [
         {"name": one.name, "org_status": "existing", "k8s": {"context": network.cluster(one.cluster).context}}
         for one in network.organizations
     ]
-    folder = Path(somebody.kubeconfig).parent
+    folder = Path(user.kubeconfig).parent
     file, preset = folder / "network.yaml", folder / "imported.yaml"
     file.write_text(yaml.safe_dump({"network": {"type": network.platform.type, "organizations": running}}))
 
     def describe() -> None:
         with click.Context(click.Command("import")):
-            describe_running(file, {}, None, preset, somebody.kubeconfig, force=True)
+            describe_running(file, {}, None, preset, user.kubeconfig, force=True)
 
     await asyncio.to_thread(describe)
     assert load(str(preset)) == network
 
-    setup = Setup(kubeconfig=somebody.kubeconfig)
+    setup = Setup(kubeconfig=user.kubeconfig)
     async with BevelApp(StartScreen(setup, clusters=True)).run_test(size=(120, 40)) as pilot:
         ways = pilot.app.screen.query_one(OptionList)
         await pilot.press("down")  # until a key is pressed, a refresh of the list moves the cursor to the top

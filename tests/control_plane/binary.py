@@ -7,7 +7,7 @@ from pathlib import Path
 from tests.tools import conda, gobuild
 
 VERSION = "1.34.3"
-HOW = "run `python -m tests.control_plane.binary` once (needs micromamba and Go 1.25 or newer) to enable it"
+INSTALL_HINT = "run `python -m tests.control_plane.binary` once (needs micromamba and Go 1.25 or newer) to enable it"
 
 
 def find() -> Path | None:
@@ -17,11 +17,11 @@ def find() -> Path | None:
 
 
 def _locate_etcd() -> Path:
-    return gobuild.cached(f"kubernetes-{VERSION}", "bin/etcd")
+    return gobuild.locate_in_cache(f"kubernetes-{VERSION}", "bin/etcd")
 
 
 if __name__ == "__main__":
-    gobuild.needs_go("the tests against real control planes")
+    gobuild.require_go("the tests against real control planes")
     if find() is None:
         conda.install(f"kubernetes-server={VERSION}", _locate_etcd().parents[1])
         gobuild.build(Path(__file__).parent / "etcd", _locate_etcd())

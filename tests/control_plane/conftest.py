@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 
 from tests.control_plane import binary, contract, planes
-from tests.control_plane.contract import Asker, Server
-from tests.control_plane.planes import Plane
-from tests.control_plane.playing import Player
+from tests.control_plane.contract import ApiRecorder, Server
+from tests.control_plane.planes import ControlPlane
+from tests.control_plane.playing import SimulatorProcess
 
 _ONE = "test_real_control_planes_are_built"
 
@@ -27,7 +27,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     items[:] = [item for item in items if item not in left_out]
     for item in items:
         if item.name == _ONE:
-            reason = f"{len(left_out)} tests need real control planes, which are not built: {binary.HOW}"
+            reason = f"{len(left_out)} tests need real control planes, which are not built: {binary.INSTALL_HINT}"
             item.add_marker(pytest.mark.skip(reason=reason))
 
 
@@ -38,8 +38,8 @@ def _needs_binary(item: pytest.Item) -> bool:
     return real or "control_plane" in item.fixturenames
 
 
-Start = Callable[..., list[Plane]]
-Play = Callable[..., Player]
+StartPlanes = Callable[..., list[ControlPlane]]
+StartSimulator = Callable[..., SimulatorProcess]
 
 
 @pytest.fixture(scope="session")
@@ -55,9 +55,9 @@ class Starter:
 
     def __init__(self, path: Path, factory: pytest.TempPathFactory, say: Callable[[str], None]) -> None:
         self.path, self.factory, self.say = path, factory, say
-        self.running: list[Plane] = []
+        self.running: list[ControlPlane] = []
 
-    def __call__(self, *names: str) -> list[Plane]:
+    def __call__(self, *names: str) -> list[ControlPlane]:
         began = time.monotonic()
         made = planes.start(self.path, self.factory.mktemp("planes"), names)
         self.running += made
@@ -72,48 +72,48 @@ class Starter:
 
 @pytest.fixture(scope="module")
 def start_planes(
-    control_plane: Path, tmp_path_factory: pytest.TempPathFactory, say: Callable[[str], None]
-) -> Iterator[Start]:
+    control_plane: Path, tmp_path_factory: pytest.TempPathFactory, print_uncaptured: Callable[[str], None]
+) -> Iterator[StartPlanes]:
     """``start_planes("east", "west")``: independent clusters of these names, ended with the module."""
-    starter = Starter(control_plane, tmp_path_factory, say)
+    starter = Starter(control_plane, tmp_path_factory, print_uncaptured)
     yield starter
     starter.stop()
 
 
 @pytest.fixture(scope="session")
 def shared_plane(
-    control_plane: Path, tmp_path_factory: pytest.TempPathFactory, say: Callable[[str], None]
-) -> Iterator[Plane]:
+    control_plane: Path, tmp_path_factory: pytest.TempPathFactory, print_uncaptured: Callable[[str], None]
+) -> Iterator[ControlPlane]:
     """One cluster for all tests that keep to a namespace of their own."""
-    starter = Starter(control_plane, tmp_path_factory, say)
+    starter = Starter(control_plane, tmp_path_factory, print_uncaptured)
     (plane,) = starter("east")
     yield plane
     starter.stop()
 
 
 @pytest.fixture(scope="module")
-def play() -> Iterator[Play]:
-    """``play(planes, domains=..., speed=..., vault=...)`` simulates their nodes and pods until the module ends."""
-    running: list[Player] = []
+def start_simulator() -> Iterator[StartSimulator]:
+    """``start_simulator(planes, domains=..., speed=..., vault=...)`` simulates their nodes and pods until the module ends."""
+    running: list[SimulatorProcess] = []
     numbers = itertools.count()
 
     def begin(
-        clusters: Sequence[Plane], *, domains: Sequence[str] = (), speed: float = 10.0, vault: int | None = None
-    ) -> Player:
+        clusters: Sequence[ControlPlane], *, domains: Sequence[str] = (), speed: float = 10.0, vault: int | None = None
+    ) -> SimulatorProcess:
         path = clusters[0].folder / f"simulator-{next(numbers)}.kubeconfig"
         kubeconfig = planes.write_kubeconfig(path, list(clusters), user="simulator")
         running.append(
-            Player(kubeconfig, [plane.name for plane in clusters], domains=domains, speed=speed, vault=vault)
+            SimulatorProcess(kubeconfig, [plane.name for plane in clusters], domains=domains, speed=speed, vault=vault)
         )
         return running[-1]
 
     yield begin
-    for player in running:
-        player.stop()
+    for simulator in running:
+        simulator.stop()
 
 
 @pytest.fixture(scope="session")
-def say(request: pytest.FixtureRequest) -> Callable[[str], None]:
+def print_uncaptured(request: pytest.FixtureRequest) -> Callable[[str], None]:
     """Print a line that is seen although pytest captures output."""
     manager = request.config.pluginmanager.getplugin("capturemanager")
 
@@ -134,7 +134,7 @@ def say(request: pytest.FixtureRequest) -> Callable[[str], None]:
 async def server(request: pytest.FixtureRequest) -> AsyncIterator[Server]:
     """Each API server in turn, with the users of `planes.USERS`."""
     if request.param == "real":
-        plane: Plane = request.getfixturevalue("shared_plane")
+        plane: ControlPlane = request.getfixturevalue("shared_plane")
         yield Server(plane.server, plane.ca.decode(), plane.tokens, plane.forget)
         return
     from bevel_tui.sandbox.apiserver import SimulatedCluster
@@ -149,10 +149,10 @@ _numbers = itertools.count()
 
 
 @pytest.fixture
-async def ask(server: Server) -> AsyncIterator[Asker]:
+async def api_recorder(server: Server) -> AsyncIterator[ApiRecorder]:
     """Sends requests and records the responses, which are compared with the recording after the test returns."""
     async with contract.session(server) as session:
-        asker = Asker(server, session, f"t{os.getpid()}-{next(_numbers)}")
+        asker = ApiRecorder(server, session, f"t{os.getpid()}-{next(_numbers)}")
         await asker.raw("POST", "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", planes.READERS)
         await asker.raw("POST", "/api/v1/namespaces", {"metadata": {"name": "{ns}"}})
         await asker.until("/api/v1/namespaces/{ns}/serviceaccounts/default", lambda status, _: status == 200)
@@ -165,7 +165,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> Iterator[None]:
     """A contract test that went well so far passes if its answers are the recorded ones."""
     result = yield
     asker = pyfuncitem.funcargs.get("ask")
-    if isinstance(asker, Asker):
+    if isinstance(asker, ApiRecorder):
         real = "real" in pyfuncitem.callspec.params.values()
-        contract.compare(pyfuncitem.originalname.removeprefix("test_"), asker.transcript, real=real)
+        contract.assert_matches_recording(pyfuncitem.originalname.removeprefix("test_"), asker.transcript, real=real)
     return result

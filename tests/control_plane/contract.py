@@ -1,6 +1,6 @@
 """The contract of the API servers: the same requests, and the answers that real Kubernetes gave to them.
 
-A contract test makes requests through `Asker`, which writes them down with what came back, without what differs from
+A contract test makes requests through `ApiRecorder`, which writes them down with what came back, without what differs from
 run to run (ids, versions, times). The transcript must be the recorded one, on the real API server and on the sandbox's
 alike. Recording is done from the real one only: ``BEVEL_TUI_RECORD=1 pytest tests/control_plane -k 'contract and real'``;
 the difference of ``answers/*.json`` is what is reviewed.
@@ -47,7 +47,7 @@ class Server:
     forget: Callable[[], None] = field(repr=False)
 
 
-class Asker:
+class ApiRecorder:
     """Sends requests, and records them with their responses. ``{ns}`` in paths and bodies is the test's namespace."""
 
     def __init__(self, server: Server, session: aiohttp.ClientSession, namespace: str) -> None:
@@ -168,7 +168,7 @@ def session(server: Server) -> aiohttp.ClientSession:
     return aiohttp.ClientSession(connector=aiohttp.TCPConnector(ssl=context, limit=0))
 
 
-def compare(name: str, transcript: list[dict[str, Any]], *, real: bool) -> None:
+def assert_matches_recording(name: str, transcript: list[dict[str, Any]], *, real: bool) -> None:
     """Assert that a transcript is the recorded one (or record it)."""
     path = ANSWERS / f"{name}.json"
     text = json.dumps(transcript, indent=1, ensure_ascii=False, sort_keys=True) + "\n"

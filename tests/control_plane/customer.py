@@ -17,8 +17,8 @@ from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.gateways.external_dns_annotations import OLD_ANNOTATION
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
-from tests.control_plane.planes import Plane, write_kubeconfig
-from tests.interop.adoption.installing import Person
+from tests.control_plane.planes import ControlPlane, write_kubeconfig
+from tests.interop.adoption.installing import HelmUser
 
 #: kind, namespace, name, and what must not change of it
 Facts = dict[tuple[str, str, str], Any]
@@ -28,7 +28,7 @@ Facts = dict[tuple[str, str, str], Any]
 _SERVER = ("https://yourkubernetes.com", "https://kubernetes.url")
 
 
-class Customer(Person):
+class ControlPlaneUser(HelmUser):
     """Clusters are shared between tests: a gateway that a cluster has is used again."""
 
     async def install(self, step: ReleaseStep, files: Mapping[str, bytes] | None = None) -> None:
@@ -78,7 +78,7 @@ def _filled(values: Any, known: Mapping[str, str]) -> Any:
 
 
 @asynccontextmanager
-async def customer(folder: Path, planes: Sequence[Plane]) -> AsyncIterator[Customer]:
+async def open_control_plane_user(folder: Path, planes: Sequence[ControlPlane]) -> AsyncIterator[ControlPlaneUser]:
     """Yield a user with a kubeconfig for these clusters, and delete the user's networks afterwards.
 
     The READMEs' networks cannot coexist, because they use the same gateway ports and StorageClass names.
@@ -87,7 +87,7 @@ async def customer(folder: Path, planes: Sequence[Plane]) -> AsyncIterator[Custo
     clients = {plane.name: await KubeClient.connect(plane.name, str(kubeconfig)) for plane in planes}
     box: Any = SimpleNamespace(clients=clients, kubeconfig=kubeconfig)
     try:
-        yield Customer(box, folder / "charts")
+        yield ControlPlaneUser(box, folder / "charts")
     finally:
         await asyncio.gather(*map(_emptied, clients.values()))
         for client in clients.values():
@@ -110,10 +110,10 @@ async def _emptied(client: KubeClient) -> None:
                 await asyncio.sleep(0.2)
 
 
-async def facts(somebody: Person, namespaces: Sequence[str]) -> Facts:
+async def describe_network(user: HelmUser, namespaces: Sequence[str]) -> Facts:
     """Names, ports and certificates of a network: its workloads, its Services with their ports, and its Secrets."""
     found: Facts = {}
-    for client in somebody.box.clients.values():
+    for client in user.box.clients.values():
         for namespace in namespaces:
             for kind in ("StatefulSet", "Deployment"):
                 for one in await client.list("apps/v1", kind, namespace):

@@ -58,7 +58,7 @@ _PR_SET_PDEATHSIG = 1
 _prctl = ctypes.CDLL(None).prctl if sys.platform == "linux" else None
 
 
-def free_port() -> int:
+def find_free_port() -> int:
     """A port nobody listens on now."""
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
@@ -76,7 +76,7 @@ def die_with_parent() -> None:
 
 
 @dataclass
-class Plane:
+class ControlPlane:
     """One control plane. `tokens` are bearer tokens by user; `ca` is PEM; `folder` holds keys, data and logs."""
 
     name: str
@@ -123,7 +123,7 @@ class Plane:
 
     def spawn_etcd(self) -> None:
         """Start the store."""
-        peer = free_port()
+        peer = find_free_port()
         self._spawn(
             "etcd",
             f"--data-dir={self.folder / 'etcd'}",
@@ -270,7 +270,7 @@ class Plane:
         return found
 
 
-def write_kubeconfig(path: Path, planes: Sequence[Plane], user: str = "admin") -> Path:
+def write_kubeconfig(path: Path, planes: Sequence[ControlPlane], user: str = "admin") -> Path:
     """A kubeconfig with one context per plane, mode 0600."""
     entries = [plane.entry(user) for plane in planes]
     document = {
@@ -284,9 +284,9 @@ def write_kubeconfig(path: Path, planes: Sequence[Plane], user: str = "admin") -
     return path
 
 
-def start(programs: Path, folder: Path, names: Iterable[str]) -> list[Plane]:
+def start(programs: Path, folder: Path, names: Iterable[str]) -> list[ControlPlane]:
     """Start control planes side by side and wait until all of them serve. Stops what was started when one fails."""
-    planes: list[Plane] = []
+    planes: list[ControlPlane] = []
     try:
         for name in names:
             planes.append(_furnish(programs, folder / name, name))
@@ -305,7 +305,7 @@ def start(programs: Path, folder: Path, names: Iterable[str]) -> list[Plane]:
     return planes
 
 
-def _furnish(programs: Path, folder: Path, name: str) -> Plane:
+def _furnish(programs: Path, folder: Path, name: str) -> ControlPlane:
     """Keys, tokens and policies of one cluster in a private folder."""
     folder.mkdir(mode=0o700, parents=True)
     authority = trustme.CA()
@@ -326,4 +326,4 @@ def _furnish(programs: Path, folder: Path, name: str) -> Plane:
     (folder / "audit.log").touch()
     ca = authority.cert_pem.bytes()
     (folder / "ca.crt").write_bytes(ca)
-    return Plane(name, folder, programs, free_port(), ca, tokens, etcd=free_port())
+    return ControlPlane(name, folder, programs, find_free_port(), ca, tokens, etcd=find_free_port())

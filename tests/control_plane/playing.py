@@ -33,7 +33,7 @@ from tests.control_plane.vault_scripts import run_vault_script
 ROOT = Path(__file__).parents[2]
 
 
-async def play(
+async def simulate_clusters(
     kubeconfig: Path, contexts: Sequence[str], domains: Sequence[str], speed: float, *, vault: int | None
 ) -> None:
     """Simulate these contexts until stdin is closed. With `vault`, pods use the real Vault at that port."""
@@ -66,7 +66,7 @@ async def play(
         await end.wait()
 
 
-class Player:
+class SimulatorProcess:
     """The simulator's process, which exits when its stdin is closed. `log` contains its errors."""
 
     def __init__(
@@ -124,7 +124,9 @@ def main() -> None:
     logging.getLogger("bevel_tui.sandbox").setLevel(logging.DEBUG)
     shrink_tls_buffers()
     reduce_garbage_collection()
-    asyncio.run(play(options.kubeconfig, options.contexts, options.domain, options.speed, vault=options.vault))
+    asyncio.run(
+        simulate_clusters(options.kubeconfig, options.contexts, options.domain, options.speed, vault=options.vault)
+    )
 
 
 if __name__ == "__main__":

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from typing import Any
 
 
-def until(condition: Callable[[], Any], seconds: float = 60.0) -> None:
+def wait_until(condition: Callable[[], Any], seconds: float = 60.0) -> None:
     """Wait until a condition is true. Raises AssertionError on timeout."""
     deadline = time.monotonic() + seconds
     while True:
@@ -20,7 +20,7 @@ def until(condition: Callable[[], Any], seconds: float = 60.0) -> None:
         time.sleep(0.05)
 
 
-def refused(request: Callable[[], None], status: int = 500) -> None:
+def wait_until_rejected(request: Callable[[], None], status: int = 500) -> None:
     """Wait until the API server rejects a request with this HTTP status or a higher one.
 
     Admission plugins learn about changes through watches, so a rejection can be delayed.
@@ -33,4 +33,4 @@ def refused(request: Callable[[], None], status: int = 500) -> None:
             return error.code >= status
         return False
 
-    until(is_refused)
+    wait_until(is_refused)

@@ -10,25 +10,25 @@ from pathlib import Path
 
 import pytest
 
-from tests.control_plane.adopting import Expected, adopt
-from tests.control_plane.customer import customer
-from tests.control_plane.planes import Plane
-from tests.control_plane.playing import Player
-from tests.interop.adoption.fabric import Readme
+from tests.control_plane.adopting import ExpectedAdoption, check_adoption
+from tests.control_plane.customer import open_control_plane_user
+from tests.control_plane.planes import ControlPlane
+from tests.control_plane.playing import SimulatorProcess
+from tests.interop.adoption.fabric import ReadmeInstaller
 
 
 @pytest.mark.repeated
 @pytest.mark.timeout(600)
 async def test_an_adopted_network_stays_and_grows(
-    start_planes: Callable[..., list[Plane]], play: Callable[..., Player], tmp_path: Path
+    start_planes: Callable[..., list[ControlPlane]], start_simulator: Callable[..., SimulatorProcess], tmp_path: Path
 ) -> None:
     planes = start_planes("east")
-    play(planes, speed=20.0)
-    async with customer(tmp_path, planes) as somebody:
-        await Readme(somebody, "2.2.2").deploy()
-        expected = Expected(
+    start_simulator(planes, speed=20.0)
+    async with open_control_plane_user(tmp_path, planes) as user:
+        await ReadmeInstaller(user, "2.2.2").deploy()
+        expected = ExpectedAdoption(
             namespaces=["supplychain-net", "carrier-net"],
             joins={"name": "broker", "cluster": "east"},
             installs=frozenset({"broker-ca", "peer0"}),
         )
-        await adopt(somebody, planes, expected)
+        await check_adoption(user, planes, expected)

@@ -8,29 +8,29 @@ from pathlib import Path
 
 import pytest
 
-from tests.control_plane.adopting import Expected, adopt
-from tests.control_plane.customer import Customer, customer
-from tests.control_plane.planes import Plane
-from tests.control_plane.playing import Player
-from tests.control_plane.vault_server import TOKEN, VaultServer, vault_server
+from tests.control_plane.adopting import ExpectedAdoption, check_adoption
+from tests.control_plane.customer import ControlPlaneUser, open_control_plane_user
+from tests.control_plane.planes import ControlPlane
+from tests.control_plane.playing import SimulatorProcess
+from tests.control_plane.vault_server import TOKEN, VaultServer, run_vault_server
 from tests.interop.adoption import besu, corda, corda_enterprise, indy, quorum
-from tests.interop.adoption.fabric import Readme
+from tests.interop.adoption.fabric import ReadmeInstaller
 from tests.vault_program import VAULT
 
 pytestmark = pytest.mark.repeated
 
-NETWORKS: dict[str, tuple[Callable[[Customer], Awaitable[None]], Expected]] = {
+NETWORKS: dict[str, tuple[Callable[[ControlPlaneUser], Awaitable[None]], ExpectedAdoption]] = {
     "besu": (
-        besu.two_clusters,
-        Expected(
+        besu.install_in_two_clusters,
+        ExpectedAdoption(
             namespaces=["supplychain-bes", "carrier-bes"],
             joins={"name": "broker", "cluster": "west"},
             installs=frozenset({"genesis", "member-broker-1"}),
         ),
     ),
     "quorum": (
-        quorum.two_clusters,
-        Expected(
+        quorum.install_in_two_clusters,
+        ExpectedAdoption(
             namespaces=["supplychain-quo", "carrier-quo"],
             unknown=["vault.token"],
             joins={"name": "broker", "cluster": "west"},
@@ -39,8 +39,8 @@ NETWORKS: dict[str, tuple[Callable[[Customer], Awaitable[None]], Expected]] = {
         ),
     ),
     "indy": (
-        indy.two_clusters,
-        Expected(
+        indy.install_in_two_clusters,
+        ExpectedAdoption(
             namespaces=["authority-ns", "university-ns"],
             unknown=["vault.token"],
             joins={"name": "store", "cluster": "west", "indy": {"endorser": True}},
@@ -48,8 +48,8 @@ NETWORKS: dict[str, tuple[Callable[[Customer], Awaitable[None]], Expected]] = {
         ),
     ),
     "corda": (
-        corda.two_clusters,
-        Expected(
+        corda.install_in_two_clusters,
+        ExpectedAdoption(
             namespaces=["supplychain-ns", "manufacturer-ns"],
             unknown=["vault.token"],
             routes=frozenset({"notary-p2p", "manufacturer-p2p"}),
@@ -58,8 +58,8 @@ NETWORKS: dict[str, tuple[Callable[[Customer], Awaitable[None]], Expected]] = {
         ),
     ),
     "corda-enterprise": (
-        corda_enterprise.two_clusters,
-        Expected(
+        corda_enterprise.install_in_two_clusters,
+        ExpectedAdoption(
             namespaces=["supplychain-ent", "manufacturer-ent"],
             unknown=["vault.token"],
             joins={"name": "broker", "cluster": "west"},
@@ -67,8 +67,8 @@ NETWORKS: dict[str, tuple[Callable[[Customer], Awaitable[None]], Expected]] = {
         ),
     ),
     "fabric-2.5": (
-        lambda somebody: Readme(somebody, carrier="west").deploy(),
-        Expected(
+        lambda user: ReadmeInstaller(user, carrier="west").deploy(),
+        ExpectedAdoption(
             namespaces=["supplychain-net", "carrier-net"],
             unknown=["vault.token"],
             joins={"name": "broker", "cluster": "west"},
@@ -84,17 +84,19 @@ def vault(tmp_path_factory: pytest.TempPathFactory) -> Iterator[VaultServer | No
     if VAULT is None or "BEVEL_CHARTS" not in os.environ:
         yield None
         return
-    with vault_server(VAULT, tmp_path_factory.mktemp("vault")) as server:
+    with run_vault_server(VAULT, tmp_path_factory.mktemp("vault")) as server:
         yield server
 
 
 @pytest.fixture(scope="module")
 def clusters(
-    start_planes: Callable[..., list[Plane]], play: Callable[..., Player], vault: VaultServer | None
-) -> list[Plane]:
+    start_planes: Callable[..., list[ControlPlane]],
+    start_simulator: Callable[..., SimulatorProcess],
+    vault: VaultServer | None,
+) -> list[ControlPlane]:
     """Two clusters for all networks."""
     planes = start_planes("east", "west")
-    play(
+    start_simulator(
         planes,
         domains=[f"{plane.name}.example.test" for plane in planes],
         speed=20.0,
@@ -106,14 +108,18 @@ def clusters(
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize("ledger", NETWORKS)
 async def test_an_adopted_network_stays_and_grows(
-    ledger: str, clusters: list[Plane], vault: VaultServer | None, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    ledger: str,
+    clusters: list[ControlPlane],
+    vault: VaultServer | None,
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setenv("VAULT_TOKEN", TOKEN)
     install, expected = NETWORKS[ledger]
-    async with customer(tmp_path, clusters) as somebody:
-        await install(somebody)
+    async with open_control_plane_user(tmp_path, clusters) as user:
+        await install(user)
         before = vault.roles() if vault else {}
-        await adopt(somebody, clusters, expected)
+        await check_adoption(user, clusters, expected)
         if vault and expected.unknown and expected.joins:
             after = vault.roles()
             assert len(before) >= 2, "both organizations keep their keys in Vault"

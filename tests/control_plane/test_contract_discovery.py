@@ -10,11 +10,11 @@ from bevel_tui.kubernetes_objects import kinds
 BROUGHT = ("getambassador.io", "helm.toolkit.fluxcd.io")
 
 
-async def test_the_kinds_that_we_use_are_served_where_we_look(ask: Any) -> None:
+async def test_the_kinds_that_we_use_are_served_where_we_look(api_recorder: Any) -> None:
     for group_version, table in kinds._GROUPS.items():
         if group_version.startswith(BROUGHT):
             continue
-        _, found = await ask.raw("GET", kinds.url_prefix(group_version))
+        _, found = await api_recorder.raw("GET", kinds.url_prefix(group_version))
         served = {(r["kind"], r["name"], r["namespaced"]) for r in found["resources"]}
         assert {(kind, r.plural, r.namespaced) for kind, r in table.items()} <= served
         names = {resource.plural for resource in table.values()}
@@ -22,27 +22,27 @@ async def test_the_kinds_that_we_use_are_served_where_we_look(ask: Any) -> None:
             if entry["name"].partition("/")[0] in names and entry["name"].partition("/")[2] in {"", "status", "log"}:
                 entry.pop("storageVersionHash", None)
                 entry.pop("categories", None)
-                ask.note(f"{group_version} {entry['name']}", entry)
+                api_recorder.note(f"{group_version} {entry['name']}", entry)
 
 
-async def test_the_list_of_groups(ask: Any) -> None:
-    _, core = await ask.raw("GET", "/api")
-    ask.note("core", {key: core[key] for key in ("kind", "versions")})
-    _, groups = await ask.raw("GET", "/apis")
+async def test_the_list_of_groups(api_recorder: Any) -> None:
+    _, core = await api_recorder.raw("GET", "/api")
+    api_recorder.note("core", {key: core[key] for key in ("kind", "versions")})
+    _, groups = await api_recorder.raw("GET", "/apis")
     wanted = {version.partition("/")[0] for version in kinds._GROUPS} - {"v1", *BROUGHT}
     for group in sorted(groups["groups"], key=lambda g: g["name"]):
         if group["name"] in wanted:
-            ask.note(group["name"], group["preferredVersion"])
+            api_recorder.note(group["name"], group["preferredVersion"])
     aggregated = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
-    _, found = await ask.raw("GET", "/apis", headers={"Accept": aggregated})
-    ask.note("aggregated", [found["kind"], found["apiVersion"]])
-    _, found = await ask.raw("GET", "/version")
-    ask.note("version", sorted(set(found) & {"major", "minor", "gitVersion", "platform"}))
+    _, found = await api_recorder.raw("GET", "/apis", headers={"Accept": aggregated})
+    api_recorder.note("aggregated", [found["kind"], found["apiVersion"]])
+    _, found = await api_recorder.raw("GET", "/version")
+    api_recorder.note("version", sorted(set(found) & {"major", "minor", "gitVersion", "platform"}))
 
 
-async def test_custom_kinds_come_and_go(ask: Any) -> None:
+async def test_custom_kinds_come_and_go(api_recorder: Any) -> None:
     crds = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
-    name = f"things.{ask.namespace}.example.com"
+    name = f"things.{api_recorder.namespace}.example.com"
     schema = {"type": "object", "properties": {"spec": {"type": "object", "required": ["size"], "properties": {
         "size": {"type": "integer", "minimum": 1}, "colour": {"type": "string", "default": "red"}}}}}  # fmt: skip
     body = {
@@ -53,9 +53,9 @@ async def test_custom_kinds_come_and_go(ask: Any) -> None:
         },
     }  # fmt: skip
     things = "/apis/{ns}.example.com/v1/namespaces/{ns}/things"
-    status, _ = await ask.raw("GET", things)
-    ask.note("before", status)
-    await ask("POST", crds, body)
+    status, _ = await api_recorder.raw("GET", things)
+    api_recorder.note("before", status)
+    await api_recorder("POST", crds, body)
 
     def established(_: int, found: Any) -> bool:
         return any(
@@ -63,25 +63,25 @@ async def test_custom_kinds_come_and_go(ask: Any) -> None:
             for c in found.get("status", {}).get("conditions") or ()
         )
 
-    await ask.until(f"{crds}/{name}", established)
-    await ask.until("/apis/{ns}.example.com/v1", lambda status, _: status == 200)
-    await ask.until(things, lambda status, _: status == 200)
+    await api_recorder.until(f"{crds}/{name}", established)
+    await api_recorder.until("/apis/{ns}.example.com/v1", lambda status, _: status == 200)
+    await api_recorder.until(things, lambda status, _: status == 200)
     thing: dict[str, Any] = {
         "apiVersion": "{ns}.example.com/v1",
         "kind": "Thing",
         "metadata": {"name": "a"},
         "spec": {"size": 1},
     }
-    await ask("POST", things, thing)
-    await ask("POST", things, {**thing, "metadata": {"name": "b"}, "spec": {"size": 0}})
-    await ask("POST", things, {**thing, "metadata": {"name": "b"}, "spec": {}})
-    await ask("POST", things, {**thing, "metadata": {"name": "b"}, "spec": {"size": "x"}})
-    await ask(
+    await api_recorder("POST", things, thing)
+    await api_recorder("POST", things, {**thing, "metadata": {"name": "b"}, "spec": {"size": 0}})
+    await api_recorder("POST", things, {**thing, "metadata": {"name": "b"}, "spec": {}})
+    await api_recorder("POST", things, {**thing, "metadata": {"name": "b"}, "spec": {"size": "x"}})
+    await api_recorder(
         "POST", things, {**thing, "metadata": {"name": "b"}, "spec": {"size": 1, "odd": 1}}, fieldValidation="Strict"
     )
-    await ask("PATCH", f"{things}/a", {"spec": {"size": 2}}, patch="merge")
-    await ask("PATCH", f"{things}/a", {"spec": {"size": 2}}, patch="strategic")
-    await ask("DELETE", f"{crds}/{name}", only="metadata.name")
-    await ask.gone(f"{crds}/{name}")
-    await ask.until(things, lambda status, _: status == 404)
-    ask.note("after", 404)
+    await api_recorder("PATCH", f"{things}/a", {"spec": {"size": 2}}, patch="merge")
+    await api_recorder("PATCH", f"{things}/a", {"spec": {"size": 2}}, patch="strategic")
+    await api_recorder("DELETE", f"{crds}/{name}", only="metadata.name")
+    await api_recorder.gone(f"{crds}/{name}")
+    await api_recorder.until(things, lambda status, _: status == 404)
+    api_recorder.note("after", 404)

@@ -10,7 +10,7 @@ import pytest
 from tests.clusters.helm.conftest import driver, east, namespace, west  # noqa: F401 - fixtures
 from tests.clusters.helm.driver_contract import *  # noqa: F403 - the tests
 from tests.clusters.helm.driver_contract import site  # noqa: F401 - a fixture
-from tests.control_plane.conftest import Play, Start
+from tests.control_plane.conftest import StartPlanes, StartSimulator
 from tests.control_plane.planes import write_kubeconfig
 
 # The marks of the imported tests do not apply here.
@@ -18,8 +18,8 @@ pytestmark: list[pytest.MarkDecorator] = []
 
 
 @pytest.fixture(scope="module")
-def sandbox_kubeconfig(start_planes: Start, play: Play) -> Iterator[Path]:
+def sandbox_kubeconfig(start_planes: StartPlanes, start_simulator: StartSimulator) -> Iterator[Path]:
     """Two real clusters in the place of the simulated ones; somebody plays their pods."""
     clusters = start_planes("east", "west")
-    play(clusters, speed=20.0)
+    start_simulator(clusters, speed=20.0)
     yield write_kubeconfig(clusters[0].folder / "kubeconfig", clusters)

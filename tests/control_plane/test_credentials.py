@@ -10,7 +10,7 @@ from pathlib import Path
 
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.steps import ObjectRef
-from tests.control_plane.planes import Plane, write_kubeconfig
+from tests.control_plane.planes import ControlPlane, write_kubeconfig
 
 PLUGIN = """#!/bin/sh
 echo x >> "{calls}"
@@ -19,7 +19,7 @@ printf '{{"apiVersion":"client.authentication.k8s.io/v1","kind":"ExecCredential"
 KINDS = (("v1", "ConfigMap"), ("v1", "Secret"), ("v1", "Service"), ("apps/v1", "StatefulSet"), ("batch/v1", "Job"))
 
 
-async def test_rotated_credentials(start_planes: Callable[..., list[Plane]], tmp_path: Path) -> None:
+async def test_rotated_credentials(start_planes: Callable[..., list[ControlPlane]], tmp_path: Path) -> None:
     (plane,) = start_planes("rotating")
     calls, token, plugin = tmp_path / "calls", tmp_path / "token", tmp_path / "plugin"
     plugin.write_text(PLUGIN.format(calls=calls, token=token))
@@ -68,7 +68,7 @@ async def test_rotated_credentials(start_planes: Callable[..., list[Plane]], tmp
     assert kubeconfig.stat().st_mtime_ns == before.st_mtime_ns
 
 
-def rotate(plane: Plane) -> None:
+def rotate(plane: ControlPlane) -> None:
     """The administrator's token is another one from the next start of the API server on."""
     path = plane.folder / "tokens.csv"
     rows = list(csv.reader(path.read_text().splitlines()))

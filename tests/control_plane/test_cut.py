@@ -15,10 +15,10 @@ from typing import Any
 
 import pytest
 
-from tests.faults.grounds import Ground, real
-from tests.faults.processes import Events, follow, helms, kill
-from tests.faults.seeds import Site
-from tests.faults.soak import SMALL, TINY, helm_program
+from tests.faults.grounds import TappedClusters, start_real_clusters
+from tests.faults.processes import Events, follow_events, kill, list_helm_processes
+from tests.faults.seeds import NetworkUnderTest
+from tests.faults.soak import SMALL, TINY, find_helm
 
 pytestmark = [
     pytest.mark.repeated,
@@ -28,9 +28,9 @@ pytestmark = [
 
 
 @pytest.fixture(scope="module")
-def ground(control_plane: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Ground]:
+def ground(control_plane: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[TappedClusters]:
     """Two clusters, each behind a tap."""
-    with real(SMALL, 100.0, tmp_path_factory.mktemp("clusters")) as found:
+    with start_real_clusters(SMALL, 100.0, tmp_path_factory.mktemp("clusters")) as found:
         yield found
 
 
@@ -78,11 +78,11 @@ def applied(events: Events) -> dict[str, str]:
 
 @pytest.mark.parametrize(("number", "driver"), [(1, "sdk"), (2, "program")])
 def test_killed_helm_is_reported_and_its_release_repaired(
-    ground: Ground, scratch: Path, number: int, driver: str
+    ground: TappedClusters, scratch: Path, number: int, driver: str
 ) -> None:
-    site = Site.tagged(replace(ground, preset=TINY), scratch, number)
+    site = NetworkUnderTest.tagged(replace(ground, preset=TINY), scratch, number)
     before = site.dump()
-    environ = {"BEVEL_TUI_HELM": "sdk" if driver == "sdk" else helm_program()}
+    environ = {"BEVEL_TUI_HELM": "sdk" if driver == "sdk" else find_helm()}
     step = f"east/alpha{site.tag}-bes/validator-1"
     killed: list[int] = []
     awaited = [finished(f"east/alpha{site.tag}-bes/{name}") for name in ("genesis", "ledger-policies")]
@@ -95,7 +95,7 @@ def test_killed_helm_is_reported_and_its_release_repaired(
 
     def kill_helms() -> None:
         """All of them: an idle process of the SDK looks like the one at work."""
-        killed.extend(helms(process.pid))
+        killed.extend(list_helm_processes(process.pid))
         for pid in killed:
             kill(pid)
 
@@ -103,7 +103,7 @@ def test_killed_helm_is_reported_and_its_release_repaired(
     os.kill(ground.player, signal.SIGUSR1)
     try:
         process = site.start(environ)
-        events = follow(process, is_in_hook, kill_helms)
+        events = follow_events(process, is_in_hook, kill_helms)
     finally:
         os.kill(ground.player, signal.SIGUSR2)
     assert killed
@@ -111,27 +111,27 @@ def test_killed_helm_is_reported_and_its_release_repaired(
     assert [name for name, outcome in outcomes(events).items() if outcome == "failed"] == [step]
     assert "Helm" in events[-1]["error"], events[-1]["error"]
     process = site.start(environ)
-    events = follow(process)
+    events = follow_events(process)
     assert applied(events) == {step: "repair"}, events[-1]
     assert process.returncode == 0
     site.sweep(before)
 
 
-def test_other_cluster_continues_while_one_is_unreachable(ground: Ground, scratch: Path) -> None:
-    site = Site(ground, ground.preset, scratch)
+def test_other_cluster_continues_while_one_is_unreachable(ground: TappedClusters, scratch: Path) -> None:
+    site = NetworkUnderTest(ground, ground.preset, scratch)
     tap = ground.taps["bevel-west"]
     process = site.start()
     steps = When(
         (started("east/alpha-bes/genesis"), tap.cut),
-        (finished("east/alpha-bes/validator-1"), tap.mend),
+        (finished("east/alpha-bes/validator-1"), tap.resume),
     )
-    events = follow(process, steps, lambda: None)
+    events = follow_events(process, steps, lambda: None)
     assert steps.left == []
     ended = outcomes(events)
     assert ended["east/alpha-bes/validator-1"] == "ok"
     assert process.returncode == 0, events[-1]
     process = site.start()
-    events = follow(process)
+    events = follow_events(process)
     assert process.returncode == 0, events[-1]
     assert applied(events) == {}
     assert {value["status"] for key, value in site.dump().items() if " release " in key} == {"deployed"}

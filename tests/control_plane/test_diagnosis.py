@@ -21,7 +21,7 @@ from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.steps import ObjectRef
 from tests.control_plane import binary
-from tests.control_plane.planes import Plane, write_kubeconfig
+from tests.control_plane.planes import ControlPlane, write_kubeconfig
 from tests.diagnosis import record
 
 pytestmark = [pytest.mark.timeout(150)]
@@ -126,7 +126,7 @@ ELSEWHERE = {("policy", "WH-DOWN"), *((f"{plural}.example.test", "CRD-NOTREADY")
 
 
 async def test_what_real_controllers_refuse_is_told(
-    start_planes: Callable[..., list[Plane]], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    start_planes: Callable[..., list[ControlPlane]], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     if not RECORD:  # whoever records waits as long as these are legal
         monkeypatch.setattr(ground, "_WEBHOOK_GRACE_SECONDS", 0.0)
@@ -179,7 +179,7 @@ def write(snapshot: Snapshot) -> None:
     crds, hooks = "CustomResourceDefinition", "ValidatingWebhookConfiguration"
     scenes = {name: code for name, (_, code) in SCENES.items() if name != "webhook"}
     for name, code in {**scenes, "webhook": "WH-DOWN", "default": "CRD-NOTREADY"}.items():
-        cut = record.cut(snapshot, "diagnosed", name)
+        cut = record.narrow_snapshot(snapshot, "diagnosed", name)
         (cluster,) = cut.clusters
         # what stands in the whole cluster belongs to one scene only
         left_out = {*({crds} if code != "CRD-NOTREADY" else ()), *({hooks} if code != "WH-DOWN" else ())}

@@ -18,9 +18,9 @@ from typing import Any
 
 import pytest
 
-from tests.control_plane.planes import Plane, write_kubeconfig
-from tests.control_plane.playing import Player
-from tests.control_plane.polling import refused, until
+from tests.control_plane.planes import ControlPlane, write_kubeconfig
+from tests.control_plane.playing import SimulatorProcess
+from tests.control_plane.polling import wait_until, wait_until_rejected
 from tests.faults.catalogue import fault
 
 ROOT = Path(__file__).parents[2]
@@ -35,7 +35,7 @@ pytestmark = [pytest.mark.repeated, pytest.mark.timeout(400)]
 class Site:
     """One real cluster with somebody who plays its pods, and the command line."""
 
-    def __init__(self, plane: Plane, folder: Path) -> None:
+    def __init__(self, plane: ControlPlane, folder: Path) -> None:
         self.plane = plane
         self.kubeconfig = str(write_kubeconfig(folder / "kubeconfig", [plane]))
 
@@ -99,10 +99,12 @@ class Site:
 
 @pytest.fixture(scope="module")
 def site(
-    start_planes: Callable[..., list[Plane]], play: Callable[..., Player], tmp_path_factory: pytest.TempPathFactory
+    start_planes: Callable[..., list[ControlPlane]],
+    start_simulator: Callable[..., SimulatorProcess],
+    tmp_path_factory: pytest.TempPathFactory,
 ) -> Iterator[Site]:
     planes = start_planes("bevel-east")
-    play(planes, speed=20.0)
+    start_simulator(planes, speed=20.0)
     yield Site(planes[0], tmp_path_factory.mktemp("site"))
 
 
@@ -127,7 +129,7 @@ def test_next_run_continues_after_a_refusal_of_kubernetes(site: Site) -> None:
             assert code in {1, 3, 4}, (refusal.__name__, code, told)
             assert all(word in told for word in words), (refusal.__name__, words, told)
     running = site.start("300s")
-    until(lambda: any(kind in {"release-applied", "step-waiting"} for kind in site.heard(running)))
+    wait_until(lambda: any(kind in {"release-applied", "step-waiting"} for kind in site.heard(running)))
     site.plane.stop("kube-apiserver")
     site.plane.spawn_apiserver()
     site.plane.wait_ready()
@@ -146,17 +148,17 @@ def _stuck(site: Site) -> Refusal:
     site.make(f"/api/v1/namespaces/{WHERE}/configmaps", held)
     site.plane.request("DELETE", f"/api/v1/namespaces/{WHERE}")
     # its controller says what holds it when it has tried to end it
-    until(lambda: "example.test/never" in json.dumps(site.plane.request("GET", f"/api/v1/namespaces/{WHERE}")))
+    wait_until(lambda: "example.test/never" in json.dumps(site.plane.request("GET", f"/api/v1/namespaces/{WHERE}")))
     yield (f"Namespace {WHERE} is being deleted", "example.test/never")
     site.make(f"/api/v1/namespaces/{WHERE}/configmaps/stuck", {"metadata": {"name": "stuck"}}, "PUT")
-    until(lambda: site.gone(f"/api/v1/namespaces/{WHERE}"))
+    wait_until(lambda: site.gone(f"/api/v1/namespaces/{WHERE}"))
 
 
 @contextlib.contextmanager
 def _full(site: Site) -> Refusal:
     """The alarm is what a store over its quota raises (etcd, "Space quota"): from then on it takes no write."""
     alarm(site.plane, "ACTIVATE")
-    refused(site.namespace)
+    wait_until_rejected(site.namespace)
     yield ("database space exceeded",)
     alarm(site.plane, "DEACTIVATE")
 
@@ -183,7 +185,7 @@ def _hooked(site: Site) -> Refusal:
     pod = {"metadata": {"labels": {"a": "b"}}, "spec": {"containers": [{"name": "c", "image": "i"}]}}
     spec = {"selector": {"matchLabels": {"a": "b"}}, "serviceName": "probe", "template": pod}
     probe = {"metadata": {"name": "probe"}, "spec": spec}
-    refused(lambda: site.make(f"/apis/apps/v1/namespaces/{WHERE}/statefulsets?dryRun=All", probe))
+    wait_until_rejected(lambda: site.make(f"/apis/apps/v1/namespaces/{WHERE}/statefulsets?dryRun=All", probe))
     yield ("policy.example.test",)
     site.plane.request("DELETE", f"{path}/policy")
 
@@ -194,7 +196,7 @@ def _quoted(site: Site) -> Refusal:
     with contextlib.suppress(urllib.error.HTTPError):
         site.namespace()
     site.make(path, {"metadata": {"name": "tight"}, "spec": {"hard": {"pods": "0"}}})
-    until(lambda: site.plane.request("GET", f"{path}/tight")["status"].get("hard"))
+    wait_until(lambda: site.plane.request("GET", f"{path}/tight")["status"].get("hard"))
     yield ("tight", "QUOTA")
     site.plane.request("DELETE", f"{path}/tight")
 
@@ -206,12 +208,12 @@ def _ranged(site: Site) -> Refusal:
     limits = {"limits": [{"type": "Pod", "min": {"memory": "64Gi"}}]}
     site.make(path, {"metadata": {"name": "small"}, "spec": limits})
     probe = {"metadata": {"name": "probe"}, "spec": {"containers": [{"name": "c", "image": "i"}]}}
-    refused(lambda: site.make(f"/api/v1/namespaces/{WHERE}/pods?dryRun=All", probe), 403)
+    wait_until_rejected(lambda: site.make(f"/api/v1/namespaces/{WHERE}/pods?dryRun=All", probe), 403)
     yield ("LIMIT", f"a LimitRange in namespace {WHERE}")
     site.plane.request("DELETE", f"{path}/small")
 
 
-def alarm(plane: Plane, action: str) -> None:
+def alarm(plane: ControlPlane, action: str) -> None:
     """Raise or end a store's alarm for want of space."""
     body = json.dumps({"action": action, "alarm": "NOSPACE", "memberID": 0}).encode()
     with urllib.request.urlopen(f"http://127.0.0.1:{plane.etcd}/v3/maintenance/alarm", data=body, timeout=10):

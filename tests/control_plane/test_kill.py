@@ -15,8 +15,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.faults.grounds import Ground, real
-from tests.faults.soak import SMALL, TINY, one_by_one, side_by_side
+from tests.faults.grounds import TappedClusters, start_real_clusters
+from tests.faults.soak import SMALL, TINY, run_seeds_in_parallel, run_seeds_serially
 
 pytestmark = pytest.mark.repeated
 
@@ -27,26 +27,30 @@ LANES = 2
 
 
 @pytest.fixture(scope="module")
-def grounds(control_plane: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Ground]]:
+def grounds(control_plane: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[TappedClusters]]:
     """Clusters that are alike, each behind a tap of its own."""
     with contextlib.ExitStack() as stack:
         # from this thread: control planes end with the thread that has started them
-        yield [stack.enter_context(real(TINY, 100.0, tmp_path_factory.mktemp("lane"))) for _ in range(LANES)]
+        yield [
+            stack.enter_context(start_real_clusters(TINY, 100.0, tmp_path_factory.mktemp("lane"))) for _ in range(LANES)
+        ]
 
 
 @pytest.fixture(scope="module")
-def wide(control_plane: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Ground]:
+def wide(control_plane: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[TappedClusters]:
     """Two clusters for one network."""
-    with real(SMALL, 100.0, tmp_path_factory.mktemp("wide")) as ground:
-        yield ground
+    with start_real_clusters(SMALL, 100.0, tmp_path_factory.mktemp("wide")) as clusters:
+        yield clusters
 
 
 @pytest.mark.timeout(1800)
-def test_next_run_completes_after_a_random_interruption(grounds: list[Ground], wide: Ground, tmp_path: Path) -> None:
+def test_next_run_completes_after_a_random_interruption(
+    grounds: list[TappedClusters], wide: TappedClusters, tmp_path: Path
+) -> None:
     narrow = SEEDS - WIDE
     with ThreadPoolExecutor(1) as pool:
-        others = pool.submit(lambda: list(one_by_one(wide, range(narrow, SEEDS), tmp_path / "scratch")))
-        seeds = [*side_by_side(grounds, range(narrow), tmp_path / "seeds"), *others.result()]
+        others = pool.submit(lambda: list(run_seeds_serially(wide, range(narrow, SEEDS), tmp_path / "scratch")))
+        seeds = [*run_seeds_in_parallel(grounds, range(narrow), tmp_path / "seeds"), *others.result()]
     assert [f"seed {seed.seed}: {problem}" for seed in seeds for problem in seed.problems] == []
     assert len(seeds) == SEEDS
     assert sum(seed.destroyed for seed in seeds) >= WIDE

@@ -17,7 +17,7 @@ import pytest
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from tests.control_plane import binary
-from tests.control_plane.planes import Plane, write_kubeconfig
+from tests.control_plane.planes import ControlPlane, write_kubeconfig
 
 ROOT = Path(__file__).parents[2]
 STARTER = """
@@ -35,7 +35,7 @@ def test_real_control_planes_are_built(control_plane: Path) -> None:
 
 
 @pytest.mark.repeated
-async def test_two_clusters_are_two(start_planes: Callable[..., list[Plane]], tmp_path: Path) -> None:
+async def test_two_clusters_are_two(start_planes: Callable[..., list[ControlPlane]], tmp_path: Path) -> None:
     east, west = start_planes("east", "west")
     kubeconfig = write_kubeconfig(tmp_path / "kubeconfig", [east, west])
     assert stat.S_IMODE(kubeconfig.stat().st_mode) == 0o600
@@ -51,11 +51,13 @@ async def test_two_clusters_are_two(start_planes: Callable[..., list[Plane]], tm
         with pytest.raises(ApiError, match="forbidden"):
             await client.create(space)
     with pytest.raises(urllib.error.HTTPError):
-        Plane.request(Plane("x", east.folder, east.programs, west.port, west.ca, east.tokens), "GET", "/version")
+        ControlPlane.request(
+            ControlPlane("x", east.folder, east.programs, west.port, west.ca, east.tokens), "GET", "/version"
+        )
 
 
 @pytest.mark.repeated
-async def test_an_api_server_comes_back_with_all_it_held(start_planes: Callable[..., list[Plane]]) -> None:
+async def test_an_api_server_comes_back_with_all_it_held(start_planes: Callable[..., list[ControlPlane]]) -> None:
     (plane,) = start_planes("again")
     plane.request("POST", "/api/v1/namespaces", {"metadata": {"name": "kept"}})
     plane.stop("kube-apiserver")

@@ -21,8 +21,8 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.records.steps import ReleaseStep
 from tests import preloaded
-from tests.control_plane.planes import Plane, write_kubeconfig
-from tests.control_plane.playing import Player
+from tests.control_plane.planes import ControlPlane, write_kubeconfig
+from tests.control_plane.playing import SimulatorProcess
 from tests.marks import repeat_except
 
 ROOT = Path(__file__).parents[2]
@@ -56,11 +56,11 @@ def events(result: subprocess.CompletedProcess[str]) -> list[dict[str, Any]]:
     return [json.loads(line) for line in result.stdout.splitlines()]
 
 
-def told(result: subprocess.CompletedProcess[str], player: Player) -> str:
+def told(result: subprocess.CompletedProcess[str], simulator: SimulatorProcess) -> str:
     """What a failure leaves behind that explains it."""
     steps = [e for e in events(result) if e["type"] in {"step-failed", "run-finished", "finding"}]
     quiet = [{k: v for k, v in e.items() if k != "endpoints"} for e in steps[-12:]]
-    return "\n".join(json.dumps(e)[:800] for e in quiet) + result.stderr[-1500:] + player.log.read_text()[-1500:]
+    return "\n".join(json.dumps(e)[:800] for e in quiet) + result.stderr[-1500:] + simulator.log.read_text()[-1500:]
 
 
 def list_fields(value: Any, path: str) -> Iterator[str]:
@@ -111,13 +111,13 @@ BEVEL_CHARTS = [
 def test_a_preset_deploys_is_reachable_and_stays_as_it_is(
     preset: str,
     charts: str,
-    start_planes: Callable[..., list[Plane]],
-    play: Callable[..., Player],
+    start_planes: Callable[..., list[ControlPlane]],
+    start_simulator: Callable[..., SimulatorProcess],
     tmp_path: Path,
 ) -> None:
     network = load(preset)
     clusters = start_planes(*dict.fromkeys(cluster.context for cluster in network.clusters))
-    player = play(clusters, domains=[c.domain for c in network.clusters if c.domain], speed=SPEED)
+    simulator = start_simulator(clusters, domains=[c.domain for c in network.clusters if c.domain], speed=SPEED)
     try:
         kubeconfig = str(write_kubeconfig(tmp_path / "kubeconfig", clusters))
         common = ["--preset", preset, "--kubeconfig", kubeconfig]
@@ -125,20 +125,20 @@ def test_a_preset_deploys_is_reachable_and_stays_as_it_is(
             common += ["--charts", os.environ["BEVEL_CHARTS"]]
 
         first = bevel(*common, "--yes", "-o", "jsonl", "--timeout", BUDGET)
-        assert first.returncode == 0, told(first, player)
+        assert first.returncode == 0, told(first, simulator)
         found = events(first)
         checks = [e["result"]["status"] for e in found if e["type"] == "check-done"]
-        assert set(checks) <= {"ok", "skipped"}, told(first, player)
+        assert set(checks) <= {"ok", "skipped"}, told(first, simulator)
         assert "ok" in checks or network.gateway.type == "none", "a network behind gateways answers from outside"
         assert found[0]["simulated"] == [cluster.name for cluster in network.clusters]
 
         before = [plane.mutations() for plane in clusters]
         assert all(before), "requests are counted"
         again = bevel(*common, "--yes", "-o", "jsonl", "--timeout", BUDGET)
-        assert again.returncode == 0, told(again, player)
+        assert again.returncode == 0, told(again, simulator)
         changed = [dict(plane.mutations() - was) for plane, was in zip(clusters, before, strict=True)]
         assert not any(changed), changed
     finally:
-        player.stop()
+        simulator.stop()
         for plane in clusters:
             plane.stop()

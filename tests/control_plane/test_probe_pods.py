@@ -16,7 +16,7 @@ from bevel_tui.network.load import load
 from bevel_tui.reachability.probe_pod.job import job
 from bevel_tui.reachability.probe_pod.script import HostProbe
 from bevel_tui.records.steps import ObjectRef
-from tests.control_plane.planes import Plane, write_kubeconfig
+from tests.control_plane.planes import ControlPlane, write_kubeconfig
 
 ASKED = (HostProbe("192.0.2.1", (("tcp", 443),)), HostProbe("nobody.east.test"))
 RESTRICTED = {"pod-security.kubernetes.io/enforce": "restricted"}
@@ -40,10 +40,10 @@ async def left(client: KubeClient, name: str) -> list[str]:
 
 @pytest.mark.timeout(300)
 async def test_pods_look_where_pod_security_is_restricted_and_nothing_stays(
-    start_planes: Callable[..., list[Plane]], play: Callable[..., Any], tmp_path: Path
+    start_planes: Callable[..., list[ControlPlane]], start_simulator: Callable[..., Any], tmp_path: Path
 ) -> None:
-    planes: Sequence[Plane] = start_planes("east")
-    play(planes, domains=("east.test",), speed=20.0)
+    planes: Sequence[ControlPlane] = start_planes("east")
+    start_simulator(planes, domains=("east.test",), speed=20.0)
     kubeconfig = write_kubeconfig(tmp_path / "kubeconfig", list(planes), user="admin")
     network = load("besu-one-cluster")
     async with await KubeClient.connect(planes[0].name, str(kubeconfig)) as client:

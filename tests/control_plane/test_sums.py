@@ -9,7 +9,7 @@ from typing import Any
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.operations.deploy.install import aggregated_roles as sums
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
-from tests.control_plane.planes import Plane, write_kubeconfig
+from tests.control_plane.planes import ControlPlane, write_kubeconfig
 
 RBAC = "rbac.authorization.k8s.io/v1"
 SUM = ObjectRef(RBAC, "ClusterRole", "sum-of-parts")
@@ -34,7 +34,7 @@ async def filled(client: KubeClient) -> None:
                 return
 
 
-async def test_aggregated_role_is_restored_and_finally_removed(shared_plane: Plane, tmp_path: Path) -> None:
+async def test_aggregated_role_is_restored_and_finally_removed(shared_plane: ControlPlane, tmp_path: Path) -> None:
     kubeconfig = write_kubeconfig(tmp_path / "kubeconfig", [shared_plane])
     aggregate = {"clusterRoleSelectors": [{"matchLabels": {"sum-of": "parts"}}]}
     async with await KubeClient.connect(shared_plane.name, str(kubeconfig)) as client:

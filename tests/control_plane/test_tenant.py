@@ -13,9 +13,9 @@ from typing import Any
 import pytest
 import yaml
 
-from tests.control_plane.planes import Plane, write_kubeconfig
-from tests.control_plane.playing import Player
-from tests.control_plane.polling import refused
+from tests.control_plane.planes import ControlPlane, write_kubeconfig
+from tests.control_plane.playing import SimulatorProcess
+from tests.control_plane.polling import wait_until_rejected
 from tests.offline.attempts import guard_environment
 
 RBAC = "/apis/rbac.authorization.k8s.io/v1"
@@ -32,7 +32,7 @@ PRESET: dict[str, Any] = {
 }
 
 
-def apply_roles(plane: Plane, manifests: str) -> None:
+def apply_roles(plane: ControlPlane, manifests: str) -> None:
     """Do what the administrator does, and let the team read the description of the simulation."""
     for obj in yaml.safe_load_all(manifests):
         if obj["kind"] == "Namespace":
@@ -46,7 +46,7 @@ def apply_roles(plane: Plane, manifests: str) -> None:
     plane.request("POST", f"{RBAC}/namespaces/kube-system/rolebindings", {"metadata": {"name": "a"}, **binding})
 
 
-def require_label(plane: Plane) -> None:
+def require_label(plane: ControlPlane) -> None:
     rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods"]}
     check = {
         "expression": "has(object.metadata.labels) && 'team' in object.metadata.labels",
@@ -57,15 +57,15 @@ def require_label(plane: Plane) -> None:
     binding = {"metadata": {"name": "owner"}, "spec": {"policyName": "owner", "validationActions": ["Deny"]}}
     plane.request("POST", f"{POLICIES}/validatingadmissionpolicybindings", binding)
     probe = {"metadata": {"name": "probe"}, "spec": {"containers": [{"name": "c", "image": "i"}]}}
-    refused(lambda: plane.request("POST", "/api/v1/namespaces/default/pods?dryRun=All", probe), 422)
+    wait_until_rejected(lambda: plane.request("POST", "/api/v1/namespaces/default/pods?dryRun=All", probe), 422)
 
 
 @pytest.mark.repeated
 def test_a_team_needs_no_cluster_wide_right(
-    start_planes: Callable[..., list[Plane]], play: Callable[..., Player], tmp_path: Path
+    start_planes: Callable[..., list[ControlPlane]], start_simulator: Callable[..., SimulatorProcess], tmp_path: Path
 ) -> None:
     (plane,) = start_planes("east")
-    player = play([plane], domains=[], speed=20.0)
+    simulator = start_simulator([plane], domains=[], speed=20.0)
     preset = tmp_path / "team.yaml"
     common = ["--preset", str(preset), "--kubeconfig", str(write_kubeconfig(tmp_path / "team", [plane], "deployer"))]
     charts = ["--charts", os.environ["BEVEL_CHARTS"]] if os.environ.get("BEVEL_CHARTS") else []
@@ -92,4 +92,4 @@ def test_a_team_needs_no_cluster_wide_right(
         assert not plane.request("GET", "/apis/apps/v1/namespaces/one-bes/statefulsets")["items"]
         assert not plane.request("GET", "/api/v1/namespaces/one-bes/persistentvolumeclaims")["items"]
     finally:
-        player.stop()
+        simulator.stop()

@@ -13,7 +13,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from tests.control_plane.planes import die_with_parent, free_port
+from tests.control_plane.planes import die_with_parent, find_free_port
 
 #: the root token, as `Person.root_token` writes it into the namespaces
 TOKEN = "t"
@@ -23,7 +23,7 @@ class VaultServer:
     """One server on loopback, at `port`."""
 
     def __init__(self, program: str, folder: Path) -> None:
-        self.port = free_port()
+        self.port = find_free_port()
         where = f"127.0.0.1:{self.port}"
         options = ("-dev", "-dev-no-store-token", f"-dev-root-token-id={TOKEN}", f"-dev-listen-address={where}")
         with (folder / "vault.log").open("wb") as log:
@@ -59,7 +59,7 @@ class VaultServer:
 
 
 @contextlib.contextmanager
-def vault_server(program: str, folder: Path) -> Iterator[VaultServer]:
+def run_vault_server(program: str, folder: Path) -> Iterator[VaultServer]:
     """A server that is ready."""
     server = VaultServer(program, folder)
     try:

@@ -1,6 +1,6 @@
 """Faults that are made in a deployed network, as people make them: with kubectl, by hand.
 
-The lines know nothing of the diagnosis. `play` makes one, asks what is wrong, runs the command that is proposed, and asks
+The lines know nothing of the diagnosis. `inject_and_repair` makes one, asks what is wrong, runs the command that is proposed, and asks
 again. The network is preset fabric-one-cluster, on simulated API servers or on real ones whose pods are played.
 
 Some causes lie outside of the cluster: a registry's CA that the nodes do not have, a disk, a database. They are played as
@@ -39,7 +39,7 @@ TOLD, MENDED, LOOK = 75.0, 75.0, 1.0
 Grade = Literal["exact", "rough", "missed"]
 
 
-class Broken(NamedTuple):
+class ManualFault(NamedTuple):
     """`lines` are run by a shell, where `k` is kubectl in the organization's namespace. `cause` is what anybody would have
     to name (a pattern), `about` the object that ``kubectl describe`` is asked for.
 
@@ -149,88 +149,88 @@ def _says(*lines: str) -> tuple[FaultEffect, str]:
 
 _PATCH = 'k patch {} --type=json -p \'[{{"op":"replace","path":"{}","value":{}}}]\''
 
-BROKEN: tuple[Broken, ...] = (
-    Broken(
+MANUAL_FAULTS: tuple[ManualFault, ...] = (
+    ManualFault(
         "tls-ends-at-the-gateway",
         "k annotate ingress peer0 ingress.kubernetes.io/ssl-passthrough-",
         r"ssl-passthrough",
         "ingress/peer0",
     ),
-    Broken(
+    ManualFault(
         "tls-ends-at-another-gateway",
         "k annotate ingress orderer2 ingress.kubernetes.io/ssl-passthrough-",
         r"ssl-passthrough",
         "ingress/orderer2",
         typed="GW-ROUTE",
     ),
-    Broken(
+    ManualFault(
         "route-to-another-orderer",
         _PATCH.format("ingress orderer1", "/spec/rules/0/http/paths/0/backend/service/name", '"orderer9"'),
         r"orderer1.*(?:changed.*backend|orderer9)",
         "ingress/orderer1",
     ),
-    Broken(
+    ManualFault(
         "route-of-another-class",
         _PATCH.format("ingress peer0", "/spec/ingressClassName", '"nginx"'),
         r"class.*nginx",
         "ingress/peer0",
     ),
-    Broken("route-deleted", "k delete ingress orderer2", r"Ingress orderer2 is missing", "ingress/orderer2"),
-    Broken(
+    ManualFault("route-deleted", "k delete ingress orderer2", r"Ingress orderer2 is missing", "ingress/orderer2"),
+    ManualFault(
         "service-of-other-pods",
         _PATCH.format("service orderer1", "/spec/selector", '{"app":"orderer"}'),
         r"orderer1.*(?:selects? no|does not select any) pod|selector.app: orderer1 -> orderer",
         "service/orderer1",
     ),
-    Broken(
+    ManualFault(
         "peer-scaled-to-nothing",
         "k scale statefulset fabric-peernode-peer0 --replicas=0",
         r"peer0.*(?:scaled to 0|replicas)",
         "statefulset/fabric-peernode-peer0",
         typed="WL-ZERO",
     ),
-    Broken(
+    ManualFault(
         "orderers-cut-off",
         _applied(_POLICY),
         r"only-ours",
         "networkpolicy/only-ours",
         by_owner="k delete networkpolicy only-ours",
     ),
-    Broken(
+    ManualFault(
         "nodes-cordoned",
         "kubectl cordon bevel-east-node-1 bevel-east-node-2 bevel-east-node-3; k delete pod fabric-peernode-peer0-0 --wait=false",
         r"cordoned|unschedulable",
         "pod/fabric-peernode-peer0-0",
         by_owner=f"kubectl uncordon {_NODES}",
     ),
-    Broken(
+    ManualFault(
         "quota-of-no-pods",
         f"{_applied(_QUOTA)}\nk delete pod fabric-peernode-peer0-0 --wait=false",
         r"quota",
         "statefulset/fabric-peernode-peer0",
     ),
-    Broken(
+    ManualFault(
         "host-taken-by-an-older-route",
         _TAKEN,
         r"old-orderer",
         "ingress/orderer1",
         by_owner="kubectl -n default delete ingress old-orderer",
     ),
-    Broken("job-suspended", _applied(_JOB), r"Job backup is suspended", "job/backup"),
-    Broken(
+    ManualFault("job-suspended", _applied(_JOB), r"Job backup is suspended", "job/backup"),
+    ManualFault(
         "chaincode-scaled-to-nothing",
         _applied(_CHAINCODE),
         r"assets.*(?:scaled to 0|0 replicas|0 desired)",
         "deployment/assets",
     ),
-    Broken(
+    ManualFault(
         "webhook-of-removed-software",
         f"{_applied(_HOOK)}\nk delete pod fabric-peernode-peer0-0 --wait=false",
         r"check\.left\.example",
         "statefulset/fabric-peernode-peer0",
         by_owner="kubectl delete validatingwebhookconfiguration left-behind",
     ),
-    Broken(
+    ManualFault(
         "namespace-restricts-pods",
         "kubectl label namespace supplychain-net pod-security.kubernetes.io/enforce=restricted --overwrite; k "
         "delete pod fabric-orderernode-orderer3-0 --wait=false",
@@ -238,13 +238,13 @@ BROKEN: tuple[Broken, ...] = (
         "statefulset/fabric-orderernode-orderer3",
     ),
     # ---- volumes
-    Broken(
+    ManualFault(
         "claim-deleted-while-its-pod-waits",
         f"{_ARCHIVE}; kubectl cordon {_NODES}; k delete pod archive-0; k delete pvc data-archive-0; kubectl uncordon {_NODES}",
         r"claim data-archive-0, which does not exist",
         "pod/archive-0",
     ),
-    Broken(
+    ManualFault(
         "volume-kept-for-a-deleted-claim",
         "\n".join(
             (
@@ -260,7 +260,7 @@ BROKEN: tuple[Broken, ...] = (
         r"reserved for an earlier claim",
         "pvc/papers",
     ),
-    Broken(
+    ManualFault(
         "volume-held-by-a-copy",
         f"{_ARCHIVE}; k scale statefulset archive --replicas=0; k wait --for=delete pod/archive-0 "
         f"--timeout=120s\n{_applied(_COPY)}\nk wait --for=condition=Ready pod/copy --timeout=120s; node=$(k get "
@@ -270,7 +270,7 @@ BROKEN: tuple[Broken, ...] = (
         r"pod copy is using it on another Kubernetes node",
         "pod/archive-0",
     ),
-    Broken(
+    ManualFault(
         "volume-full",
         _AGAIN,
         r"volume is full",
@@ -282,34 +282,34 @@ BROKEN: tuple[Broken, ...] = (
         lasts=True,
     ),
     # ---- what is refused
-    Broken(
+    ManualFault(
         "priority-class-missing",
         f"""{_ARCHIVE}; k patch statefulset archive -p '{{"spec":{{"template":{{"spec":{{"priorityClassName":"ledger"}}}}}}}}'""",
         r"PriorityClass ledger",
         "statefulset/archive",
     ),
-    Broken(
+    ManualFault(
         "openshift-constraint",
         "k delete pod fabric-peernode-peer0-0 --wait=false",
         r"security context constraint",
         "statefulset/fabric-peernode-peer0",
         fault="security-constraint:supplychain-net",
     ),
-    Broken(
+    ManualFault(
         "policy-without-names",
         f"{_applied(_WITHIN)}\nk delete pod fabric-orderernode-orderer3-0 --wait=false",
         r"within-the-organization.*DNS",
         "networkpolicy/within-the-organization",
     ),
     # ---- Helm
-    Broken("release-uninstalled", "helm -n supplychain-net uninstall peer0-allchannel", r"not installed", "job"),
-    Broken(
+    ManualFault("release-uninstalled", "helm -n supplychain-net uninstall peer0-allchannel", r"not installed", "job"),
+    ManualFault(
         "helm-timed-out",
         _WAITS.format("helm -n supplychain-net rollback orderer3 1 --wait --timeout 1s"),
         r"orderer3 has failed",
         "statefulset/fabric-orderernode-orderer3",
     ),
-    Broken(
+    ManualFault(
         "helm-killed",
         _WAITS.format("helm -n supplychain-net rollback orderer3 1 --wait --timeout 60s & sleep 3; kill -9 $!"),
         r"orderer3 has been pending",
@@ -317,7 +317,7 @@ BROKEN: tuple[Broken, ...] = (
         later=700.0,
     ),
     # ---- pods that their nodes have ended, and Jobs that do not end
-    Broken(
+    ManualFault(
         "pod-evicted",
         _ENDED.format(
             name="scribe",
@@ -327,7 +327,7 @@ BROKEN: tuple[Broken, ...] = (
         r"Pod scribe was evicted",
         "pod/scribe",
     ),
-    Broken(
+    ManualFault(
         "pod-rejected",
         _ENDED.format(
             name="reader",
@@ -339,44 +339,44 @@ BROKEN: tuple[Broken, ...] = (
         r"not have enough free cpu",
         "pod/reader",
     ),
-    Broken("job-held-by-a-sidecar", f"{_applied(_HELD)}\nsleep 1", r"istio-proxy", "job/report", later=130.0),
+    ManualFault("job-held-by-a-sidecar", f"{_applied(_HELD)}\nsleep 1", r"istio-proxy", "job/report", later=130.0),
     # ---- causes outside of the cluster: repaired there, and then the pod is started anew
-    Broken(
+    ManualFault(
         "registry-not-trusted",
         _AGAIN,
         r"do not trust",
         "pod/archive-0",
         (FaultEffect("pull", "ErrImagePull", _PULL), "archive-0"),
     ),
-    Broken(
+    ManualFault(
         "disk-slow",
         _AGAIN,
         r"earlier attempt",
         "pod/archive-0",
         (FaultEffect("configure", "CreateContainerError", _RESERVED), "archive-0"),
     ),
-    Broken(
+    ManualFault(
         "mounted-file-gone",
         _AGAIN,
         r"/etc/archive\.json",
         "pod/archive-0",
         (FaultEffect("run", "StartError", _SUBPATH, exit_code=128), "archive-0"),
     ),
-    Broken(
+    ManualFault(
         "ends-without-an-error",
         _AGAIN,
         r"has failed \d+ times \(exit code 0",
         "pod/archive-0",
         (FaultEffect("run", "Completed", exit_code=0), "archive-0"),
     ),
-    Broken(
+    ManualFault(
         "heap-too-small",
         _AGAIN,
         r"heap is too small",
         "pod/archive-0",
         _says("java.lang.OutOfMemoryError: Java heap space"),
     ),
-    Broken(
+    ManualFault(
         "peer-without-a-record",
         _AGAIN,
         r"cannot resolve peer9\.elsewhere",
@@ -385,7 +385,7 @@ BROKEN: tuple[Broken, ...] = (
             "ERROR Node URL enode://4417@peer9.elsewhere.example.com:30303: lookup peer9.elsewhere.example.com on 10.96.0.10:53: no such host"
         ),
     ),
-    Broken(
+    ManualFault(
         "account-without-a-permission",
         _AGAIN,
         r"is missing a permission",
@@ -403,7 +403,7 @@ BROKEN: tuple[Broken, ...] = (
             "archive-0",
         ),
     ),
-    Broken(
+    ManualFault(
         "votes-missing",
         _AGAIN,
         r"is not finalizing blocks",
@@ -419,7 +419,7 @@ def network(defaults: int = 2024) -> Network:
     return api.load(PRESET).model_copy(update={"defaults": defaults})
 
 
-class Played(NamedTuple):
+class RepairResult(NamedTuple):
     """How a fault was told: `healed` by the proposed command alone; `events` and `described`: the cause stands in what
     kubectl shows."""
 
@@ -431,7 +431,7 @@ class Played(NamedTuple):
     described: bool
 
 
-class Person:
+class ShellUser:
     """Somebody with a shell: kubectl, helm and bevel-tui on PATH, and a kubeconfig."""
 
     def __init__(self, kubeconfig: str, folder: Path, running: RunningSandbox | None = None) -> None:
@@ -469,7 +469,7 @@ class Person:
             snapshot = replace(snapshot, taken=snapshot.taken + later, clusters=clusters)
         return api.diagnose(snapshot, kubeconfig=self.kubeconfig)
 
-    async def activate(self, fault: Broken) -> Heal:
+    async def activate(self, fault: ManualFault) -> Heal:
         """Break what lies outside of the cluster; what is returned repairs it."""
 
         async def nothing() -> None: ...
@@ -489,27 +489,27 @@ class Person:
 
 
 @asynccontextmanager
-async def sandbox(folder: Path, defaults: int = 2024) -> AsyncIterator[Person]:
+async def sandbox(folder: Path, defaults: int = 2024) -> AsyncIterator[ShellUser]:
     """The network, deployed on a simulated API server."""
     domains = [cluster.domain for cluster in network().clusters if cluster.domain]
     async with serve([ClusterSpec(CONTEXT)], speed=40, state_dir=folder / "state", domains=domains) as running:
-        person = Person(str(running.kubeconfig), folder, running)
-        await person.deploy(defaults)
-        yield person
+        user = ShellUser(str(running.kubeconfig), folder, running)
+        await user.deploy(defaults)
+        yield user
 
 
-async def play(fault: Broken, person: Person, *, compare: bool = True) -> Played:
+async def inject_and_repair(fault: ManualFault, user: ShellUser, *, compare: bool = True) -> RepairResult:
     """Make a fault, and do what the diagnosis proposes. With `compare` kubectl is asked too."""
-    heal = await person.activate(fault)
-    await person.run(fault.lines)
+    heal = await user.activate(fault)
+    await user.run(fault.lines)
     clock = asyncio.get_running_loop().time
     end = clock() + TOLD
-    found = await person.look(fault.later)
+    found = await user.look(fault.later)
     while clock() < end and _grade(fault, found) != "exact":
         await asyncio.sleep(LOOK)
-        found = await person.look(fault.later)
-    events = await person.run("kubectl get events -A") if compare else ""
-    described = await person.run(f"k describe {fault.about}") if compare else ""
+        found = await user.look(fault.later)
+    events = await user.run("kubectl get events -A") if compare else ""
+    described = await user.run(f"k describe {fault.about}") if compare else ""
     first, grade = (found.roots[0] if found.roots else None), _grade(fault, found)
     if fault.typed:
         first = next((finding for finding in found.findings if finding.code == fault.typed), None)
@@ -518,21 +518,21 @@ async def play(fault: Broken, person: Person, *, compare: bool = True) -> Played
     if first is not None and first.effect in {"restarts", "changes"} and first.command:
         # whoever types it has a terminal, and says yes there
         command = re.sub(r"(bevel-tui deploy .*)$", r"\1 --yes", first.command)
-        await person.run(command)
+        await user.run(command)
     if fault.by_owner:
-        await person.run(fault.by_owner)
+        await user.run(fault.by_owner)
     end = clock() + MENDED
-    found = await person.look()
+    found = await user.look()
     while clock() < end and found.findings:
         await asyncio.sleep(LOOK)
-        found = await person.look()
+        found = await user.look()
     await heal()
     left = tuple(f"{finding.code}: {finding.cause}" for finding in found.findings)
     seen = [bool(re.search(fault.cause, text, re.IGNORECASE)) for text in (events, described)]
-    return Played(grade, not left, first, left, *seen)
+    return RepairResult(grade, not left, first, left, *seen)
 
 
-def _grade(fault: Broken, found: Diagnosis) -> Grade:
+def _grade(fault: ManualFault, found: Diagnosis) -> Grade:
     causes = [finding.cause for finding in found.findings]
     if found.roots and re.search(fault.cause, found.roots[0].cause, re.IGNORECASE):
         return "exact"

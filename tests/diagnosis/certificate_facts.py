@@ -10,13 +10,13 @@ from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, Networ
 NOW, DAY = 1_767_225_600.0, 86400.0
 
 
-def fact(secret: str, key: str, days: float, fingerprint: str = "", **more: Any) -> CertificateFacts:
+def make_certificate_facts(secret: str, key: str, days: float, fingerprint: str = "", **more: Any) -> CertificateFacts:
     return CertificateFacts(
         "org-net", "Secret", secret, key, NOW + days * DAY, (), f"CN={secret}", "CN=ca", fingerprint, **more
     )
 
 
-def seen(
+def make_snapshot(
     *facts: CertificateFacts, platform: str = "fabric", document: str = "", checks: Any = (), **more: Any
 ) -> Snapshot:
     step = SnapshotStep("org-net", "namespace", "east", "org-net", "org")

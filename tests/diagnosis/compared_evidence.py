@@ -7,7 +7,14 @@ from dataclasses import replace
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.measurements import ConnectionCounts, Measurements, ResourceUsage, VolumeSpace
 from tests.diagnosis.generated_networks import ADDRESSES, add_relay, list_peers
-from tests.diagnosis.ledger_snapshots import JUST_NOW, LONG_AGO, describe, each, fabric_pages, take
+from tests.diagnosis.ledger_snapshots import (
+    JUST_NOW,
+    LONG_AGO,
+    describe_network,
+    fabric_pages,
+    per_cluster,
+    take_snapshot,
+)
 
 SMALL = ("fabric", ("maker", "east", 3, 1), ("carrier", "west", 0, 1))
 SERVER_FAILURE = "dial tcp: lookup peer0.maker-net.east.example.test on 10.96.0.10:53: server misbehaving"
@@ -37,13 +44,15 @@ def resolve_from_here(snapshot):
     return replace(snapshot, checks=(*snapshot.checks, *checks))
 
 
-def take_small(known=1):
-    return take(describe(*SMALL, chaincodes=False), fabric_pages(each(known, known), each(3)))
+def take_small_snapshot(known=1):
+    return take_snapshot(
+        describe_network(*SMALL, chaincodes=False), fabric_pages(per_cluster(known, known), per_cluster(3))
+    )
 
 
 def fail_relay(error):
     """Carrier's peer in west has lost contact with maker's in east, and reports `error`."""
-    return add_relay(resolve_from_here(take_small(0)), "carrier", "maker", error)
+    return add_relay(resolve_from_here(take_small_snapshot(0)), "carrier", "maker", error)
 
 
 def add_dns_log(snapshot, line):
@@ -55,7 +64,7 @@ def add_dns_log(snapshot, line):
 
 def fill_gateway(count, address="192.0.2.77"):
     """The gateway's pod in east is not ready, and `address` has `count` connections."""
-    snapshot = take_small()
+    snapshot = take_small_snapshot()
     namespace, name = list_peers(snapshot.networks[0])["east"].gateway.split("/")
     labels = {"app.kubernetes.io/name": "haproxy-ingress"}
     metadata = {"name": name, "namespace": namespace, "labels": labels}
@@ -87,7 +96,7 @@ def add_measurements(snapshot, name, pod_name, *, free_bytes=1 << 30, cpu=0.1):
 
 def restart_peer(finished_at=JUST_NOW, restarts=1):
     """Carrier's peer was killed. Its new container is ready, but has not been queried yet."""
-    snapshot = take_small()
+    snapshot = take_small_snapshot()
     objects = snapshot.cluster("west").objects
     container = {
         "name": "peer0",

@@ -11,19 +11,19 @@ from bevel_tui.diagnosis.remedies.remedies_from_objects import derive_remedy
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState
-from tests.diagnosis.reported import NOW, meta, pod
+from tests.diagnosis.reported import NOW, make_metadata, pod
 
-SERVICE = {"metadata": meta("orderer"), "spec": {"clusterIP": "10.96.0.7", "ports": [{"port": 7050}]}}
+SERVICE = {"metadata": make_metadata("orderer"), "spec": {"clusterIP": "10.96.0.7", "ports": [{"port": 7050}]}}
 
 
 def endpoints(*, ready: bool) -> dict[str, Any]:
     return {
-        "metadata": meta("orderer-1", labels={"kubernetes.io/service-name": "orderer"}),
+        "metadata": make_metadata("orderer-1", labels={"kubernetes.io/service-name": "orderer"}),
         "endpoints": [{"conditions": {"ready": ready}, "addresses": ["10.0.0.9"]}],
     }
 
 
-def derive(
+def derive_finding(
     cause: str, code: str = "POD-CRASH", kind: str = "Pod", name: str = "node-0", remedy: str | Remedy = NO_REMEDY,
     network: str | None = None, **objects: Any,
 ) -> Finding:  # fmt: skip

@@ -15,7 +15,15 @@ from bevel_tui.records.checks import HOST_FACT, CheckResult
 from bevel_tui.records.measurements import ConnectionCounts, Measurements
 from bevel_tui.records.snapshot import ProcessQueryResult
 from bevel_tui.records.trace import UNCONNECTED, HopAttempt, PathFacts, PathTrace
-from tests.diagnosis.ledger_snapshots import JUST_NOW, NOW, besu_pages, describe, each, fabric_pages, take
+from tests.diagnosis.ledger_snapshots import (
+    JUST_NOW,
+    NOW,
+    besu_pages,
+    describe_network,
+    fabric_pages,
+    per_cluster,
+    take_snapshot,
+)
 
 MEMBERS = (("maker", "east", 1, 1), ("carrier", "west", 1, 1), ("store", "north", 1, 1))
 ADDRESSES = {"east": "203.0.113.1", "west": "203.0.113.2", "north": "203.0.113.3"}
@@ -116,13 +124,13 @@ class BrokenNetwork:
     def __init__(self, seed):
         self._chance = random.Random(seed)
         self.ledger = self._chance.choice(("fabric", "fabric", "besu"))
-        network = describe(self.ledger, *MEMBERS[: self._chance.choice((2, 3))])
+        network = describe_network(self.ledger, *MEMBERS[: self._chance.choice((2, 3))])
         self._peers = list_peers(network)
         paths = [*(("here", name) for name in self._peers), *permutations(self._peers, 2)]
         parts = {part for path in paths for part in list_parts(*path)} - {("client", name) for name in self._peers}
         self.broken = set(self._chance.sample(sorted(parts), self._chance.choice((1, 2))))
         self.working = set()
-        self.snapshot = take(network, self._write_metrics())
+        self.snapshot = take_snapshot(network, self._write_metrics())
         for origin, cluster in paths:
             self._test_path(origin, cluster)
             if origin != "here":
@@ -142,7 +150,7 @@ class BrokenNetwork:
             outcomes = {self.connect(first, second), self.connect(second, first)}
             partners[first] += not has_noticed or bool(outcomes & {"ok", "certificate"})
         if self.ledger == "fabric":
-            return fabric_pages(partners, each(3, 3, 3))
+            return fabric_pages(partners, per_cluster(3, 3, 3))
         ages = {name: 1 if count else 300 for name, count in partners.items()}
         return besu_pages({name: 1 + 2 * count for name, count in partners.items()}, ages)
 

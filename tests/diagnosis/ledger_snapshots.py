@@ -12,7 +12,7 @@ from bevel_tui.network.load import parse_stored
 from bevel_tui.network.save import dump
 from bevel_tui.plan.network_facts import build_network_facts
 from bevel_tui.records.snapshot import ClusterSnapshot, LedgerMetrics, ProcessQueryResult, Snapshot
-from tests.platforms.networks import document
+from tests.platforms.networks import make_document
 
 NOW = 1_800_000_000.0
 LONG_AGO, JUST_NOW = "2020-01-01T00:00:00Z", "2027-01-15T07:59:50Z"
@@ -20,7 +20,7 @@ CHAINCODE = {"name": "assets", "external": {"image": "example.test/assets:1"}}
 
 
 @cache
-def describe(ledger, *members, chaincodes=True):
+def describe_network(ledger, *members, chaincodes=True):
     """`members` are (name, cluster, voters, other nodes)."""
     roles = ("orderers", "peers") if ledger == "fabric" else ("validators", "members")
     organizations = [
@@ -28,14 +28,14 @@ def describe(ledger, *members, chaincodes=True):
         for name, cluster, *counts in members
     ]
     settings = {"type": ledger, **({"chaincodes": [CHAINCODE]} if ledger == "fabric" and chaincodes else {})}
-    tree = document(settings, "haproxy" if ledger == "fabric" else "ambassador", organizations)
+    tree = make_document(settings, "haproxy" if ledger == "fabric" else "ambassador", organizations)
     names = dict.fromkeys(member[1] for member in members)
     tree["clusters"] = [{"name": name, "context": name, "domain": f"{name}.example.test"} for name in names]
     network = parse_stored(json.dumps(tree), source="test")
     return build_network_facts(network, dump(network))
 
 
-def take(network, pages, *, since=LONG_AGO, lost=(), hidden=(), hung=()):
+def take_snapshot(network, pages, *, since=LONG_AGO, lost=(), hidden=(), hung=()):
     """`pages` returns a node's metrics. The releases in `lost` are on a lost Kubernetes node; `hidden` clusters are not read."""
     shape = read_shape(network.document)
     clusters, figures, answers = [], [], []
@@ -105,20 +105,20 @@ def besu_pages(peers, ages):
     )
 
 
-def evaluate(snapshot):
+def evaluate_snapshot(snapshot):
     verdict = evaluate_health(snapshot, snapshot.networks[0])
     return verdict.answer, sorted({"-".join(sorted(cut)) for cut in verdict.cuts})
 
 
-def each(east, west=0, north=0):
+def per_cluster(east, west=0, north=0):
     return {"east": east, "west": west, "north": north}
 
 
-TWO = ("fabric", ("maker", "east", 3, 2), ("carrier", "west", 0, 1))
+TWO_CLUSTER_FABRIC = ("fabric", ("maker", "east", 3, 2), ("carrier", "west", 0, 1))
 BESU = ("besu", ("bank", "east", 2, 1), ("fund", "west", 2, 1))
-CUT = fabric_pages(each(1, 0), each(3))
+PARTITIONED = fabric_pages(per_cluster(1, 0), per_cluster(3))
 
-HEALTHY = fabric_pages(each(2, 2), each(3))
+HEALTHY = fabric_pages(per_cluster(2, 2), per_cluster(3))
 
 
 def read_line(snapshot):

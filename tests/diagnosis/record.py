@@ -40,22 +40,24 @@ _CLAIMED = {"PersistentVolume": ("spec", "claimRef", "namespace"), "Namespace": 
 _DROPPED = {"resourceVersion", "generation", "managedFields", "nodeInfo", "daemonEndpoints"}
 
 
-def cut(snapshot: Snapshot, cluster: str, space: str | None) -> Snapshot:
+def narrow_snapshot(snapshot: Snapshot, cluster: str, namespace: str | None) -> Snapshot:
     """What a snapshot holds of one cluster, or of one namespace in it and the cluster as a whole."""
     one = next(c for c in snapshot.clusters if c.cluster == cluster)
-    if space is not None:
+    if namespace is not None:
         one = dataclasses.replace(
             one,
-            objects={kind: tuple(o for o in held if _belongs(kind, o, space)) for kind, held in one.objects.items()},
-            logs={key: lines for key, lines in one.logs.items() if key.startswith(f"{space}/")},
-            releases=tuple(r for r in one.releases if r.namespace == space),
-            certificates=tuple(c for c in one.certificates if c.namespace == space),
-            namespaces=(space,),
+            objects={
+                kind: tuple(o for o in held if _belongs(kind, o, namespace)) for kind, held in one.objects.items()
+            },
+            logs={key: lines for key, lines in one.logs.items() if key.startswith(f"{namespace}/")},
+            releases=tuple(r for r in one.releases if r.namespace == namespace),
+            certificates=tuple(c for c in one.certificates if c.namespace == namespace),
+            namespaces=(namespace,),
         )
-    return comparable(Snapshot(taken=snapshot.taken, clusters=(one,)))
+    return normalize_snapshot(Snapshot(taken=snapshot.taken, clusters=(one,)))
 
 
-def _belongs(kind: str, obj: Mapping[str, Any], space: str) -> bool:
+def _belongs(kind: str, obj: Mapping[str, Any], namespace: str) -> bool:
     where = obj["metadata"].get("namespace")
     if kind == "Event" and obj.get("type") == "Normal":
         return False
@@ -64,10 +66,10 @@ def _belongs(kind: str, obj: Mapping[str, Any], space: str) -> bool:
         for key in _CLAIMED[kind]:
             found = (found or {}).get(key)
         where = found or ""
-    return where is None or where == space or (kind == "Event" and obj["involvedObject"].get("name") == space)
+    return where is None or where == namespace or (kind == "Event" and obj["involvedObject"].get("name") == namespace)
 
 
-def comparable(snapshot: Snapshot) -> Snapshot:
+def normalize_snapshot(snapshot: Snapshot) -> Snapshot:
     """The same snapshot with numbered uids, as if it had been taken at `TAKEN` from a server at `SERVER`."""
     moved = round(TAKEN - snapshot.taken)
     snapshot = dataclasses.replace(snapshot, clusters=tuple(_moved(c, moved) for c in snapshot.clusters))
@@ -150,12 +152,12 @@ def main(names: list[str]) -> None:
     """Record the named faults. Exit with an error if one is unknown, or does not yield its code."""
     from bevel_tui.sandbox.workloads.fault import Fault
     from tests.sandbox import fault_playback
-    from tests.virtual import play
+    from tests.virtual import run_in_virtual_time
 
-    placed = [fault for fault in fault_playback.PLACED if fault.name in names]
+    placed = [fault for fault in fault_playback.OBJECT_FAULTS if fault.name in names]
     cluster_wide = [fault for fault in fault_playback.CLUSTERS if fault.name in names]
     if not names or len(placed) + len(cluster_wide) < len(set(names)):
-        known = sorted(fault.name for fault in (*fault_playback.PLACED, *fault_playback.CLUSTERS))
+        known = sorted(fault.name for fault in (*fault_playback.OBJECT_FAULTS, *fault_playback.CLUSTERS))
         sys.exit(f"Name the faults to record: {', '.join(known)}")
     refused: list[str | None] = []
 
@@ -168,16 +170,16 @@ def main(names: list[str]) -> None:
                 source += f"; its words: {words(fault.code)}"
             if not struck and not fault.script and any((FIXTURES / fault.code.lower()).glob("near*")):
                 continue  # its world outside is well again: nothing but a healthy namespace, as the others'
-            said = write(cut(snapshot, *place), fault.code, f"sandbox-{fault.name}", source, struck=struck)
+            said = write(narrow_snapshot(snapshot, *place), fault.code, f"sandbox-{fault.name}", source, struck=struck)
             refused.append(said)
 
     logging.disable()  # servers that are struck complain of it
     with tempfile.TemporaryDirectory() as folder:
         try:
             if placed:
-                play(fault_playback.play_objects(Path(folder) / "objects", placed, keep))
+                run_in_virtual_time(fault_playback.inject_object_faults(Path(folder) / "objects", placed, keep))
             if cluster_wide:
-                play(fault_playback.play_clusters(Path(folder) / "clusters", cluster_wide, keep))
+                run_in_virtual_time(fault_playback.inject_cluster_faults(Path(folder) / "clusters", cluster_wide, keep))
         except UnreportedFaultError as error:
             refused.append(str(error))
     sys.exit("\n".join(sorted(said for said in refused if said)) or None)

@@ -24,7 +24,7 @@ def write_sends(calls, **errors):
     return "\n".join([*lines, f'besu_rpc_request_time_count{{methodName="eth_sendRawTransaction"}} {calls}'])
 
 
-def count(snapshot, node, *pages, seconds=6.0):
+def add_request_counts(snapshot, node, *pages, seconds=6.0):
     """Give a node the counts of these pages, read `seconds` apart."""
     read_requests = read_shape(snapshot.networks[0].document).metrics.read_requests
     counts = [replace(one, asked=NOW) for one in read_requests(pages[0])]

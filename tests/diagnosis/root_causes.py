@@ -8,16 +8,16 @@ from typing import Any
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
-from tests.diagnosis.reported import KNOWN, Recorded, builders
+from tests.diagnosis.reported import KNOWN, RecordedFault, builders
 from tests.diagnosis.reported.collection import collect
 from tests.diagnosis.reported.fault import Objects
 
 
-def copy_fault(name: str) -> Recorded:
-    return copy.deepcopy(next(fault for fault in KNOWN if isinstance(fault, Recorded) and fault.name == name))
+def copy_fault(name: str) -> RecordedFault:
+    return copy.deepcopy(next(fault for fault in KNOWN if isinstance(fault, RecordedFault) and fault.name == name))
 
 
-def find_roots(fault: Recorded) -> list[Finding]:
+def find_roots(fault: RecordedFault) -> list[Finding]:
     return list(diagnose(collect([fault])[0].snapshot).roots)
 
 
@@ -31,12 +31,12 @@ def describe_snapshot(snapshot: Snapshot) -> str:
 
 def find_first_code(objects: Objects, **more: Any) -> str | None:
     """The code of the first root cause in a collected snapshot."""
-    return next((root.code for root in find_roots(Recorded("", "", "", "", "", objects, **more))), None)
+    return next((root.code for root in find_roots(RecordedFault("", "", "", "", "", objects, **more))), None)
 
 
 def describe_cluster(objects: Objects, **more: Any) -> str:
     """The first root cause in a collected snapshot, with its remedy. Empty if there is none."""
-    return "".join(map(describe, find_roots(Recorded("", "", "", "", "", objects, **more))[:1]))
+    return "".join(map(describe, find_roots(RecordedFault("", "", "", "", "", objects, **more))[:1]))
 
 
 def describe_crash(*lines: str) -> str:

@@ -13,7 +13,7 @@ from bevel_tui.records.snapshot import ClusterSnapshot
 NOW = 1_767_225_600.0
 
 
-def at(ago: float) -> str:
+def time_ago(ago: float) -> str:
     return datetime.fromtimestamp(NOW - ago, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
@@ -21,8 +21,14 @@ def cluster(name: str = "east", logs: dict[str, tuple[str, ...]] | None = None, 
     return ClusterSnapshot(name, NOW, {kind: tuple(found) for kind, found in objects.items()}, logs or {}, name)
 
 
-def meta(name: str, space: str = "org", **more: Any) -> dict[str, Any]:
-    return {"name": name, "namespace": space, "uid": f"{space}/{name}", "creationTimestamp": at(900), **more}
+def make_metadata(name: str, namespace: str = "org", **more: Any) -> dict[str, Any]:
+    return {
+        "name": name,
+        "namespace": namespace,
+        "uid": f"{namespace}/{name}",
+        "creationTimestamp": time_ago(900),
+        **more,
+    }
 
 
 def apply_rules(snapshot: ClusterSnapshot, pending=frozenset()) -> tuple[Finding, ...]:

@@ -10,16 +10,28 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.snapshot_file import from_tree
 from bevel_tui.records.ledger_configuration import LedgerChange, LedgerConfiguration, SettingChange
 from bevel_tui.records.snapshot import Access, ChangedObject
-from tests.diagnosis.compared_evidence import add_measurements, change_cluster, restart_peer, take_small
-from tests.diagnosis.fixture_files import FIXTURES, read
-from tests.diagnosis.ledger_snapshots import BESU, HEALTHY, NOW, TWO, besu_pages, describe, each, fabric_pages, take
-from tests.diagnosis.request_counters import count, list_roots, write_calls
+from tests.diagnosis.compared_evidence import add_measurements, change_cluster, restart_peer, take_small_snapshot
+from tests.diagnosis.fixture_files import FIXTURES, read_fixture
+from tests.diagnosis.ledger_snapshots import (
+    BESU,
+    HEALTHY,
+    NOW,
+    TWO_CLUSTER_FABRIC,
+    besu_pages,
+    describe_network,
+    fabric_pages,
+    per_cluster,
+    take_snapshot,
+)
+from tests.diagnosis.request_counters import add_request_counts, list_roots, write_calls
 
 PEER = "fabric-peernode-peer0-0"
 
 
 def fail_requests(method, **codes):
-    return count(take(describe(*TWO), HEALTHY), "carrier/peer0", "", write_calls(method, **codes))
+    return add_request_counts(
+        take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), "carrier/peer0", "", write_calls(method, **codes)
+    )
 
 
 def change_setting(snapshot, stage):
@@ -37,7 +49,7 @@ def test_a_full_volume_explains_the_failing_requests_of_a_ready_peer():
 
 
 def test_a_full_volume_explains_why_a_ready_validator_creates_no_blocks():
-    snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(300, 300)))
+    snapshot = take_snapshot(describe_network(*BESU), besu_pages(per_cluster(5, 5), per_cluster(300, 300)))
     snapshot = add_measurements(snapshot, "east", "besu-node-validator-1-0", free_bytes=0)
     assert list_roots(snapshot) == [("PVC-FULL", "error")]
 
@@ -55,17 +67,21 @@ def test_a_changed_setting_only_explains_failures_at_its_stage(stage, code):
 
 
 def test_a_changed_setting_explains_running_orderers_without_a_leader():
-    snapshot = take(describe(*TWO), fabric_pages(each(2, 2), each(0)))
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), fabric_pages(per_cluster(2, 2), per_cluster(0)))
     assert list_roots(change_setting(snapshot, "order")) == [("LEDGER-CHANGED", "error")]
 
 
 def test_a_changed_setting_does_not_explain_hung_orderers():
-    snapshot = take(describe(*TWO), fabric_pages(each(2, 2), each(0)), hung=("maker/orderer1", "maker/orderer2"))
+    snapshot = take_snapshot(
+        describe_network(*TWO_CLUSTER_FABRIC),
+        fabric_pages(per_cluster(2, 2), per_cluster(0)),
+        hung=("maker/orderer1", "maker/orderer2"),
+    )
     assert {code for code, _ in list_roots(change_setting(snapshot, "order"))} == {"POD-HUNG"}
 
 
 def test_a_changed_validator_explains_transactions_that_keep_waiting():
-    snapshot = from_tree(read(FIXTURES / "ledger-waiting" / "must.yaml")["snapshot"])
+    snapshot = from_tree(read_fixture(FIXTURES / "ledger-waiting" / "must.yaml")["snapshot"])
     change = ChangedObject("ConfigMap", "bank-bes", "settings", "validator-1", 1, ("data.config.toml",))
     diagnosis = diagnose(change_cluster(snapshot, "east", changed=(change,)))
     assert [finding.code for finding in diagnosis.findings[:2]] == ["CHANGED", "LEDGER-WAITING"]
@@ -73,7 +89,7 @@ def test_a_changed_validator_explains_transactions_that_keep_waiting():
 
 
 def test_the_wrong_clock_of_one_cluster_explains_a_halted_chain():
-    snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(900, 900)))
+    snapshot = take_snapshot(describe_network(*BESU), besu_pages(per_cluster(5, 5), per_cluster(900, 900)))
     snapshot = change_cluster(change_cluster(snapshot, "east", access=Access(skew=0)), "west", access=Access(skew=-300))
     assert [(root.code, root.cluster) for root in diagnose(snapshot).roots] == [("API-SKEW", "west")]
 
@@ -91,7 +107,7 @@ def test_a_restart_quotes_the_last_error_before_it_and_not_a_later_one():
 @pytest.mark.parametrize(("restarts", "roots"), [(1, []), (2, [("LEDGER-RESTART", "warning")])])
 def test_a_node_that_works_again_is_only_reported_if_it_keeps_restarting(restarts, roots):
     snapshot = restart_peer(restarts=restarts)
-    healthy = take_small()
+    healthy = take_small_snapshot()
     answers = [
         replace(one, start=f"None/{restarts}") if one.organization == "carrier" else one for one in healthy.answers
     ]

@@ -23,7 +23,7 @@ from bevel_tui.records.chain_activity import (
     ValidatorVote,
     WaitingSender,
 )
-from tests.diagnosis.ledger_snapshots import JUST_NOW, NOW, besu_pages, describe, each, take
+from tests.diagnosis.ledger_snapshots import JUST_NOW, NOW, besu_pages, describe_network, per_cluster, take_snapshot
 
 NETWORK = ("besu", ("bank", "east", 2, 1), ("shop", "west", 2, 1), ("mill", "north", 2, 1))
 OURS = tuple(f"0x{digit * 40}" for digit in "123456")
@@ -48,8 +48,8 @@ def make_blocks(validators=OURS, absent=(), count=22, **fields):
 
 def observe(blocks, report=lambda node: {}, **options):
     """Return a snapshot in which each node has `blocks`. `report` returns other fields of a node's activity."""
-    network = describe(*NETWORK)
-    snapshot = take(network, besu_pages(each(8, 8, 8), each(1, 1, 1)), **options)
+    network = describe_network(*NETWORK)
+    snapshot = take_snapshot(network, besu_pages(per_cluster(8, 8, 8), per_cluster(1, 1, 1)), **options)
     nodes = {(node.organization, node.release): node for node in read_shape(network.document).nodes}
     addresses = dict(zip((node for node in nodes.values() if node.role == "validator"), OURS, strict=True))
     answers = []
@@ -236,7 +236,7 @@ def test_a_validator_that_was_voted_out_differs_from_the_preset():
 
 
 def list_suspects(peers, **fields):
-    snapshot = take(describe(*NETWORK), besu_pages(each(8, 8, 8), each(1, 1, 1)))
+    snapshot = take_snapshot(describe_network(*NETWORK), besu_pages(per_cluster(8, 8, 8), per_cluster(1, 1, 1)))
     ledgers = [replace(one, waiting=5, waited=6.0, **fields) for one in snapshot.ledgers]
     ledgers = [replace(one, peers=peers) if one.node.startswith("member") else one for one in ledgers]
     return list_suspect_pools(list_node_states(replace(snapshot, ledgers=tuple(ledgers)), snapshot.networks[0]))
@@ -251,7 +251,7 @@ def test_a_late_block_is_not_blamed_on_a_link():
 
 
 def test_the_sequenced_pools_gauge_raises_no_alarm_because_it_counts_nonce_gaps():
-    metrics = describe_metrics(read_shape(describe(*NETWORK).document).network)
+    metrics = describe_metrics(read_shape(describe_network(*NETWORK).document).network)
     page = "ethereum_blockchain_height 9.0\nbesu_blockchain_chain_head_timestamp 1.7E9\n"
     page += "besu_blockchain_chain_head_transaction_count 0.0\nbesu_transaction_pool_transactions 40.0\n"
     (figures,) = metrics.read_page(page, UNNAMED)

@@ -12,14 +12,14 @@ REFUSED_PROBE = "Readiness probe failed: dial tcp 10.0.0.5:8545: connect: connec
 
 
 def build_unready_pod(*events):
-    pod = build.pod(state={"running": {"startedAt": build.at(800)}}, phase="Running")
+    pod = build.pod(state={"running": {"startedAt": build.time_ago(800)}}, phase="Running")
     return build.merge({"Pod": [pod], "Event": [build.event("Unhealthy", REFUSED_PROBE), *events]})
 
 
 def build_removal(reason, pod_name="node-0", *, count=1, seconds_ago=300):
     event = build.normal_event(reason, "odd policy", f"Pod/{pod_name}")
     event["involvedObject"]["uid"] = "an earlier pod"
-    return {**event, "count": count, "lastTimestamp": build.at(seconds_ago)}
+    return {**event, "count": count, "lastTimestamp": build.time_ago(seconds_ago)}
 
 
 @pytest.mark.parametrize(
@@ -38,7 +38,7 @@ def test_repeated_evictions_explain_an_unready_pod(removal, is_quoted, is_cause)
 
 def test_evictions_of_its_pods_explain_a_failed_job():
     failed = {"type": "Failed", "status": "True", "reason": "BackoffLimitExceeded"}
-    job = {"metadata": build.meta("import"), "spec": {}, "status": {"conditions": [failed]}}
+    job = {"metadata": build.make_metadata("import"), "spec": {}, "status": {"conditions": [failed]}}
     events = [build_removal("Evicted", f"import-{suffix}") for suffix in ("4mz7d", "c8w2n")]
     assert re.search(r"\b2\b.*Evicted", describe_cluster(build.merge({"Job": [job], "Event": events})))
 
@@ -64,7 +64,7 @@ def test_pod_with_an_earlier_template_must_be_replaced(revision, partition, advi
 
 @pytest.mark.parametrize("updated_replicas", [0, 1])
 def test_paused_rollout_keeps_a_correction_from_its_pod(updated_replicas):
-    objects = build.merge(build.program_with_replica_set("node", "org", "node:1", fails=True))
+    objects = build.merge(build.component_with_replica_set("node", "org", "node:1", fails=True))
     objects["Deployment"][0]["spec"]["paused"] = True
     objects["Deployment"][0]["status"]["updatedReplicas"] = updated_replicas
     assert ("kubectl rollout resume" in describe_cluster(objects)) == (not updated_replicas)
@@ -74,14 +74,14 @@ def test_paused_rollout_keeps_a_correction_from_its_pod(updated_replicas):
     ("exit_code", "node_name", "is_cause"), [(137, "worker-1", True), (137, "worker-2", False), (1, "worker-1", False)]
 )
 def test_node_without_memory_explains_a_killed_container(exit_code, node_name, is_cause):
-    event = build.event("SystemOOM", "victim process: java", f"Node/{node_name}", count=1, space=None)
+    event = build.event("SystemOOM", "victim process: java", f"Node/{node_name}", count=1, namespace=None)
     crash = build.with_other_objects(build.crashing_with_code(exit_code, "Starting"), {"Event": [event]}, {})
     assert ("SystemOOM" in describe_cluster(**crash)) == is_cause
 
 
 @pytest.mark.parametrize(("reason", "is_quoted"), [("FreeDiskSpaceFailed", True), ("DNSConfigForming", False)])
 def test_failing_node_has_its_newest_unusual_warning(reason, is_quoted):
-    event = build.event(reason, "odd images", "Node/worker-1", count=1, space=None)
+    event = build.event(reason, "odd images", "Node/worker-1", count=1, namespace=None)
     event["involvedObject"]["uid"] = "worker-1"
     objects = build.merge({"Node": [build.node(DiskPressure="True")], "Event": [event]})
     assert ("odd images" in describe_cluster(objects)) == is_quoted
@@ -89,14 +89,14 @@ def test_failing_node_has_its_newest_unusual_warning(reason, is_quoted):
 
 def test_warning_of_the_kubelet_explains_a_failed_lookup():
     event = build.event("MissingClusterDNS", "kubelet does not have ClusterDNS IP configured")
-    crash = build.with_other_objects(build.crashing("curl: (6) Could not resolve host: db"), {"Event": [event]}, {})
+    crash = build.with_other_objects(build.crashing_pod("curl: (6) Could not resolve host: db"), {"Event": [event]}, {})
     description = describe_cluster(**crash)
     assert "ClusterDNS IP" in description and "Check the spelling" not in description
 
 
 @pytest.mark.parametrize(("target", "is_cause"), [("org/node", True), ("org/other", False)])
 def test_scaled_object_explains_a_workload_without_replicas(target, is_cause):
-    objects = {**build.running(), "Pod": []}
+    objects = {**build.running_pod(), "Pod": []}
     objects["StatefulSet"][0]["spec"]["replicas"] = 0
     message = f"Deactivated apps/v1.StatefulSet {target} from 1 to 0"
     event = build.normal_event("KEDAScaleTargetDeactivated", message, "ScaledObject/idle")
@@ -107,15 +107,19 @@ def test_scaled_object_explains_a_workload_without_replicas(target, is_cause):
     ("holder", "advice"), [("data-node-0", "patch persistentvolume disk"), ("other", "which of the two claims")]
 )
 def test_lost_claim_keeps_its_existing_volume(holder, advice):
-    claim = {"metadata": build.meta("data-node-0"), "spec": {"volumeName": "disk"}, "status": {"phase": "Lost"}}
-    volume = {"metadata": build.meta("disk", None), "spec": {"claimRef": {"namespace": "org", "name": holder}}}
+    claim = {
+        "metadata": build.make_metadata("data-node-0"),
+        "spec": {"volumeName": "disk"},
+        "status": {"phase": "Lost"},
+    }
+    volume = {"metadata": build.make_metadata("disk", None), "spec": {"claimRef": {"namespace": "org", "name": holder}}}
     (finding,) = diagnose(build.snapshot_of(PersistentVolumeClaim=[claim], PersistentVolume=[volume])).roots
     assert advice in f"{finding.remedy} {finding.command}" and "Delete the claim" not in finding.remedy
 
 
 def test_closed_readiness_gate_has_its_controllers_reason():
     gate = "target-health.elbv2.k8s.aws/node"
-    objects = build.merge(build.running())
+    objects = build.merge(build.running_pod())
     conditions = objects["Pod"][0]["status"]["conditions"]
     message = f'the status of pod readiness gate "{gate}" is not "True", but False'
     conditions[-1] |= {"status": "False", "reason": "ReadinessGatesNotReady", "message": message}

@@ -9,8 +9,27 @@ from bevel_tui.diagnosis.diagnose import diagnose, find_problems
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import ProcessQueryResult
-from tests.diagnosis.ledger_snapshots import BESU, CUT, HEALTHY, TWO, besu_pages, describe, each, read_line, take
-from tests.diagnosis.request_counters import BLOCKED, DOUBTED, WELL, change, count, list_roots, write_calls, write_sends
+from tests.diagnosis.ledger_snapshots import (
+    BESU,
+    HEALTHY,
+    PARTITIONED,
+    TWO_CLUSTER_FABRIC,
+    besu_pages,
+    describe_network,
+    per_cluster,
+    read_line,
+    take_snapshot,
+)
+from tests.diagnosis.request_counters import (
+    BLOCKED,
+    DOUBTED,
+    WELL,
+    add_request_counts,
+    change,
+    list_roots,
+    write_calls,
+    write_sends,
+)
 
 
 def write_simulations(answered, failed):
@@ -38,7 +57,9 @@ COUNTERS = {
 @pytest.mark.parametrize("name", COUNTERS)
 def test_only_recent_failures_of_the_way_count(name):
     *pages, line = COUNTERS[name]
-    snapshot = count(take(describe(*TWO), HEALTHY), "carrier/peer0", *pages)
+    snapshot = add_request_counts(
+        take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), "carrier/peer0", *pages
+    )
     assert read_line(snapshot) == line
     severities = {"ok": [], "warning": ["warning"], "failed": ["error"]}[line[0]]
     assert list_roots(snapshot) == [("LEDGER-REQUESTS", severity) for severity in severities]
@@ -47,22 +68,34 @@ def test_only_recent_failures_of_the_way_count(name):
 @pytest.mark.parametrize(("seconds", "line"), [(10.0, BLOCKED), (50.0, WELL)])
 def test_failures_are_forgotten_when_none_follows(seconds, line):
     failed = write_calls("Submit", Unavailable=3)
-    snapshot = count(take(describe(*TWO), HEALTHY), "carrier/peer0", "", failed, failed, seconds=seconds)
+    snapshot = add_request_counts(
+        take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY),
+        "carrier/peer0",
+        "",
+        failed,
+        failed,
+        seconds=seconds,
+    )
     assert read_line(snapshot) == line
 
 
 @pytest.mark.parametrize(("passed", "blocked"), [(0, "maker"), (4, "")])
 def test_an_unused_second_peer_helps_no_client(passed, blocked):
-    snapshot = count(take(describe(*TWO), HEALTHY), "maker/peer0", "", write_calls("Submit", Unavailable=4))
-    snapshot = count(snapshot, "maker/peer1", "", write_calls("Submit", OK=passed))
+    snapshot = add_request_counts(
+        take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY),
+        "maker/peer0",
+        "",
+        write_calls("Submit", Unavailable=4),
+    )
+    snapshot = add_request_counts(snapshot, "maker/peer1", "", write_calls("Submit", OK=passed))
     assert read_line(snapshot) == ("failed", "yes", blocked)
 
 
 @pytest.mark.parametrize(("error", "blocked"), [("TX_POOL_DISABLED", ("fund",)), ("NONCE_TOO_LOW", ())])
 def test_besu_counts_only_the_errors_of_the_node(error, blocked):
-    snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(3, 3)))
-    snapshot = count(snapshot, "fund/member-fund-1", write_sends(20), write_sends(26, **{error: 6}))
-    snapshot = count(snapshot, "bank/member-bank-1", write_sends(0), write_sends(1))
+    snapshot = take_snapshot(describe_network(*BESU), besu_pages(per_cluster(5, 5), per_cluster(3, 3)))
+    snapshot = add_request_counts(snapshot, "fund/member-fund-1", write_sends(20), write_sends(26, **{error: 6}))
+    snapshot = add_request_counts(snapshot, "bank/member-bank-1", write_sends(0), write_sends(1))
     assert evaluate_health(snapshot, snapshot.networks[0]).blocked == blocked
 
 
@@ -72,14 +105,20 @@ def test_besu_doubts_a_pool_that_empty_blocks_pass(waiting, in_block, answer):
         f'besu_transaction_pool_number_of_transactions{{layer="prioritized"}} {waiting}.0\n'
         f"besu_blockchain_chain_head_transaction_count {in_block}.0\n"
     )
-    snapshot = count(
-        take(describe(*BESU), besu_pages(each(5, 5), each(3, 3))), "fund/member-fund-1", page, page, seconds=60
+    snapshot = add_request_counts(
+        take_snapshot(describe_network(*BESU), besu_pages(per_cluster(5, 5), per_cluster(3, 3))),
+        "fund/member-fund-1",
+        page,
+        page,
+        seconds=60,
     )
     assert evaluate_health(snapshot, snapshot.networks[0]).organizations["fund"].answer == answer
 
 
 def test_a_broken_object_on_the_link_explains_its_failures():
-    snapshot = count(take(describe(*TWO), HEALTHY), "carrier/peer0", "", write_simulations(0, 5))
+    snapshot = add_request_counts(
+        take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), "carrier/peer0", "", write_simulations(0, 5)
+    )
     failure = next(finding for finding in find_problems(snapshot) if finding.code == "LEDGER-REQUESTS")
     service = replace(failure, code="SVC-SELECTOR", kind="Service", name="cc-assets")
     assert [root.code for root in link_causes(snapshot, [failure, service]) if not root.caused_by] == ["SVC-SELECTOR"]
@@ -96,7 +135,9 @@ def test_a_broken_object_on_the_link_explains_its_failures():
     ids=["waiting", "refused", "beside the link", "working"],
 )
 def test_a_change_on_the_link_is_the_first_suspect(pages, release, roots):
-    snapshot = count(take(describe(*TWO), HEALTHY), "carrier/peer0", *pages)
+    snapshot = add_request_counts(
+        take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), "carrier/peer0", *pages
+    )
     assert list_roots(change(snapshot, "ConfigMap", "settings", release)) == roots
 
 
@@ -109,7 +150,11 @@ def add_answer(snapshot, detail, **place):
 
 def test_a_silent_chaincode_stops_its_endorsement():
     snapshot = add_answer(
-        take(describe(*TWO), HEALTHY), "late", partner="carrier", channel="allchannel", contract="assets"
+        take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY),
+        "late",
+        partner="carrier",
+        channel="allchannel",
+        contract="assets",
     )
     assert evaluate_health(snapshot, snapshot.networks[0]).stopped == ("chaincode assets on channel allchannel",)
     assert [finding.code for finding in diagnose(snapshot).findings] == ["LEDGER-REQUESTS", "LEDGER-OUTAGE"]
@@ -125,14 +170,18 @@ def test_a_silent_chaincode_stops_its_endorsement():
     ],
 )
 def test_the_stage_of_a_failure_chooses_the_cause(error, code, suspects_firewalls):
-    (root,) = diagnose(add_answer(take(describe(*TWO), HEALTHY), error, partner="maker")).roots
+    (root,) = diagnose(
+        add_answer(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), error, partner="maker")
+    ).roots
     assert (root.code, "firewall" in root.remedy) == (code, suspects_firewalls)
     assert error in root.evidence[0]
 
 
 @pytest.mark.parametrize(("node", "answer"), [("carrier/peer0", "no"), ("maker/peer1", "yes")])
 def test_a_peer_without_its_channel_is_down(node, answer):
-    others = take(describe(*TWO), lambda one: "up 1" if str(one) == node else HEALTHY(one))
+    others = take_snapshot(
+        describe_network(*TWO_CLUSTER_FABRIC), lambda one: "up 1" if str(one) == node else HEALTHY(one)
+    )
     assert read_line(others)[:2] == ("failed", answer)
     assert list_roots(others) == [("LEDGER-CHANNEL", "error")]
 
@@ -142,16 +191,16 @@ def test_a_peer_without_its_channel_is_down(node, answer):
 def test_checks_of_another_network_change_no_verdict(place, check_id, status):
     code = "ledger-other-genesis" if status == "failed" else None
     check = CheckResult(id=check_id, target="x", status=status, summary="", code=code, **place)
-    for pages in (CUT, lambda node: ""):
-        snapshot = take(describe(*TWO), pages)
-        assert evaluate_health(replace(snapshot, checks=(check,)), describe(*TWO)) == evaluate_health(
-            snapshot, describe(*TWO)
-        )
+    for pages in (PARTITIONED, lambda node: ""):
+        snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), pages)
+        assert evaluate_health(
+            replace(snapshot, checks=(check,)), describe_network(*TWO_CLUSTER_FABRIC)
+        ) == evaluate_health(snapshot, describe_network(*TWO_CLUSTER_FABRIC))
 
 
 def test_nodes_that_were_not_asked_raise_no_alarm():
-    snapshot = take(describe(*TWO), HEALTHY)
-    assert evaluate_health(replace(snapshot, answers=(), ledgers=()), describe(*TWO)).is_asking
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY)
+    assert evaluate_health(replace(snapshot, answers=(), ledgers=()), describe_network(*TWO_CLUSTER_FABRIC)).is_asking
     denied = tuple(replace(one, state="unasked") for one in snapshot.answers)
-    health = evaluate_health(replace(snapshot, answers=denied, ledgers=()), describe(*TWO))
+    health = evaluate_health(replace(snapshot, answers=denied, ledgers=()), describe_network(*TWO_CLUSTER_FABRIC))
     assert (health.answer, health.is_asking) == ("unknown", False)

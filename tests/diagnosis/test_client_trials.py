@@ -11,8 +11,16 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.reachability.channel_health import evaluate_channels
 from bevel_tui.records.client_trials import NO_CHANNEL, NO_PLAN, NOT_MEMBER, NOT_WRITER, ClientTrial, KnownPeer
 from bevel_tui.records.snapshot import LedgerMetrics
-from tests.diagnosis.ledger_snapshots import HEALTHY, JUST_NOW, NOW, TWO, describe, read_line, take
-from tests.diagnosis.request_counters import count, list_roots, write_calls
+from tests.diagnosis.ledger_snapshots import (
+    HEALTHY,
+    JUST_NOW,
+    NOW,
+    TWO_CLUSTER_FABRIC,
+    describe_network,
+    read_line,
+    take_snapshot,
+)
+from tests.diagnosis.request_counters import add_request_counts, list_roots, write_calls
 
 SERVED = ClientTrial("channel", "accepted", "allchannel", signer="user1", asked=NOW)
 PLANNED = replace(SERVED, stage="plan", contract="assets", layouts=(("carrier", "maker"),))
@@ -31,7 +39,7 @@ UNPLANNED = replace(
 
 def ask(*trials, only="", snapshot=None):
     """Give the `trials` to the peers of organization `only`, or to all. The other peers accept everything."""
-    snapshot = snapshot or take(describe(*TWO), HEALTHY)
+    snapshot = snapshot or take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY)
     answers = []
     for answer in snapshot.answers:
         own_trials = trials if only in {"", answer.organization} else (SERVED, PLANNED)
@@ -74,7 +82,7 @@ def test_a_missing_partner_is_no_reason_to_change_the_policy(known):
 
 
 def test_a_new_peer_has_time_to_discover_the_peers_that_we_cannot_query():
-    started = take(describe(*TWO), HEALTHY, since=JUST_NOW, hidden=["west"])
+    started = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY, since=JUST_NOW, hidden=["west"])
     assert read_line(ask(SERVED, replace(UNPLANNED, peers=MAKER), snapshot=started)) == ("skipped", "unknown", "")
 
 
@@ -84,12 +92,12 @@ def test_a_single_refusal_is_no_outage():
 
 @pytest.mark.parametrize(("peers", "answer"), [(MAKER, "unknown"), ((*MAKER, CARRIER), "no")])
 def test_a_refusal_waits_only_for_gossip_that_is_missing(peers, answer):
-    started = take(describe(*TWO), HEALTHY, since=JUST_NOW)
+    started = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY, since=JUST_NOW)
     assert read_line(ask(SERVED, replace(UNPLANNED, peers=peers), snapshot=started))[1] == answer
 
 
 def test_a_peer_that_is_down_explains_the_refusals_of_the_others():
-    hung = take(describe(*TWO), HEALTHY, hung=("carrier/peer0",))
+    hung = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY, hung=("carrier/peer0",))
     assert list_roots(ask(SERVED, replace(UNPLANNED, peers=MAKER), snapshot=hung)) == [("POD-HUNG", "error")]
 
 
@@ -101,7 +109,7 @@ def test_a_denial_only_blocks_its_organization():
 
 @pytest.mark.parametrize(("since", "severity"), [(0.0, "warning"), (5.0, "error")], ids=["catching up", "stuck"])
 def test_a_peer_may_not_have_reached_the_block_that_admits_its_organization(since, severity):
-    snapshot = take(describe(*TWO), HEALTHY)
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY)
     figures = (replace(one, height=9000) if one.organization == "maker" else one for one in snapshot.ledgers)
     snapshot = replace(snapshot, ledgers=tuple(replace(one, since=since) for one in figures))
     refusal = replace(SERVED, outcome="refused", reason=NOT_MEMBER, refusals=2)
@@ -118,7 +126,9 @@ def test_a_refused_collection_is_reported_but_does_not_stop_the_chaincode():
 def test_a_peer_without_its_channel_is_down_as_soon_as_it_starts():
     line = "2027-01-15 07:59:49.000 UTC 001e ERRO [peer] Initialize -> Failed to load chain allchannel(bad capability)"
     refusal = replace(SERVED, outcome="refused", reason=NO_CHANNEL, refusals=2, log=(line,))
-    snapshot = ask(refusal, only="carrier", snapshot=take(describe(*TWO), HEALTHY, since=JUST_NOW))
+    snapshot = ask(
+        refusal, only="carrier", snapshot=take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY, since=JUST_NOW)
+    )
     assert read_line(snapshot)[:2] == ("failed", "no")
     (root,) = diagnose(snapshot).roots
     assert root.cause.startswith(
@@ -131,7 +141,9 @@ def test_a_peer_without_its_channel_is_down_as_soon_as_it_starts():
     [(("ERRO [peer] Initialize -> Failed to load ledger allchannel(EOF)",), "LEDGER-LOAD"), ((), "LEDGER-CHANNEL")],
 )
 def test_the_startup_log_tells_a_broken_ledger_from_a_missing_one(log, code):
-    without_ledger = take(describe(*TWO), lambda node: "up 1" if str(node) == "carrier/peer0" else HEALTHY(node))
+    without_ledger = take_snapshot(
+        describe_network(*TWO_CLUSTER_FABRIC), lambda node: "up 1" if str(node) == "carrier/peer0" else HEALTHY(node)
+    )
     refusal = replace(SERVED, outcome="refused", reason=NO_CHANNEL, refusals=2, log=log)
     assert list_roots(ask(refusal, only="carrier", snapshot=without_ledger)) == [(code, "error")]
 
@@ -155,13 +167,13 @@ def test_requests_that_ran_out_of_time_are_named_as_untested():
     ids=["not asked", "tested stage", "untested stage"],
 )  # fmt: skip
 def test_our_success_only_excuses_rejections_at_its_own_stage(trials, code, blocked):
-    snapshot = count(ask(*trials), "carrier/peer0", "", write_calls("Endorse", **{code: 5}))
+    snapshot = add_request_counts(ask(*trials), "carrier/peer0", "", write_calls("Endorse", **{code: 5}))
     assert read_line(snapshot)[2] == blocked
 
 
 def test_a_slow_client_that_succeeds_shows_that_not_everyone_is_rejected():
     pages = ("", write_calls("Endorse", OK=1), write_calls("Endorse", OK=1, Aborted=50))
-    assert read_line(count(ask(SERVED, PLANNED), "carrier/peer0", *pages)) == ("warning", "yes", "")
+    assert read_line(add_request_counts(ask(SERVED, PLANNED), "carrier/peer0", *pages)) == ("warning", "yes", "")
 
 
 @pytest.mark.parametrize(("code", "answer"), [("ENDORSEMENT_POLICY_FAILURE", "no"), ("MVCC_READ_CONFLICT", "yes")])
@@ -169,7 +181,7 @@ def test_blocks_with_only_invalid_transactions_are_an_outage(code, answer):
     snapshot = ask(SERVED, PLANNED)
     page = f'ledger_transaction_count{{channel="allchannel",validation_code="{code}"}} 9\n'
     for peer in ("maker/peer0", "maker/peer1", "carrier/peer0"):
-        snapshot = count(snapshot, peer, "", page)
+        snapshot = add_request_counts(snapshot, peer, "", page)
     assert read_line(snapshot)[1] == answer
 
 

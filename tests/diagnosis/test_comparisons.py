@@ -23,10 +23,18 @@ from tests.diagnosis.compared_evidence import (
     fail_relay,
     fill_gateway,
     resolve_from_here,
-    take_small,
+    take_small_snapshot,
 )
 from tests.diagnosis.generated_networks import list_peers
-from tests.diagnosis.ledger_snapshots import BESU, JUST_NOW, NOW, besu_pages, describe, each, take
+from tests.diagnosis.ledger_snapshots import (
+    BESU,
+    JUST_NOW,
+    NOW,
+    besu_pages,
+    describe_network,
+    per_cluster,
+    take_snapshot,
+)
 
 WRONG_ADDRESS = "dial tcp 203.0.113.77:443: i/o timeout"
 
@@ -43,11 +51,11 @@ def take_clocks(**offsets):
 @pytest.mark.parametrize(
     ("offsets", "causes"),
     [
-        (each(-1200, -1201, -1199), ["This machine's clock is 20 minutes ahead of the clocks in east, west and north, which agree."]),
-        (each(0, 95, 1), ["The clock in cluster west is 95 s ahead of those of east, north and this machine."]),
+        (per_cluster(-1200, -1201, -1199), ["This machine's clock is 20 minutes ahead of the clocks in east, west and north, which agree."]),
+        (per_cluster(0, 95, 1), ["The clock in cluster west is 95 s ahead of those of east, north and this machine."]),
         ({"east": 0, "west": -600}, ["The clock in cluster west is 10 minutes behind those of east and this machine."]),
         ({"east": 600}, ["The clock in cluster east is 10 minutes ahead of this machine's clock."]),
-        (each(3, -4, 20), []),
+        (per_cluster(3, -4, 20), []),
     ],
 )  # fmt: skip
 def test_the_clock_that_differs_from_the_others_is_named(offsets, causes):
@@ -57,9 +65,9 @@ def test_the_clock_that_differs_from_the_others_is_named(offsets, causes):
 @pytest.mark.parametrize(
     ("offsets", "measured", "corrected"),
     [
-        (each(-1200, -1200, -1200), 1203, 3),
-        (each(1200, 1200, 1200), -900, 300),
-        (each(0, -1200, 0), 300, 300),
+        (per_cluster(-1200, -1200, -1200), 1203, 3),
+        (per_cluster(1200, 1200, 1200), -900, 300),
+        (per_cluster(0, -1200, 0), 300, 300),
         ({"east": 600}, 3, 3),
         ({"east": 600}, -500, 100),
     ],
@@ -77,7 +85,7 @@ def test_the_age_of_a_block_follows_the_clock_of_most_clusters(offsets, measured
     ],
 )  # fmt: skip
 def test_late_commits_are_explained_by_the_heights(heights, finding):
-    snapshot = take_small()
+    snapshot = take_small_snapshot()
     figures = [
         replace(one, height=heights.get(one.organization, 900) if one.node == "peer0" else 900)
         for one in snapshot.ledgers
@@ -108,7 +116,9 @@ def test_split_dns_may_lead_to_a_service_of_the_own_cluster():
 
 
 def test_sockets_show_the_wrong_address_of_a_node_that_does_not_report_it():
-    snapshot = resolve_from_here(take(describe(*BESU), besu_pages(each(2, 2), each(300, 300))))
+    snapshot = resolve_from_here(
+        take_snapshot(describe_network(*BESU), besu_pages(per_cluster(2, 2), per_cluster(300, 300)))
+    )
     port = next(one.port for one in snapshot.networks[0].endpoints if one.cluster == "east" and one.port > 443)
     measurements = Measurements(connections={"203.0.113.77": ConnectionCounts(2, 2, (port,))})
     assert list_root_codes(change_cluster(snapshot, "west", measurements=measurements)) == ["DNS-OVERRIDE"]
@@ -136,7 +146,7 @@ def test_a_zone_that_also_fails_here_is_not_blamed_on_a_cluster():
 
 @pytest.mark.parametrize("recorded", ["192.0.2.2", ""])
 def test_a_success_at_one_address_does_not_clear_a_failure_at_another(recorded):
-    snapshot = take_small()
+    snapshot = take_small_snapshot()
     host = list_peers(snapshot.networks[0])["east"].host
     passed = CheckResult(
         id="tcp-connect", cluster="east", target="192.0.2.2:443", status="ok", summary="tested", checked_at=NOW
@@ -154,7 +164,7 @@ def test_the_connections_of_the_gateway_itself_are_not_a_leak():
 
 def edit_validators(field, *values):
     """The chain has stopped after each of the four validators was given one of `values`."""
-    snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(300, 300)))
+    snapshot = take_snapshot(describe_network(*BESU), besu_pages(per_cluster(5, 5), per_cluster(300, 300)))
     steps = [
         one
         for one in snapshot.networks[0].steps

@@ -10,11 +10,11 @@ NO_LIST = "failed to list *core.Secret: odd key"
 
 
 def build_unseen_pod():
-    return {"Pod": [{"metadata": build.meta("node-0"), "spec": {}, "status": {"phase": "Pending"}}]}
+    return {"Pod": [{"metadata": build.make_metadata("node-0"), "spec": {}, "status": {"phase": "Pending"}}]}
 
 
 def build_workload_without_pods():
-    objects = {**build.running(), "Pod": []}
+    objects = {**build.running_pod(), "Pod": []}
     objects["EndpointSlice"][0]["endpoints"] = []
     return objects
 
@@ -31,11 +31,11 @@ def build_unmounted_secret():
         (build_unseen_pod, "kube-controller-manager", NO_LEASE, False),
         (build_workload_without_pods, "kube-controller-manager", NO_LEASE, True),
         (build_unmounted_secret, "kube-apiserver", NO_LIST, True),
-        (build.running, "kube-apiserver", NO_LIST, False),
+        (build.running_pod, "kube-apiserver", NO_LIST, False),
     ],
 )
 def test_control_plane_error_explains_what_waits_for_it(build_objects, component, error, is_cause):
-    (pod,) = build.program(component, "kube-system", component)["Pod"]
-    pod["metadata"] = build.meta(f"{component}-control-1", "kube-system", labels={"component": component})
+    (pod,) = build.cluster_component(component, "kube-system", component)["Pod"]
+    pod["metadata"] = build.make_metadata(f"{component}-control-1", "kube-system", labels={"component": component})
     logs = {f"kube-system/{component}-control-1/{component}": (f"E1231 23:59:44.418822 1 main.go:1] {error}",)}
     assert (error in describe_cluster(build.merge(build_objects(), {"Pod": [pod]}), logs=logs)) == is_cause

@@ -56,7 +56,7 @@ def test_webhook_that_answers_is_not_reported_as_down(reason, remedy):
 
 async def test_error_of_a_driver_outranks_a_later_timeout():
     error = builders.event("FailedMount", 'MountVolume.MountDevice failed for volume "pv": unknown option "fast"')
-    error["metadata"]["name"], error["lastTimestamp"] = "earlier", builders.at(100)
+    error["metadata"]["name"], error["lastTimestamp"] = "earlier", builders.time_ago(100)
     (root,) = await find_roots(builders.merge(builders.pod_with_warning("FailedMount", TIMEOUT), {"Event": [error]}))
     assert 'unknown option "fast"' in root.cause
 
@@ -81,7 +81,7 @@ def test_complaint_keeps_its_lines_until_the_next_entry():
 )
 async def test_client_without_own_error_blames_the_named_server(last_line, is_server_blamed):
     client = builders.failing_job(last_line)
-    server = builders.program_with_replica_set("server", "org", "registry.example.com/server:1")
+    server = builders.component_with_replica_set("server", "org", "registry.example.com/server:1")
     service = builders.service_with_endpoint("server", "org", 80, {"app": "server"}, ready=True)
     (root,) = await find_roots(builders.merge(client["objects"], server, service), client["logs"] | SERVER_LOG)
     assert (root.code == "POD-LOG" and "frame of 9000000 bytes" in root.cause) == is_server_blamed
@@ -95,9 +95,13 @@ async def test_unready_certificate_explains_a_failed_handshake():
         "status": "False",
         "message": "Issuing certificate as Secret does not contain a certificate",
     }
-    objects["Secret"] = [{"metadata": builders.meta("node-tls")}]
+    objects["Secret"] = [{"metadata": builders.make_metadata("node-tls")}]
     objects["Certificate"] = [
-        {"metadata": builders.meta("node-tls"), "spec": {"secretName": "node-tls"}, "status": {"conditions": [unready]}}
+        {
+            "metadata": builders.make_metadata("node-tls"),
+            "spec": {"secretName": "node-tls"},
+            "status": {"conditions": [unready]},
+        }
     ]
     (root,) = await find_roots(objects, checks=(NO_TLS,))
     assert "does not contain a certificate" in root.cause

@@ -8,8 +8,8 @@ import pytest
 
 from bevel_tui.diagnosis.knowledge.advice import KEEP_IDENTITY, compose_advice
 from bevel_tui.operations.watch.watched_kinds import reduce_object
-from tests.diagnosis.derived_remedies import derive, endpoints
-from tests.diagnosis.reported import meta, pod
+from tests.diagnosis.derived_remedies import derive_finding, endpoints
+from tests.diagnosis.reported import make_metadata, pod
 
 
 @pytest.mark.parametrize(
@@ -34,8 +34,13 @@ def test_missing_file_leads_to_the_volume_that_provides_it(message: str, source:
         {"name": "data", "mountPath": "/data"}, {"name": "genesis", "mountPath": "/etc/genesis/"},
         {"name": "tls", "mountPath": "/etc/tls/server.key", "subPath": "tls.key"}, {"name": "scratch", "mountPath": "/scratch"},
     ]  # fmt: skip
-    known = {"ConfigMap": ({"metadata": meta("besu-genesis")},), "Secret": ({"metadata": meta("node-tls")},)}
-    assert re.search(source, derive(f"Container node fails: {message}", Pod=(reduce_object(one),), **known).remedy)
+    known = {
+        "ConfigMap": ({"metadata": make_metadata("besu-genesis")},),
+        "Secret": ({"metadata": make_metadata("node-tls")},),
+    }
+    assert re.search(
+        source, derive_finding(f"Container node fails: {message}", Pod=(reduce_object(one),), **known).remedy
+    )
 
 
 def test_only_containers_with_a_problem_keep_their_mounts() -> None:
@@ -60,51 +65,54 @@ def test_only_containers_with_a_problem_keep_their_mounts() -> None:
     ],
 )
 def test_unreachable_address_leads_to_what_is_behind_it(message: str, ready: bool, remedy: str) -> None:
-    assert remedy in derive(message, EndpointSlice=(endpoints(ready=ready),)).remedy
+    assert remedy in derive_finding(message, EndpointSlice=(endpoints(ready=ready),)).remedy
 
 
 def test_missing_right_yields_the_role_and_its_binding() -> None:
     text = 'services is forbidden: User "system:serviceaccount:gate:emissary" cannot list resource "services" in API group ""'
-    everywhere = derive(f"{text} at the cluster scope")
+    everywhere = derive_finding(f"{text} at the cluster scope")
     assert "create clusterrole emissary-services --verb=get,list,watch --resource=services &&" in (
         everywhere.command or ""
     )
     assert (everywhere.command or "").endswith("--clusterrole=emissary-services --serviceaccount=gate:emissary")
-    inside = derive(text.replace('group ""', 'group "apps" in the namespace "org"'))
+    inside = derive_finding(text.replace('group ""', 'group "apps" in the namespace "org"'))
     assert "-n org create rolebinding emissary-services --role=" in (inside.command or "")
 
 
 def test_missing_definition_names_its_software_or_the_served_versions() -> None:
     message = 'no matches for kind "Mapping" in version "getambassador.io/v3alpha1"'
-    assert "Emissary" in derive(message).remedy
+    assert "Emissary" in derive_finding(message).remedy
     definition = {
-        "metadata": meta("mappings.getambassador.io", None),
+        "metadata": make_metadata("mappings.getambassador.io", None),
         "spec": {"group": "getambassador.io", "names": {"kind": "Mapping"}, "versions": [{"name": "v2", "served": True}]},
     }  # fmt: skip
-    assert re.search(r"\bv2\b.*v3alpha1", derive(message, CustomResourceDefinition=(definition,)).remedy)
+    assert re.search(r"\bv2\b.*v3alpha1", derive_finding(message, CustomResourceDefinition=(definition,)).remedy)
 
 
 def test_failed_request_does_not_show_that_an_object_is_missing() -> None:
     request = "Get https://10.96.0.1:443/api/v1/namespaces/org/services/web: dial tcp 10.96.0.1:443: connect: no route to host"
-    assert derive("no service with name org/web found").command.endswith("-n org get service")
-    assert "API server" in derive(f"Container node fails: no service with name org/web found: {request}").remedy
+    assert derive_finding("no service with name org/web found").command.endswith("-n org get service")
+    assert "API server" in derive_finding(f"Container node fails: no service with name org/web found: {request}").remedy
 
 
 def test_settings_of_a_network_follow_from_its_preset() -> None:
     message = "unknown flag: --publish-service"
-    assert derive(message).command.endswith("get statefulset node -o yaml")
-    of_network = derive(message, network="net")
+    assert derive_finding(message).command.endswith("get statefulset node -o yaml")
+    of_network = derive_finding(message, network="net")
     assert "Remove option --publish-service" in of_network.remedy and "preset" in of_network.remedy
     assert "bevel-tui plan net --diff" in (of_network.command or "")
     general = compose_advice("Set fsGroup in <<chart-values>>.")
-    assert derive("x", code="DATA-OWNER", remedy=general, network="net").remedy.startswith(
+    assert derive_finding("x", code="DATA-OWNER", remedy=general, network="net").remedy.startswith(
         f"{general} These settings come from `pods`"
     )
-    assert derive("x", code="DATA-OWNER", remedy=general).remedy == general.text
+    assert derive_finding("x", code="DATA-OWNER", remedy=general).remedy == general.text
 
 
 def test_exact_remedies_are_never_replaced() -> None:
     message = 'failed calling webhook "a": service "kyverno-svc" not found'
-    assert derive(message, code="WL-CREATE", remedy="Delete its configuration.").remedy == "Delete its configuration."
+    assert (
+        derive_finding(message, code="WL-CREATE", remedy="Delete its configuration.").remedy
+        == "Delete its configuration."
+    )
     lost = 'secrets "node-key" not found: service "x" not found'
-    assert derive(lost, remedy=KEEP_IDENTITY).remedy == KEEP_IDENTITY.text
+    assert derive_finding(lost, remedy=KEEP_IDENTITY).remedy == KEEP_IDENTITY.text

@@ -26,7 +26,18 @@ from tests.diagnosis.generated_networks import (
     list_peers,
     probe,
 )
-from tests.diagnosis.ledger_snapshots import BESU, CUT, HEALTHY, JUST_NOW, NOW, TWO, besu_pages, describe, each, take
+from tests.diagnosis.ledger_snapshots import (
+    BESU,
+    HEALTHY,
+    JUST_NOW,
+    NOW,
+    PARTITIONED,
+    TWO_CLUSTER_FABRIC,
+    besu_pages,
+    describe_network,
+    per_cluster,
+    take_snapshot,
+)
 
 #: how the Ledger line names each hop
 WORDS = {
@@ -139,7 +150,7 @@ def test_only_a_new_connection_that_is_closed_shows_a_cut(error, is_split):
 
 
 def test_timeouts_alone_name_both_suspects_instead_of_a_partition():
-    snapshot = take(describe(*TWO), HEALTHY)
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY)
     for pair in permutations(("maker", "carrier")):
         snapshot = add_relay(snapshot, *pair, "no response within 5 s")
     assert {fault.suspects for fault in read_health(snapshot).faults} == {("link", "program")}
@@ -149,7 +160,7 @@ def test_timeouts_alone_name_both_suspects_instead_of_a_partition():
 
 
 def test_lost_peers_are_no_partition_if_pods_can_connect():
-    snapshot = take(describe(*TWO), CUT)
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), PARTITIONED)
     peers = list_peers(snapshot.networks[0])
     assert read_health(snapshot).cuts
     health = read_health(replace(snapshot, checks=(probe("east", peers["west"]), probe("west", peers["east"]))))
@@ -158,21 +169,21 @@ def test_lost_peers_are_no_partition_if_pods_can_connect():
 
 @pytest.mark.parametrize(("owner", "partner", "is_down"), [("carrier", "maker", True), ("maker", "carrier", False)])
 def test_quorums_decide_after_a_rejected_certificate_even_at_startup(owner, partner, is_down):
-    snapshot = take(describe(*TWO), HEALTHY, since=JUST_NOW)
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY, since=JUST_NOW)
     snapshot = add_relay(snapshot, owner, partner, "rejected: self-signed certificate in certificate chain", "unasked")
     assert (read_health(snapshot).answer == "no") == is_down
     assert [(root.code, root.namespace) for root in diagnose(snapshot).roots] == [("TLS-SERVED", f"{owner}-net")]
 
 
 def test_a_tolerated_fault_comes_after_the_one_that_stops_the_ledger():
-    snapshot = take(describe(*TWO), HEALTHY, hung=["maker/orderer3", "maker/peer1"])
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY, hung=["maker/orderer3", "maker/peer1"])
     snapshot = add_relay(snapshot, "carrier", "maker", "rejected: certificate has expired", "unasked")
     assert [root.code for root in diagnose(snapshot).roots] == ["TLS-SERVED", "POD-HUNG", "POD-HUNG"]
 
 
 @pytest.mark.parametrize(("code", "answer"), [("tcp-timeout", "yes"), ("tcp-refused", "unknown")])
 def test_a_connected_chain_works_while_this_machine_is_shut_out(code, answer):
-    snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(1, 1)))
+    snapshot = take_snapshot(describe_network(*BESU), besu_pages(per_cluster(5, 5), per_cluster(1, 1)))
     targets = sorted({(one.cluster, f"{ADDRESSES[one.cluster]}:{one.port}") for one in snapshot.networks[0].endpoints})
     checks = (
         CheckResult(id="tcp-connect", cluster=name, target=target, status="failed", summary="failed", code=code)
@@ -185,7 +196,12 @@ def test_a_connected_chain_works_while_this_machine_is_shut_out(code, answer):
 
 def fail_one_way(error):
     """Return a snapshot in which all checks pass, and only carrier's queries to maker fail."""
-    snapshot = add_relay(add_relay(take(describe(*TWO), HEALTHY), "maker", "carrier"), "carrier", "maker", error)
+    snapshot = add_relay(
+        add_relay(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), "maker", "carrier"),
+        "carrier",
+        "maker",
+        error,
+    )
     peers = list_peers(snapshot.networks[0]).values()
     return replace(snapshot, checks=tuple(check for peer in peers for check in check_from_here(set(), peer)))
 
@@ -222,15 +238,22 @@ def test_only_a_current_probe_rules_out_a_partition(age, code):
     ],
 )  # fmt: skip
 def test_a_logged_error_explains_lost_peers_but_breaks_no_working_network(error, reason):
-    peers = list_peers(describe(*TWO))
-    for pages, expected in ((CUT, reason), (HEALTHY, "")):
-        snapshot = replace(take(describe(*TWO), pages), checks=tuple(check_from_here(set(), peers["east"])))
+    peers = list_peers(describe_network(*TWO_CLUSTER_FABRIC))
+    for pages, expected in ((PARTITIONED, reason), (HEALTHY, "")):
+        snapshot = replace(
+            take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), pages),
+            checks=tuple(check_from_here(set(), peers["east"])),
+        )
         assert read_health(add_log_line(snapshot, peers["west"], error)).reason == expected
 
 
 def test_a_verified_peer_with_peers_outweighs_the_roots_in_its_own_msp():
     snapshot = add_relay(
-        take(describe(*TWO), HEALTHY), "carrier", "maker", "unable to get issuer certificate", "unasked"
+        take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY),
+        "carrier",
+        "maker",
+        "unable to get issuer certificate",
+        "unasked",
     )
     checks = check_from_here(set(), list_peers(snapshot.networks[0])["west"])
     assert read_health(replace(snapshot, checks=tuple(checks))).broken_links == ()

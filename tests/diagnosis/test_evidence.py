@@ -26,14 +26,14 @@ from bevel_tui.records.snapshot import (
     Snapshot,
     SnapshotStep,
 )
-from tests.diagnosis.fixture_files import FIXTURES, read
-from tests.diagnosis.reported import NOW, crash, meta, pod
+from tests.diagnosis.fixture_files import FIXTURES, read_fixture
+from tests.diagnosis.reported import NOW, crash, make_metadata, pod
 from tests.diagnosis.reported.checks import failed_check
 from tests.diagnosis.snapshot_parts import apply_rules
 
 
 def load(name: str) -> Snapshot:
-    return from_tree(read(FIXTURES / f"{name}.yaml")["snapshot"])
+    return from_tree(read_fixture(FIXTURES / f"{name}.yaml")["snapshot"])
 
 
 def build_cluster(logs: dict[str, tuple[str, ...]] | None = None, **objects: list[Any]) -> ClusterSnapshot:
@@ -48,7 +48,7 @@ def add_objects(snapshot: Snapshot, **objects: list[Any]) -> Snapshot:
 
 def build_ready_pod(name: str, namespace: str = "org") -> dict[str, Any]:
     return {
-        "metadata": meta(name, namespace, labels={"app": name}),
+        "metadata": make_metadata(name, namespace, labels={"app": name}),
         "spec": {"containers": [{"name": "main", "image": f"example/{name}:1"}]},
         "status": {
             "phase": "Running",
@@ -59,7 +59,7 @@ def build_ready_pod(name: str, namespace: str = "org") -> dict[str, Any]:
 
 
 def build_service(name: str, app: str, namespace: str = "org") -> dict[str, Any]:
-    return {"metadata": meta(name, namespace), "spec": {"selector": {"app": app}, "ports": [{"port": 8545}]}}
+    return {"metadata": make_metadata(name, namespace), "spec": {"selector": {"app": app}, "ports": [{"port": 8545}]}}
 
 
 def stamp(seconds_ago: float, text: str) -> str:
@@ -131,7 +131,7 @@ def test_text_shows_each_quotation_once() -> None:
 
 def build_ingress(name: str, class_name: str = "haproxy") -> dict[str, Any]:
     return {
-        "metadata": meta(name),
+        "metadata": make_metadata(name),
         "spec": {"ingressClassName": class_name, "rules": [{"host": f"{name}.east.example.test"}]},
     }
 
@@ -139,7 +139,7 @@ def build_ingress(name: str, class_name: str = "haproxy") -> dict[str, Any]:
 def test_ingresses_without_addresses_do_not_split_a_gateways_failure() -> None:
     waiting = ["Ingress/org/node", "Ingress/org/peer"]
     controller = {
-        "metadata": meta("haproxy", "gw"),
+        "metadata": make_metadata("haproxy", "gw"),
         "status": {"desiredNumberScheduled": 1, "numberReady": 1, "numberAvailable": 1},
     }
     actor = {
@@ -168,7 +168,7 @@ def test_a_missing_class_is_one_root() -> None:
 
 def test_a_dead_webhook_explains_a_failed_release() -> None:
     hook = {"name": "validate.example.test", "clientConfig": {"service": {"name": "admission", "namespace": "gone"}}}
-    config = {"metadata": meta("admission", None), "webhooks": [hook]}
+    config = {"metadata": make_metadata("admission", None), "webhooks": [hook]}
     error = 'failed calling webhook "validate.example.test": failed to call webhook: service "admission" not found'
     release = ReleaseState("org", "ca", 1, "failed", NOW - 600, description=error)
     cluster = build_cluster(ValidatingWebhookConfiguration=[config], Service=[], EndpointSlice=[])
@@ -197,9 +197,10 @@ def build_two_organizations(failure: CheckResult) -> Snapshot:
         Pod=pods,
         Service=[build_service("peer0", "peer0", name) for name in names],
         StatefulSet=[
-            {"metadata": meta("peer0", name), "spec": {"replicas": 1}, "status": {"readyReplicas": 1}} for name in names
+            {"metadata": make_metadata("peer0", name), "spec": {"replicas": 1}, "status": {"readyReplicas": 1}}
+            for name in names
         ],
-        Ingress=[{"metadata": meta("peer0", "carrier")}],
+        Ingress=[{"metadata": make_metadata("peer0", "carrier")}],
     )
     change = ChangedObject("StatefulSet", "carrier", "peer0", "peer0", 1, ("template.spec.containers[0].image",))
     cluster = replace(
@@ -299,9 +300,9 @@ def test_the_missing_secret_of_external_dns_is_created_by_hand() -> None:
     ],
 )
 def test_unselected_alert_rules_are_reported_once(selectors: dict[str, Any], kinds: list[str]) -> None:
-    own = [{"metadata": meta("ledger-monitoring")}]
+    own = [{"metadata": make_metadata("ledger-monitoring")}]
     cluster = build_cluster(
-        Prometheus=[{"metadata": meta("main"), "spec": selectors}], ServiceMonitor=own, PrometheusRule=own
+        Prometheus=[{"metadata": make_metadata("main"), "spec": selectors}], ServiceMonitor=own, PrometheusRule=own
     )
     assert [finding.kind for finding in diagnose(Snapshot(NOW, (cluster,))).findings] == kinds
 

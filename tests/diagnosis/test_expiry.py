@@ -7,13 +7,19 @@ import pytest
 from bevel_tui.diagnosis.certificate_list import expiry
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.records.checks import CheckResult
-from tests.diagnosis.certificate_facts import DAY, fact, seen
+from tests.diagnosis.certificate_facts import DAY, make_certificate_facts, make_snapshot
 
 
 @pytest.fixture
 def report():
     """The expiry report for three certificates, which have 90, 40 and -1 days left."""
-    return expiry(seen(fact("b", "servercrt", 90), fact("a", "servercrt", 40), fact("c", "servercrt", -1)))
+    return expiry(
+        make_snapshot(
+            make_certificate_facts("b", "servercrt", 90),
+            make_certificate_facts("a", "servercrt", 40),
+            make_certificate_facts("c", "servercrt", -1),
+        )
+    )
 
 
 def test_certificates_are_sorted_by_expiry_date(report) -> None:
@@ -29,8 +35,10 @@ def test_certificates_name_their_network_and_organization(report) -> None:
 
 
 def test_copies_of_a_ca_certificate_are_one_entry() -> None:
-    copies = [fact(name, "cacrt", 900, "f", authority=True) for name in ("admin-tls", "orderer1-tls")]
-    entries = expiry(seen(*copies, fact("fabric-ca-server-certs", "tls.crt", 900, "f", authority=True))).certificates
+    copies = [make_certificate_facts(name, "cacrt", 900, "f", authority=True) for name in ("admin-tls", "orderer1-tls")]
+    entries = expiry(
+        make_snapshot(*copies, make_certificate_facts("fabric-ca-server-certs", "tls.crt", 900, "f", authority=True))
+    ).certificates
     assert [entry.place for entry in entries] == ["org-net/fabric-ca-server-certs"]
     assert entries[0].copies == ("east: org-net/admin-tls", "east: org-net/orderer1-tls")
 
@@ -40,7 +48,7 @@ def test_certificate_from_a_tls_handshake_is_listed_if_secrets_are_forbidden() -
     check = CheckResult(
         id="tls-handshake", cluster="east", target="peer0.org:443", status="ok", summary="", evidence=evidence
     )
-    report = expiry(seen(checks=(check, check), unreadable={"Secret": "secrets is forbidden"}))
+    report = expiry(make_snapshot(checks=(check, check), unreadable={"Secret": "secrets is forbidden"}))
     assert [(entry.place, entry.source, entry.left / DAY) for entry in report.certificates] == [
         ("peer0.org:443", "handshake", 10)
     ]
@@ -48,7 +56,9 @@ def test_certificate_from_a_tls_handshake_is_listed_if_secrets_are_forbidden() -
 
 
 def test_one_warning_names_all_certificates_of_a_namespace() -> None:
-    findings = diagnose(seen(*(fact(f"orderer{n}-tls", "servercrt", 80 + n) for n in range(3)))).findings
+    findings = diagnose(
+        make_snapshot(*(make_certificate_facts(f"orderer{n}-tls", "servercrt", 80 + n) for n in range(3)))
+    ).findings
     assert [finding.code for finding in findings] == ["TLS-EXPIRING"]
     assert "and 2 more" in findings[0].cause and len(findings[0].evidence) == 3
 
@@ -82,6 +92,8 @@ def test_one_warning_names_all_certificates_of_a_namespace() -> None:
 def test_remedy_for_an_expired_certificate_depends_on_the_platform(
     platform: str, secret: str, key: str, document: str, advice: str
 ) -> None:
-    findings = diagnose(seen(fact(secret, key, -1), platform=platform, document=document)).findings
+    findings = diagnose(
+        make_snapshot(make_certificate_facts(secret, key, -1), platform=platform, document=document)
+    ).findings
     assert [finding.code for finding in findings] == ["TLS-EXPIRED"]
     assert advice in findings[0].remedy

@@ -23,15 +23,15 @@ from bevel_tui.diagnosis.short_findings import SHORT, get_short_cause
 from bevel_tui.diagnosis.snapshot_file import from_tree, to_tree
 from bevel_tui.records.findings import Finding
 from bevel_tui.sandbox.faults.catalogue import FAULTS
-from tests.diagnosis.fixture_files import FILES, FIXTURES, read
-from tests.diagnosis.record import comparable, cut
+from tests.diagnosis.fixture_files import FILES, FIXTURES, read_fixture
+from tests.diagnosis.record import narrow_snapshot, normalize_snapshot
 
 DOCS = Path(__file__).parents[2] / "docs"
 
 
 @pytest.mark.parametrize("path", FILES, ids=lambda path: f"{path.parent.name}-{path.stem}")
 def test_fixture(path: Path) -> None:
-    fixture = read(path)
+    fixture = read_fixture(path)
     code = path.parent.name.upper()
     assert code in BY_CODE
     assert fixture["source"]
@@ -77,7 +77,7 @@ def _made(meta: Mapping[str, Any]) -> float:
 
 
 def found(path: Path) -> tuple[Finding, ...]:
-    return diagnose(from_tree(read(path)["snapshot"])).findings
+    return diagnose(from_tree(read_fixture(path)["snapshot"])).findings
 
 
 def test_every_code_has_both_kinds_of_fixture() -> None:
@@ -100,10 +100,10 @@ def test_every_fault_of_the_sandbox_is_recorded() -> None:
 
 
 def test_a_recording_is_comparable_and_stays_what_it_is() -> None:
-    snapshot = from_tree(read(FIXTURES / "quota" / "must-sandbox-quota.yaml")["snapshot"])
-    assert cut(snapshot, "east", "quota") == snapshot
-    assert diagnose(cut(snapshot, "east", "elsewhere")).findings == ()
-    earlier = comparable(dataclasses.replace(snapshot, taken=snapshot.taken - 3600))
+    snapshot = from_tree(read_fixture(FIXTURES / "quota" / "must-sandbox-quota.yaml")["snapshot"])
+    assert narrow_snapshot(snapshot, "east", "quota") == snapshot
+    assert diagnose(narrow_snapshot(snapshot, "east", "elsewhere")).findings == ()
+    earlier = normalize_snapshot(dataclasses.replace(snapshot, taken=snapshot.taken - 3600))
     before, moved = (one.clusters[0].of("Namespace")[0]["metadata"] for one in (snapshot, earlier))
     assert _made(moved) == _made(before) + 3600 and moved["uid"] == before["uid"]
 
@@ -128,7 +128,7 @@ def test_the_page_is_made_of_the_catalogue() -> None:
 
 def test_commands_name_the_kubeconfig_that_was_given() -> None:
     def said(code: str) -> Finding:
-        snapshot = from_tree(read(FIXTURES / code / "must.yaml")["snapshot"])
+        snapshot = from_tree(read_fixture(FIXTURES / code / "must.yaml")["snapshot"])
         return diagnose(snapshot, kubeconfig="/my files/config").findings[0]
 
     file = "--kubeconfig '/my files/config'"
@@ -138,7 +138,7 @@ def test_commands_name_the_kubeconfig_that_was_given() -> None:
 
 
 def test_commands_name_the_kubeconfig_of_their_cluster() -> None:
-    snapshot = from_tree(read(FIXTURES / "gw-route" / "must.yaml")["snapshot"])
+    snapshot = from_tree(read_fixture(FIXTURES / "gw-route" / "must.yaml")["snapshot"])
     clusters = tuple(dataclasses.replace(one, context="default", kubeconfig="/east.yaml") for one in snapshot.clusters)
     command = diagnose(dataclasses.replace(snapshot, clusters=clusters), kubeconfig="/all").findings[0].command or ""
     assert command.startswith("helm --kubeconfig /east.yaml --kube-context default ")

@@ -12,7 +12,17 @@ from bevel_tui.network.ledger_forks import find_divergences, list_next_queries
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.reachability.channel_health import evaluate_channels
 from bevel_tui.records.snapshot import LedgerMetrics
-from tests.diagnosis.ledger_snapshots import BESU, HEALTHY, NOW, TWO, besu_pages, describe, each, read_line, take
+from tests.diagnosis.ledger_snapshots import (
+    BESU,
+    HEALTHY,
+    NOW,
+    TWO_CLUSTER_FABRIC,
+    besu_pages,
+    describe_network,
+    per_cluster,
+    read_line,
+    take_snapshot,
+)
 
 
 def change(snapshot, prefix, **fields):
@@ -33,19 +43,21 @@ def list_links(snapshot):
     [(1, -4, True), (25, 0.01, True), (1, -0.5, False), (8, 0.01, False), (25, 0.5, False), (70, 10, False)],
 )
 def test_peer_is_only_ahead_if_the_timing_cannot_explain_it(gap, seconds_later, is_fault):
-    snapshot = take(describe(*TWO), HEALTHY)
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY)
     snapshot = change(snapshot, "carrier/peer0", height=8 + gap, asked=NOW + seconds_later)
     assert list_links(snapshot) == ({"carrier/peer0": "ahead"} if is_fault else {})
 
 
 def test_lagging_followers_prove_nothing_without_the_leader():
-    snapshot = change(take(describe(*TWO), HEALTHY), "carrier/peer0", height=12, asked=NOW - 5)
+    snapshot = change(
+        take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), "carrier/peer0", height=12, asked=NOW - 5
+    )
     assert "ahead" not in list_links(change(snapshot, "maker/orderer1", height=None)).values()
     assert "ahead" not in list_links(change(snapshot, "maker/orderer2", height=12)).values()
 
 
 def test_peers_at_the_orderers_height_are_not_blamed():
-    snapshot = change(take(describe(*TWO), HEALTHY), "maker/peer", since=4.0)
+    snapshot = change(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), "maker/peer", since=4.0)
     snapshot = change(snapshot, "carrier/peer0", height=12, asked=NOW - 5)
     assert list_links(snapshot) == {"carrier/peer0": "ahead"}
     assert read_line(snapshot)[:2] == ("failed", "no")
@@ -55,7 +67,7 @@ def test_peers_at_the_orderers_height_are_not_blamed():
 
 
 def test_one_dissenting_orderer_is_a_fault_although_the_quorum_works():
-    snapshot = change(take(describe(*TWO), HEALTHY), "", hashes={8: "aa"})
+    snapshot = change(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), "", hashes={8: "aa"})
     snapshot = change(snapshot, "maker/orderer3", hashes={8: "bb"})
     assert list_links(snapshot) == {"maker/orderer3": "fork"}
     assert read_line(snapshot)[:2] == ("failed", "yes")
@@ -75,7 +87,7 @@ def find_fork(snapshot):
     ],
 )
 def test_block_is_only_called_the_first_if_the_one_before_it_is_the_same(earlier, cause):
-    snapshot = change(take(describe(*TWO), HEALTHY), "", hashes={**earlier, 8: "aa"})
+    snapshot = change(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), "", hashes={**earlier, 8: "aa"})
     snapshot = change(snapshot, "maker/orderer3", hashes={**earlier, 8: "bb"})
     assert find_fork(snapshot).cause == cause.format("maker/orderer1", "maker/orderer3")
 
@@ -86,7 +98,7 @@ def test_block_is_only_called_the_first_if_the_one_before_it_is_the_same(earlier
     ids=["majority", "third-orderer-is-silent", "three-branches"],
 )
 def test_nodes_are_only_named_for_deletion_if_most_orderers_are_known_to_agree(third, stopped):
-    snapshot = change(take(describe(*TWO), HEALTHY), "", hashes={8: "aa"})
+    snapshot = change(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), "", hashes={8: "aa"})
     snapshot = change(snapshot, ("maker/orderer1", "carrier/peer0"), hashes={8: "bb"})
     remedy = find_fork(change(snapshot, "maker/orderer3", hashes={8: third})).remedy
     assert set(re.findall(r"--release (\S+)", remedy)) == stopped
@@ -122,7 +134,9 @@ def test_fork_before_the_oldest_block_of_a_peer_is_an_upper_bound():
 
 
 def test_members_on_the_old_branch_share_one_finding():
-    snapshot = change(take(describe(*BESU), besu_pages(each(5, 5), each(1, 1))), "", hashes={23: "aa"})
+    snapshot = change(
+        take_snapshot(describe_network(*BESU), besu_pages(per_cluster(5, 5), per_cluster(1, 1))), "", hashes={23: "aa"}
+    )
     snapshot = change(snapshot, ("bank/member", "fund/member"), height=90, hashes={23: "bb", 90: "cc"})
     assert list(list_links(snapshot).values()) == ["fork", "fork"]
     assert [root.code for root in diagnose(snapshot).roots] == ["LEDGER-FORK"]

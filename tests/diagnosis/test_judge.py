@@ -23,18 +23,18 @@ from tests.diagnosis.ledger_snapshots import (
     HEALTHY,
     JUST_NOW,
     NOW,
-    TWO,
+    TWO_CLUSTER_FABRIC,
     besu_pages,
-    describe,
-    each,
+    describe_network,
     fabric_pages,
+    per_cluster,
     read_line,
-    take,
+    take_snapshot,
 )
 
 FABRIC = ("fabric", ("maker", "east", 1, 1), ("carrier", "west", 1, 1), ("bank", "north", 1, 1))
 SIX_VALIDATORS = ("besu", ("bank", "east", 2, 0), ("fund", "west", 2, 0), ("shop", "north", 2, 0))
-ALL_CONNECTED = fabric_pages(each(2, 2, 2), each(3, 3, 3))
+ALL_CONNECTED = fabric_pages(per_cluster(2, 2, 2), per_cluster(3, 3, 3))
 
 
 def read_health(snapshot, previous=None):
@@ -77,34 +77,43 @@ def lose_east(snapshot):
 
 
 def test_an_orderer_that_the_leader_misses_is_cut_off():
-    health = read_health(take(describe(*FABRIC), fabric_pages(each(2, 2, 2), each(2, 2, 0))))
+    health = read_health(
+        take_snapshot(describe_network(*FABRIC), fabric_pages(per_cluster(2, 2, 2), per_cluster(2, 2, 0)))
+    )
     assert read_node(health, "bank/orderer-bank-1") == ("no", "cut-off")
     assert len(health.verdict.find_consensus("allchannel").possible) == 2
 
 
 def test_an_orderer_that_the_leader_still_counts_may_be_in_an_election():
-    health = read_health(take(describe(*FABRIC), fabric_pages(each(2, 2, 2), each(3, 3, 0))))
+    health = read_health(
+        take_snapshot(describe_network(*FABRIC), fabric_pages(per_cluster(2, 2, 2), per_cluster(3, 3, 0)))
+    )
     assert read_node(health, "bank/orderer-bank-1") == ("unknown", "no-leader")
 
 
 def test_an_orderer_with_a_leader_takes_part_as_soon_as_it_has_started():
-    health = read_health(take(describe(*FABRIC), ALL_CONNECTED, since=JUST_NOW))
+    health = read_health(take_snapshot(describe_network(*FABRIC), ALL_CONNECTED, since=JUST_NOW))
     assert read_node(health, "bank/orderer-bank-1") == ("yes", "working")
 
 
 def test_orderers_without_any_leader_are_not_cut_off():
-    health = read_health(take(describe(*FABRIC), fabric_pages(each(2, 2, 2), each(0))))
+    health = read_health(take_snapshot(describe_network(*FABRIC), fabric_pages(per_cluster(2, 2, 2), per_cluster(0))))
     assert (health.answer, read_node(health, "bank/orderer-bank-1")) == ("no", ("yes", "no-quorum"))
 
 
 @pytest.mark.parametrize(("active", "expected"), [(3, ("yes", "working")), (2, ("no", "cut-off"))])
 def test_the_leader_speaks_for_an_orderer_that_cannot_be_seen(active, expected):
-    pages = fabric_pages(each(2, 2), each(active, active))
-    assert read_node(read_health(take(describe(*FABRIC), pages, hidden=["north"])), "bank/orderer-bank-1") == expected
+    pages = fabric_pages(per_cluster(2, 2), per_cluster(active, active))
+    assert (
+        read_node(read_health(take_snapshot(describe_network(*FABRIC), pages, hidden=["north"])), "bank/orderer-bank-1")
+        == expected
+    )
 
 
 def test_validators_on_the_small_side_of_a_partition_are_cut_off():
-    health = read_health(take(describe(*SIX_VALIDATORS), besu_pages(each(3, 3, 1), each(2, 2, 60))))
+    health = read_health(
+        take_snapshot(describe_network(*SIX_VALIDATORS), besu_pages(per_cluster(3, 3, 1), per_cluster(2, 2, 60)))
+    )
     assert read_node(health, "shop/validator-shop-1") == ("no", "cut-off")
     assert (health.answer, health.blocked) == ("yes", ("shop",))
 
@@ -114,7 +123,7 @@ def test_validators_on_the_small_side_of_a_partition_are_cut_off():
     [("ready ready ready down", "yes"), ("ready ready down", "unknown"), ("ready ready down down", "no")],
 )
 def test_pod_states_alone_are_enough_for_a_verdict(states, answer):
-    shape = read_shape(describe("quorum", ("bank", "east", 4, 0)).document)
+    shape = read_shape(describe_network("quorum", ("bank", "east", 4, 0)).document)
     nodes = [NodeState(node, node.cluster, state) for node, state in zip(shape.nodes, states.split(), strict=False)]
     assert judge_ledger(Evidence(shape.services, nodes)).find_consensus().answer == answer
 
@@ -124,7 +133,9 @@ def test_pod_states_alone_are_enough_for_a_verdict(states, answer):
 
 def take_lone_orderer():
     """Only west can be seen. Its orderer has no leader, and its peer still knows the others."""
-    return take(describe(*FABRIC), fabric_pages(each(2, 2, 2), each(0)), hidden=["east", "north"])
+    return take_snapshot(
+        describe_network(*FABRIC), fabric_pages(per_cluster(2, 2, 2), per_cluster(0)), hidden=["east", "north"]
+    )
 
 
 def test_a_missing_leader_is_no_outage_during_an_election():
@@ -147,12 +158,19 @@ def test_a_peer_that_receives_blocks_shows_that_unseen_orderers_have_a_quorum():
 
 
 def test_followers_that_repeat_a_hung_leaders_count_prove_nothing():
-    assert read_line(take(describe(*TWO), HEALTHY, hung=["maker/orderer1"]))[:2] == ("failed", "unknown")
+    assert read_line(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY, hung=["maker/orderer1"]))[:2] == (
+        "failed",
+        "unknown",
+    )
 
 
 def take_after_failover(known):
     """East is lost, and west has taken over as the leader. The other peers each know `known` peers."""
-    snapshot = lose_east(take(describe(*FABRIC), fabric_pages(each(0, known, known), each(0, 2, 2)), hidden=["east"]))
+    snapshot = lose_east(
+        take_snapshot(
+            describe_network(*FABRIC), fabric_pages(per_cluster(0, known, known), per_cluster(0, 2, 2)), hidden=["east"]
+        )
+    )
     return change_figures(snapshot, "carrier/orderer-carrier-1", is_leader=True)
 
 
@@ -179,12 +197,12 @@ def test_a_peer_that_waits_for_a_lost_orderer_has_not_failed():
 
 
 def judge_with_dead_validator(lost=()):
-    network = describe(*SIX_VALIDATORS)
+    network = describe_network(*SIX_VALIDATORS)
     shape = read_shape(network.document)
     listed = ListedVoters("", 5, tuple((node.organization, node.release) for node in shape.nodes), ("0xdead",))
     network = replace(network, voters=(listed,))
     peers = 5 - len(lost)
-    snapshot = take(network, besu_pages(each(peers, peers, peers), each(2, 2, 2)), lost=lost)
+    snapshot = take_snapshot(network, besu_pages(per_cluster(peers, peers, peers), per_cluster(2, 2, 2)), lost=lost)
     testimony = {make_outsider("0xdead"): Participation("no", "missed-turns", "0xdead keeps missing its turn")}
     return judge_snapshot(snapshot, network, shape, testimony=testimony)
 
@@ -203,17 +221,19 @@ def test_a_validator_that_misses_its_turns_is_a_missing_vote():
 
 @pytest.mark.parametrize(("height", "answer"), [(23, "unknown"), (24, "yes")])
 def test_an_outage_only_ends_with_a_new_block(height, answer):
-    network = describe(*BESU)
+    network = describe_network(*BESU)
     outage = read_health(
-        take(network, besu_pages(each(3, 3), each(3, 3)), lost=["bank/validator-1", "bank/validator-2"])
+        take_snapshot(
+            network, besu_pages(per_cluster(3, 3), per_cluster(3, 3)), lost=["bank/validator-1", "bank/validator-2"]
+        )
     )
-    ready = take(network, besu_pages(each(5, 5), each(3, 3)))
+    ready = take_snapshot(network, besu_pages(per_cluster(5, 5), per_cluster(3, 3)))
     ready = replace(ready, ledgers=tuple(replace(one, height=height) for one in ready.ledgers))
     assert (outage.answer, read_health(ready, outage).answer) == ("no", answer)
 
 
 def test_a_run_does_not_hide_an_outage_that_began_before_it():
-    snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(300, 300)))
+    snapshot = take_snapshot(describe_network(*BESU), besu_pages(per_cluster(5, 5), per_cluster(300, 300)))
     lease = {"metadata": {"name": "bevel-tui-net"}, "spec": {"holderIdentity": "a", "renewTime": JUST_NOW}}
     east, west = snapshot.clusters
     changing = replace(snapshot, clusters=(replace(east, objects={**east.objects, "Lease": (lease,)}), west))
@@ -231,42 +251,50 @@ def add_plans(snapshot, **fields):
 
 
 def test_a_refused_plan_is_an_outage_without_any_traffic():
-    snapshot = add_plans(take(describe(*TWO), HEALTHY), outcome="refused", reason=NO_PLAN, refusals=2)
+    snapshot = add_plans(
+        take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), outcome="refused", reason=NO_PLAN, refusals=2
+    )
     assert read_line(snapshot)[:2] == ("failed", "no")
 
 
 def test_the_plan_replaces_the_policy_in_the_preset():
-    snapshot = take(describe(*TWO), HEALTHY, hung=["carrier/cc-assets"])
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY, hung=["carrier/cc-assets"])
     assert read_health(snapshot).answer == "no"
     assert read_health(add_plans(snapshot, outcome="accepted", layouts=(("maker",),))).answer == "yes"
 
 
 @pytest.mark.parametrize("node", ["carrier/cc-assets", "carrier/peer0"])
 def test_a_plan_does_not_vouch_for_the_nodes_that_it_lists(node):
-    snapshot = take(describe(*FABRIC), ALL_CONNECTED, hung=[node])
+    snapshot = take_snapshot(describe_network(*FABRIC), ALL_CONNECTED, hung=[node])
     planned = add_plans(snapshot, outcome="accepted", layouts=(("maker", "carrier"),))
     assert (read_health(snapshot).answer, read_health(planned).answer) == ("yes", "no")
 
 
 def test_a_plan_does_not_vouch_for_the_orderers():
-    snapshot = take(describe(*TWO), fabric_pages(each(2, 2), each(0)))
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), fabric_pages(per_cluster(2, 2), per_cluster(0)))
     assert read_health(add_plans(snapshot, outcome="accepted", layouts=(("maker", "carrier"),))).is_consensus_down
 
 
 def test_a_joined_peer_that_lacks_its_channel_is_down():
-    snapshot = change_figures(take(describe(*TWO), HEALTHY), "carrier/peer0", peers=None)
+    snapshot = change_figures(
+        take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), "carrier/peer0", peers=None
+    )
     health = read_health(change_answer(snapshot, "carrier/peer0", has_metrics=True))
     assert (health.answer, read_node(health, "carrier/peer0")) == ("no", ("no", "no-channel"))
 
 
 def test_the_only_peer_of_a_network_works_right_after_its_start():
-    snapshot = take(describe("fabric", ("maker", "east", 3, 1)), fabric_pages(each(0), each(3)), since=JUST_NOW)
+    snapshot = take_snapshot(
+        describe_network("fabric", ("maker", "east", 3, 1)),
+        fabric_pages(per_cluster(0), per_cluster(3)),
+        since=JUST_NOW,
+    )
     merged = merge_metrics(replace(snapshot, ledgers=()), snapshot.ledgers)
     assert read_health(replace(snapshot, ledgers=merged)).sentence == "accepts transactions"
 
 
 def test_a_snapshot_stores_the_age_of_a_block_as_it_was_read():
-    snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(300, 300)))
+    snapshot = take_snapshot(describe_network(*BESU), besu_pages(per_cluster(5, 5), per_cluster(300, 300)))
     clusters = tuple(replace(one, access=Access(skew=-297.0)) for one in snapshot.clusters)
     merged = merge_metrics(replace(snapshot, clusters=clusters, ledgers=()), snapshot.ledgers)
     assert {round(one.block_age) for one in merged} == {300}
@@ -275,18 +303,24 @@ def test_a_snapshot_stores_the_age_of_a_block_as_it_was_read():
 def test_a_setting_that_stops_transactions_is_an_outage():
     blocking = BlockingSetting("state", "submit", "The channel is in maintenance mode")
     configurations = (LedgerConfiguration("allchannel", blocking=(blocking,)),)
-    health = read_health(change_answer(take(describe(*TWO), HEALTHY), "maker/peer0", configurations=configurations))
+    health = read_health(
+        change_answer(
+            take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), "maker/peer0", configurations=configurations
+        )
+    )
     assert health.sentence == "does not accept transactions: the channel is in maintenance mode"
     assert read_node(health, "maker/peer0") == ("yes", "working")
 
 
 def test_the_reason_names_the_place_and_leaves_the_error_to_the_evidence():
-    network = describe(*BESU)
+    network = describe_network(*BESU)
     host = next(one.host for one in network.endpoints if one.id.endswith("member-fund-1/rpc"))
     failed = CheckResult(
         id="protocol", cluster="west", target=host, status="failed", code="protocol-route", summary="rpc error"
     )
-    health = read_health(replace(take(network, besu_pages(each(5, 5), each(3, 3))), checks=(failed,)))
+    health = read_health(
+        replace(take_snapshot(network, besu_pages(per_cluster(5, 5), per_cluster(3, 3))), checks=(failed,))
+    )
     assert health.reason == "not from fund: fund/member-fund-1 is unreachable through the gateway in west"
     assert [link.error for link in health.broken_links] == ["rpc error"]
 
@@ -302,19 +336,21 @@ def add_empty_cluster(snapshot, mark):
 
 @pytest.mark.parametrize(("mark", "answer"), [("matrix", "yes"), (FIRST_DEPLOYMENT, "unknown"), ("", "unknown")])
 def test_an_organization_only_drops_out_of_the_verdict_during_its_addition(mark, answer):
-    snapshot = take(describe(*TWO), fabric_pages(each(1), each(3)), hidden=["west"])
+    snapshot = take_snapshot(
+        describe_network(*TWO_CLUSTER_FABRIC), fabric_pages(per_cluster(1), per_cluster(3)), hidden=["west"]
+    )
     assert read_health(add_empty_cluster(snapshot, mark)).answer == answer
 
 
 def test_validators_that_never_joined_do_not_raise_the_quorum():
-    snapshot = take(describe(*BESU), besu_pages(each(2), each(3)), hidden=["west"])
+    snapshot = take_snapshot(describe_network(*BESU), besu_pages(per_cluster(2), per_cluster(3)), hidden=["west"])
     health = read_health(add_empty_cluster(snapshot, "matrix"))
     assert (health.sentence, health.verdict.find_consensus().service.quorum.needed) == ("accepts transactions", 2)
     assert read_node(health, "fund/validator-fund-1") == ("no", "never-joined")
 
 
 def test_a_peer_far_behind_keeps_its_clients_waiting():
-    snapshot = take(describe(*FABRIC), ALL_CONNECTED)
+    snapshot = take_snapshot(describe_network(*FABRIC), ALL_CONNECTED)
     snapshot = replace(snapshot, ledgers=tuple(replace(one, height=900) for one in snapshot.ledgers))
     health = read_health(change_figures(snapshot, "bank/peer0", height=9))
     assert read_node(health, "bank/peer0") == ("yes", "syncing")

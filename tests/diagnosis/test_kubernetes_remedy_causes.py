@@ -267,7 +267,7 @@ def test_the_cause_keeps_the_deciding_fact(report: str, subject: Subject, messag
 def test_only_rejected_credentials_blame_the_pull_secret(report: str, message: str, expected: str) -> None:
     pod = builders.pod(state={"waiting": {"reason": "ErrImagePull", "message": message}})
     pod["spec"]["imagePullSecrets"] = [{"name": "regcred"}]
-    objects = builders.merge({"Pod": [pod], "Secret": [{"metadata": builders.meta("regcred")}]})
+    objects = builders.merge({"Pod": [pod], "Secret": [{"metadata": builders.make_metadata("regcred")}]})
     assert expected in describe_cluster(objects), fault.GITHUB + report
 
 

@@ -22,7 +22,7 @@ from bevel_tui.records.snapshot import (
     SnapshotStep,
 )
 from tests.diagnosis.reported import REPORTED, crash, node
-from tests.diagnosis.snapshot_parts import NOW, at, cluster, meta
+from tests.diagnosis.snapshot_parts import NOW, cluster, make_metadata, time_ago
 
 
 def codes(snapshot: Snapshot) -> list[tuple[int, str, str]]:
@@ -32,13 +32,13 @@ def codes(snapshot: Snapshot) -> list[tuple[int, str, str]]:
 def test_findings_form_a_chain_from_peer_to_ca_name() -> None:
     """The chain of the issue, over two clusters: the name of the CA in the east has no record."""
     peer = {
-        "metadata": meta(
+        "metadata": make_metadata(
             "peer0-0", "west-org", ownerReferences=[{"kind": "StatefulSet", "name": "peer0", "controller": True}]
         ),
         "spec": {"containers": [], "volumes": [{"name": "msp", "secret": {"secretName": "peer0-msp"}}]},
         "status": {
             "phase": "Pending",
-            "conditions": [{"type": "PodScheduled", "status": "True", "lastTransitionTime": at(300)}],
+            "conditions": [{"type": "PodScheduled", "status": "True", "lastTransitionTime": time_ago(300)}],
         },
     }
     mount = {
@@ -46,19 +46,24 @@ def test_findings_form_a_chain_from_peer_to_ca_name() -> None:
         "involvedObject": {"kind": "Pod", "name": "peer0-0", "namespace": "west-org", "uid": "west-org/peer0-0"},
         "reason": "FailedMount",
         "message": 'MountVolume.SetUp failed for volume "msp" : secret "peer0-msp" not found',
-        "lastTimestamp": at(5),
+        "lastTimestamp": time_ago(5),
     }
     job = {
-        "metadata": meta("peer0-certs-job", "west-org"),
+        "metadata": make_metadata("peer0-certs-job", "west-org"),
         "spec": {},
         "status": {
             "conditions": [
-                {"type": "Failed", "status": "True", "reason": "BackoffLimitExceeded", "lastTransitionTime": at(60)}
+                {
+                    "type": "Failed",
+                    "status": "True",
+                    "reason": "BackoffLimitExceeded",
+                    "lastTransitionTime": time_ago(60),
+                }
             ]
         },
     }
     worker = {
-        "metadata": meta("peer0-certs-job-abcde", "west-org", ownerReferences=[{"kind": "Job", "name": "peer0-certs-job", "controller": True}]),
+        "metadata": make_metadata("peer0-certs-job-abcde", "west-org", ownerReferences=[{"kind": "Job", "name": "peer0-certs-job", "controller": True}]),
         "spec": {"containers": [{"name": "certs"}]},
         "status": {"phase": "Failed", "containerStatuses": [{"name": "certs", "restartCount": 0, "state": {"terminated": {"exitCode": 1}}}]},
     }  # fmt: skip
@@ -98,7 +103,7 @@ def test_unreachable_cluster_explains_pending_releases_elsewhere() -> None:
         access=Access("unreachable", "no"),
     )
     waiting = {
-        "metadata": meta("node-0"),
+        "metadata": make_metadata("node-0"),
         "spec": {"containers": [], "volumes": [{"configMap": {"name": "genesis"}}]},
         "status": {"phase": "Pending"},
     }
@@ -107,7 +112,7 @@ def test_unreachable_cluster_explains_pending_releases_elsewhere() -> None:
         "involvedObject": {"kind": "Pod", "name": "node-0", "namespace": "org", "uid": "org/node-0"},
         "reason": "FailedMount",
         "message": 'MountVolume.SetUp failed for volume "genesis" : configmap "genesis" not found',
-        "lastTimestamp": at(5),
+        "lastTimestamp": time_ago(5),
     }
     steps = (
         SnapshotStep("release/east/genesis", "release", "east", "org", "a", "genesis"),
@@ -121,9 +126,12 @@ def test_unreachable_cluster_explains_pending_releases_elsewhere() -> None:
 
 
 def test_waiting_is_normal_during_a_deployment() -> None:
-    lease = {"metadata": meta("bevel-tui-net", "bevel-tui"), "spec": {"holderIdentity": "me", "renewTime": at(5)}}
+    lease = {
+        "metadata": make_metadata("bevel-tui-net", "bevel-tui"),
+        "spec": {"holderIdentity": "me", "renewTime": time_ago(5)},
+    }
     pod = {
-        "metadata": meta("node-0"),
+        "metadata": make_metadata("node-0"),
         "spec": {"containers": [], "volumes": [{"secret": {"secretName": "keys"}}]},
         "status": {"phase": "Pending"},
     }
@@ -132,7 +140,7 @@ def test_waiting_is_normal_during_a_deployment() -> None:
         "involvedObject": {"kind": "Pod", "name": "node-0", "namespace": "org", "uid": "org/node-0"},
         "reason": "FailedMount",
         "message": 'MountVolume.SetUp failed for volume "keys" : secret "keys" not found',
-        "lastTimestamp": at(5),
+        "lastTimestamp": time_ago(5),
     }
     step = SnapshotStep(
         "release/keys", "release", "east", "org", "a", "keys", renders=("Job/org/keys",), produces=("Secret/org/keys",)
@@ -141,20 +149,20 @@ def test_waiting_is_normal_during_a_deployment() -> None:
     well = cluster(Pod=[pod], Event=[event], Secret=[], Lease=[lease], Job=[])
     assert codes(Snapshot(NOW, (well,), (network,))) == []
     failed = {
-        "metadata": meta("keys"),
+        "metadata": make_metadata("keys"),
         "spec": {},
         "status": {"conditions": [{"type": "Failed", "status": "True", "reason": "BackoffLimitExceeded"}]},
     }
     ill = cluster(Pod=[pod], Event=[event], Secret=[], Lease=[lease], Job=[failed])
     assert codes(Snapshot(NOW, (ill,), (network,))) == [(0, "JOB-BACKOFF", "east"), (1, "POD-MOUNT", "east")]
-    stale = {**lease, "spec": {**lease["spec"], "renewTime": at(300)}}
+    stale = {**lease, "spec": {**lease["spec"], "renewTime": time_ago(300)}}
     alone = cluster(Pod=[pod], Event=[event], Secret=[], Lease=[stale], Job=[])
     assert codes(Snapshot(NOW, (alone,), (network,))) == [(0, "POD-MOUNT", "east")]
 
 
 def test_a_release_that_failed_points_at_its_hook() -> None:
     job = {
-        "metadata": meta("hook"),
+        "metadata": make_metadata("hook"),
         "spec": {},
         "status": {"conditions": [{"type": "Failed", "status": "True", "reason": "DeadlineExceeded"}]},
     }
@@ -212,7 +220,9 @@ def test_names_below_one_domain_are_one_problem() -> None:
 
 def test_what_a_job_said_before_it_succeeded_is_history() -> None:
     worker = {
-        "metadata": meta("certs-abcde", ownerReferences=[{"kind": "Job", "name": "certs", "controller": True}]),
+        "metadata": make_metadata(
+            "certs-abcde", ownerReferences=[{"kind": "Job", "name": "certs", "controller": True}]
+        ),
         "spec": {"containers": [{"name": "certs"}]},
         "status": {
             "phase": "Failed",
@@ -222,9 +232,9 @@ def test_what_a_job_said_before_it_succeeded_is_history() -> None:
     log = {"org/certs-abcde/certs": ("x509: certificate signed by unknown authority",)}
     for ended, expected in (("Complete", []), ("Failed", [(0, "CERT-UNKNOWN", "east"), (1, "JOB-BACKOFF", "east")])):
         job = {
-            "metadata": meta("certs"),
+            "metadata": make_metadata("certs"),
             "spec": {},
-            "status": {"conditions": [{"type": ended, "status": "True", "lastTransitionTime": at(60)}]},
+            "status": {"conditions": [{"type": ended, "status": "True", "lastTransitionTime": time_ago(60)}]},
         }
         assert codes(Snapshot(NOW, (cluster("east", log, Pod=[worker], Job=[job]),))) == expected
 
@@ -233,7 +243,9 @@ def test_root_causes_with_consequences_come_first() -> None:
     def broken(name: str) -> dict[str, Any]:
         entry = {"name": "main", "image": "a/b:1", "state": {"waiting": {"reason": "ImagePullBackOff", "message": "x"}}}
         return {
-            "metadata": meta(name, ownerReferences=[{"kind": "StatefulSet", "name": name, "controller": True}]),
+            "metadata": make_metadata(
+                name, ownerReferences=[{"kind": "StatefulSet", "name": name, "controller": True}]
+            ),
             "spec": {"nodeName": "n1", "containers": [{"name": "main", "image": "a/b:1"}]},
             "status": {"phase": "Pending", "containerStatuses": [entry]},
         }
@@ -241,19 +253,19 @@ def test_root_causes_with_consequences_come_first() -> None:
     def event(about: str, message: str) -> dict[str, Any]:
         involved = {"kind": "Pod", "namespace": "org", "name": about}
         return {
-            "metadata": meta(f"{about}.1"), "involvedObject": involved, "reason": "Failed", "lastTimestamp": at(5),
+            "metadata": make_metadata(f"{about}.1"), "involvedObject": involved, "reason": "Failed", "lastTimestamp": time_ago(5),
             "message": f'Failed to pull image "a/b:1": {message}',
         }  # fmt: skip
 
     node = {
-        "metadata": {"name": "n1", "creationTimestamp": at(900)},
-        "status": {"conditions": [{"type": "Ready", "status": "Unknown", "lastTransitionTime": at(300)}]},
+        "metadata": {"name": "n1", "creationTimestamp": time_ago(900)},
+        "status": {"conditions": [{"type": "Ready", "status": "Unknown", "lastTransitionTime": time_ago(300)}]},
     }
     pods = [broken("a"), broken("b")]
     events = [event("a", "a/b:1: not found"), event("b", "dial tcp 203.0.113.7:443: i/o timeout")]
     steps = (SnapshotStep("a", "release", "east", "org", release="a", renders=("StatefulSet/org/a",)),)
     network = NetworkFacts("net", clusters={"east": "e"}, steps=steps)
-    seen = cluster(Node=[node], Pod=pods, Event=events, StatefulSet=[{"metadata": meta(n)} for n in "ab"])
+    seen = cluster(Node=[node], Pod=pods, Event=events, StatefulSet=[{"metadata": make_metadata(n)} for n in "ab"])
     failed = ReleaseState("org", "a", 1, "failed", network="net")
     assert codes(Snapshot(NOW, (replace(seen, releases=(failed,)),), (network,))) == [
         (0, "NODE-NOTREADY", "east"),

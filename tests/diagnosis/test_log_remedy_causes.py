@@ -12,8 +12,8 @@ import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.records.findings import Finding
-from tests.diagnosis.derived_remedies import SERVICE, derive
-from tests.diagnosis.reported import builders, fault, meta, pod
+from tests.diagnosis.derived_remedies import SERVICE, derive_finding
+from tests.diagnosis.reported import builders, fault, make_metadata, pod
 from tests.diagnosis.root_causes import describe_crash
 
 _UNKNOWN_CA = "x509: certificate signed by unknown authority"
@@ -160,7 +160,7 @@ def test_similar_words_do_not_select_a_remedy(log: str, unexpected: str) -> None
 
 def test_a_rate_limit_is_no_quota() -> None:
     cause = "Service gateway has no address: RequestLimitExceeded: Request rate limit exceeded"
-    assert "unused resources" not in derive(cause, code="SVC-LBPEND", kind="Service", name="gateway").remedy
+    assert "unused resources" not in derive_finding(cause, code="SVC-LBPEND", kind="Service", name="gateway").remedy
 
 
 @pytest.mark.parametrize(
@@ -173,13 +173,13 @@ def test_a_rate_limit_is_no_quota() -> None:
     ],
 )
 def test_only_a_cluster_ip_must_use_the_service_ports(address: str, cluster_ip: str, expected: str) -> None:
-    service = {"metadata": meta("orderer"), "spec": {"clusterIP": cluster_ip, "ports": [{"port": 7050}]}}
-    assert expected in derive(f"failed to connect to {address}: timed out", Service=(service,)).remedy
+    service = {"metadata": make_metadata("orderer"), "spec": {"clusterIP": cluster_ip, "ports": [{"port": 7050}]}}
+    assert expected in derive_finding(f"failed to connect to {address}: timed out", Service=(service,)).remedy
 
 
 def test_a_service_is_not_missed_in_the_wrong_namespace() -> None:
     def ask_for(host: str) -> Finding:
-        return derive(f"failed to connect to {host}:5432: timed out", network="net", Service=(SERVICE,))
+        return derive_finding(f"failed to connect to {host}:5432: timed out", network="net", Service=(SERVICE,))
 
     assert ask_for("db.org.svc").command.endswith("-n org get services")
     assert ask_for("db.other.svc").command.endswith("-n other get services")
@@ -198,7 +198,10 @@ def test_a_missing_file_leads_to_a_check_first(volume: dict[str, Any], reason: s
     failing = pod()
     failing["spec"]["volumes"] = [{"name": "data", **volume}]
     failing["spec"]["containers"][0]["volumeMounts"] = [{"name": "data", "mountPath": "/data"}]
-    assert expected in derive(f"Container node fails: failed to open /data/chain/db: {reason}", Pod=(failing,)).remedy
+    assert (
+        expected
+        in derive_finding(f"Container node fails: failed to open /data/chain/db: {reason}", Pod=(failing,)).remedy
+    )
 
 
 def test_a_full_heap_also_points_to_large_requests() -> None:

@@ -26,7 +26,9 @@ LINES = {
 async def test_long_line_takes_little_processor_time(name, has_crashed):
     line = f"Error: odd start {LINES[name]} odd end"
     cluster = (
-        build.crashing(line) if has_crashed else {"objects": build.running(), "logs": {"org/node-0/node": (line,)}}
+        build.crashing_pod(line)
+        if has_crashed
+        else {"objects": build.running_pod(), "logs": {"org/node-0/node": (line,)}}
     )
     start = time.process_time()
     (root, *_) = diagnose(await read_cluster(cluster["objects"], cluster["logs"], (halted(3),))).roots

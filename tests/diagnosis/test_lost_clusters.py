@@ -10,7 +10,15 @@ from bevel_tui.diagnosis.health.lost_clusters import list_failing_clusters
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.records.snapshot import Access, ProcessQueryResult
 from bevel_tui.views.network_state import evaluate_networks
-from tests.diagnosis.ledger_snapshots import BESU, TWO, besu_pages, describe, each, fabric_pages, take
+from tests.diagnosis.ledger_snapshots import (
+    BESU,
+    TWO_CLUSTER_FABRIC,
+    besu_pages,
+    describe_network,
+    fabric_pages,
+    per_cluster,
+    take_snapshot,
+)
 
 
 def read_without_west(snapshot):
@@ -25,7 +33,9 @@ def read_without_west(snapshot):
 
 @pytest.mark.parametrize(("peers", "is_cut_off"), [(5, False), (2, True)])
 def test_a_halted_chain_alone_does_not_show_that_a_cluster_is_cut_off(peers, is_cut_off):
-    state, finding = read_without_west(take(describe(*BESU), besu_pages(each(peers, peers), each(300, 300))))
+    state, finding = read_without_west(
+        take_snapshot(describe_network(*BESU), besu_pages(per_cluster(peers, peers), per_cluster(300, 300)))
+    )
     assert state.name == "down"
     assert (
         state.reason == "cluster west is not responding, and the other nodes have lost contact with it"
@@ -35,7 +45,9 @@ def test_a_halted_chain_alone_does_not_show_that_a_cluster_is_cut_off(peers, is_
 
 @pytest.mark.parametrize(("read", "expected"), [("silent", "degraded"), ("unasked", "unknown")])
 def test_a_lost_read_shows_the_fault_before_the_peer_counts_do(read, expected):
-    snapshot = take(describe(*TWO, ("shop", "east", 0, 1)), fabric_pages(each(3, 3), each(3)))
+    snapshot = take_snapshot(
+        describe_network(*TWO_CLUSTER_FABRIC, ("shop", "east", 0, 1)), fabric_pages(per_cluster(3, 3), per_cluster(3))
+    )
     answer = ProcessQueryResult(snapshot.networks[0].name, "maker", "peer0", "peer", read, "", "None/0", "carrier")
     unconfirmed = [
         replace(answer, state="unasked", organization=sender, partner=partner)
@@ -47,7 +59,7 @@ def test_a_lost_read_shows_the_fault_before_the_peer_counts_do(read, expected):
 
 @pytest.mark.parametrize(("read", "expected"), [("silent", ["west"]), ("answers", [])])
 def test_unreachable_machines_only_count_if_a_read_is_lost_too(read, expected):
-    snapshot = take(describe(*TWO), fabric_pages(each(2, 2), each(3)))
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), fabric_pages(per_cluster(2, 2), per_cluster(3)))
     (network,) = snapshot.networks
     answers = [one for one in snapshot.answers if one.organization != "carrier"]
     answers.append(ProcessQueryResult(network.name, "maker", "peer0", "peer", read, "", "None/0", "carrier"))

@@ -20,10 +20,10 @@ NOW = 1_700_000_000.0
 
 
 def step(organization: str) -> SnapshotStep:
-    space = f"{organization}-bes"
+    namespace = f"{organization}-bes"
     return SnapshotStep(
-        f"east/{space}/node", "release", "east", space, organization, "node", (), (f"StatefulSet/{space}/node",),
-        (f"Secret/{space}/node-keys",),
+        f"east/{namespace}/node", "release", "east", namespace, organization, "node", (), (f"StatefulSet/{namespace}/node",),
+        (f"Secret/{namespace}/node-keys",),
     )  # fmt: skip
 
 

@@ -7,13 +7,13 @@ import pytest
 from bevel_tui.diagnosis.finding import has_no_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import Subject, find_meaning
 from bevel_tui.diagnosis.rules.stalled_containers import find_overdue_containers
-from tests.diagnosis.reported import Recorded, evaluate
-from tests.diagnosis.reported.builders import at, running, snapshot_of
+from tests.diagnosis.reported import RecordedFault, evaluate
+from tests.diagnosis.reported.builders import running_pod, snapshot_of, time_ago
 from tests.diagnosis.reported.collection import collect
 from tests.diagnosis.root_causes import copy_fault, find_roots
 
 
-def list_root_names(fault: Recorded) -> list[str]:
+def list_root_names(fault: RecordedFault) -> list[str]:
     return [root.name for root in find_roots(fault)]
 
 
@@ -34,7 +34,7 @@ def test_a_slow_container_is_silent(name: str, lines: tuple[str, ...]) -> None:
 
 def test_logs_of_young_jobs_and_sidecars_are_not_read() -> None:
     (job_pod,) = copy_fault("script-without-jq").objects["Pod"]
-    job_pod["status"]["containerStatuses"][0]["state"]["running"]["startedAt"] = at(300)
+    job_pod["status"]["containerStatuses"][0]["state"]["running"]["startedAt"] = time_ago(300)
     (sidecar_pod,) = copy_fault("vault-expects-another-issuer").objects["Pod"]
     sidecar_pod["status"]["initContainerStatuses"][0]["ready"] = True
     assert not list(find_overdue_containers(snapshot_of(Pod=[job_pod, sidecar_pod]).clusters[0]))
@@ -56,7 +56,7 @@ def test_an_agent_is_only_the_cause_if_it_fails_on_the_same_node(name: str) -> N
     agent["spec"]["nodeName"] = "worker-2"
     assert list_root_names(fault) == ["node-0"]
     agent["spec"]["nodeName"] = "worker-1"
-    agent["status"]["conditions"] = running()["Pod"][0]["status"]["conditions"]
+    agent["status"]["conditions"] = running_pod()["Pod"][0]["status"]["conditions"]
     agent["status"]["containerStatuses"][0] |= {"ready": True, "state": {"running": {}}, "lastState": {}}
     assert list_root_names(fault) == ["node-0"]
 

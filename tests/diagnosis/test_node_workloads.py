@@ -3,12 +3,12 @@
 from dataclasses import replace
 
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
-from tests.diagnosis.ledger_snapshots import describe, take
+from tests.diagnosis.ledger_snapshots import describe_network, take_snapshot
 
 
 def test_a_peer_works_without_its_cli():
-    network = describe("fabric", ("maker", "east", 1, 1))
-    snapshot = take(network, lambda node: "")
+    network = describe_network("fabric", ("maker", "east", 1, 1))
+    snapshot = take_snapshot(network, lambda node: "")
     cli = ("Deployment/maker-net/peer0-cli",)
     steps = tuple(
         replace(step, renders=step.renders + cli) if step.release == "peer0" else step for step in network.steps

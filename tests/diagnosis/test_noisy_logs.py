@@ -10,12 +10,12 @@ from bevel_tui.diagnosis.logs.log_lines import select_harmless_events, select_pr
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import NO_TLS, failed_check, halted
 from tests.diagnosis.root_causes import describe_cluster, describe_snapshot
-from tests.diagnosis.traffic_symptoms import GATEWAY_LOG, NO_ANSWER
+from tests.diagnosis.traffic_symptoms import GATEWAY_LOG, TIMED_OUT_PROBE
 
 NODE_LOG = "org/node-0/node"
 
 
-@pytest.mark.parametrize("check", [NO_ANSWER, halted(7)], ids=lambda check: check.code)
+@pytest.mark.parametrize("check", [TIMED_OUT_PROBE, halted(7)], ids=lambda check: check.code)
 @pytest.mark.parametrize(
     ("lines", "is_quoted"),
     [
@@ -39,7 +39,7 @@ def test_log_of_a_halted_node_precedes_the_gateways():
 
 @pytest.mark.parametrize(("line", "is_quoted"), [("ERROR odd column", True), ("WARN odd column", False)])
 def test_halted_node_quotes_errors_of_other_programs(line, is_quoted):
-    objects = build.merge(build.behind_gateway(), build.program("tessera", "org", "tessera"))
+    objects = build.merge(build.behind_gateway(), build.cluster_component("tessera", "org", "tessera"))
     logs = {"org/tessera-6d4b-1/tessera": (line,)}
     assert ("odd column" in describe_cluster(objects, logs=logs, checks=(halted(7),))) == is_quoted
 
@@ -153,7 +153,7 @@ def test_job_that_waits_in_vain_quotes_its_neighbours():
     given = build.failing_job("+ peer approve -o orderer.west.example.test:443", "Error: timed out waiting for txid")
     logs = {"org/peer-6d4b-1/peer": ("WARN odd endpoints",)}
     assert "odd endpoints" in describe_cluster(
-        **build.with_other_objects(given, build.program("peer", "org", "peer"), logs)
+        **build.with_other_objects(given, build.cluster_component("peer", "org", "peer"), logs)
     )
 
 
@@ -179,7 +179,7 @@ def test_single_error_of_a_controller_leaves_the_services_reason():
 
 
 def test_error_that_a_healthy_node_logs_too_is_no_cause():
-    objects = build.merge(build.behind_gateway(), build.program("twin", "org", "registry.example.com/node:1"))
+    objects = build.merge(build.behind_gateway(), build.cluster_component("twin", "org", "registry.example.com/node:1"))
     logs = dict.fromkeys((NODE_LOG, "org/twin-6d4b-1/twin"), ("ERROR odd bootstrap",) * 2)
     assert "odd bootstrap" not in describe_cluster(objects, logs=logs, checks=(NO_TLS,))
 
@@ -219,9 +219,9 @@ def test_only_a_log_about_tls_explains_a_wrong_certificate(line, is_quoted):
 @pytest.mark.parametrize(("created_ago", "is_quoted"), [(30, False), (600, True)])
 def test_complaint_about_an_object_ends_with_its_creation(created_ago, is_quoted):
     objects = build.behind_gateway()
-    objects["Service"][0]["metadata"]["creationTimestamp"] = build.at(created_ago)
-    line = f'{build.at(120)} ERROR odd status err="Service \\"gateway\\" not found"'
-    assert ("odd" in describe_cluster(objects, logs={GATEWAY_LOG: (line,)}, checks=(NO_ANSWER,))) == is_quoted
+    objects["Service"][0]["metadata"]["creationTimestamp"] = build.time_ago(created_ago)
+    line = f'{build.time_ago(120)} ERROR odd status err="Service \\"gateway\\" not found"'
+    assert ("odd" in describe_cluster(objects, logs={GATEWAY_LOG: (line,)}, checks=(TIMED_OUT_PROBE,))) == is_quoted
 
 
 def test_no_log_explains_a_missing_route():

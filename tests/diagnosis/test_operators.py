@@ -10,7 +10,7 @@ from bevel_tui.records.snapshot import ReleaseState
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import NO_RECORD, NO_ROUTE
 from tests.diagnosis.reported.collection import collect
-from tests.diagnosis.reported.fault import Recorded
+from tests.diagnosis.reported.fault import RecordedFault
 from tests.diagnosis.root_causes import describe_cluster, find_first_code, find_roots
 
 STORE = {"secretStoreRef": {"kind": "ClusterSecretStore", "name": "vault"}}
@@ -18,7 +18,7 @@ STORE = {"secretStoreRef": {"kind": "ClusterSecretStore", "name": "vault"}}
 
 def build_failed(kind, name, spec, message, place="org", reason="Failed"):
     ready = {"type": "Ready", "status": "False", "reason": reason, "message": message}
-    return {kind: [{"metadata": build.meta(name, place), "spec": spec, "status": {"conditions": [ready]}}]}
+    return {kind: [{"metadata": build.make_metadata(name, place), "spec": spec, "status": {"conditions": [ready]}}]}
 
 
 def build_missing(kind, *parts):
@@ -28,7 +28,7 @@ def build_missing(kind, *parts):
 
 
 def collect_cluster(objects):
-    return collect([Recorded("", "", "", "", "", objects)])[0].snapshot.clusters[0]
+    return collect([RecordedFault("", "", "", "", "", objects)])[0].snapshot.clusters[0]
 
 
 @pytest.mark.parametrize(
@@ -51,7 +51,7 @@ def test_definition_of_a_missing_secret_explains_it(kind, name, spec, is_cause):
 def test_event_of_a_store_explains_its_external_secret():
     definition = build_failed("ExternalSecret", "keys", STORE, "could not get secret data from provider")
     store = build_failed("ClusterSecretStore", "vault", {}, "unable to create client", place=None)
-    warning = build.event("InvalidProviderConfig", "odd login", "ClusterSecretStore/vault", space=None)
+    warning = build.event("InvalidProviderConfig", "odd login", "ClusterSecretStore/vault", namespace=None)
     assert "odd login" in describe_cluster(build_missing("Secret", definition, store, {"Event": [warning]}))
 
 
@@ -59,7 +59,7 @@ def test_event_of_a_store_explains_its_external_secret():
 def test_older_operator_is_read_in_its_own_version(served, expected):
     versions = [{"name": version, "served": True} for version in served]
     spec = {"group": "external-secrets.io", "names": {"kind": "ExternalSecret"}, "versions": versions}
-    definition = {"metadata": build.meta("externalsecrets.external-secrets.io", None), "spec": spec}
+    definition = {"metadata": build.make_metadata("externalsecrets.external-secrets.io", None), "spec": spec}
     cluster = collect_cluster(build.merge({"CustomResourceDefinition": [definition]}))
     assert find_served_version(cluster, "external-secrets.io/v1", "ExternalSecret").endswith(f"/{expected}")
 
@@ -98,17 +98,17 @@ def test_failed_helm_release_explains_its_missing_route(name, spec, is_cause):
     ],
 )
 def test_snapshot_keeps_no_passwords_from_specifications(kind, fields):
-    obj = {"metadata": build.meta("keys", None if kind == "StorageClass" else "org"), **fields}
+    obj = {"metadata": build.make_metadata("keys", None if kind == "StorageClass" else "org"), **fields}
     groups = {"HelmRelease": "helm.toolkit.fluxcd.io", "Mapping": "getambassador.io"}
     spec = {"group": groups.get(kind, "monitoring.coreos.com"), "names": {"kind": kind}}
-    definition = {"metadata": build.meta("definition", None), "spec": spec}
+    definition = {"metadata": build.make_metadata("definition", None), "spec": spec}
     cluster = collect_cluster(build_missing("Secret", {kind: [obj], "CustomResourceDefinition": [definition]}))
     assert cluster.of(kind) and "hunter2" not in repr(cluster.of(kind))
 
 
 @pytest.mark.parametrize(("domain", "is_cause"), [("example.test", True), ("shop.test", False)])
 def test_external_dns_explains_records_of_routes_in_its_domain(domain, is_cause):
-    records = build.program_with_replica_set("external-dns", "dns", "external-dns:1", f"--domain-filter={domain}")
+    records = build.component_with_replica_set("external-dns", "dns", "external-dns:1", f"--domain-filter={domain}")
     logs = {"dns/external-dns-6d4b-1/external-dns": ('level=error msg="odd batch"',)}
     description = describe_cluster(build.merge(build.behind_gateway(), records), logs=logs, checks=(NO_RECORD,))
     assert ("odd batch" in description) == is_cause
@@ -116,7 +116,7 @@ def test_external_dns_explains_records_of_routes_in_its_domain(domain, is_cause)
 
 def test_cloud_controller_explains_an_uninitialized_node():
     node = build.node({"key": "node.cloudprovider.kubernetes.io/uninitialized", "effect": "NoSchedule"})
-    controller = build.program_with_replica_set("cloud-controller-manager", "kube-system", "ccm:1")
+    controller = build.component_with_replica_set("cloud-controller-manager", "kube-system", "ccm:1")
     error = "E1231 23:59:01.1 1 a.go:1] failed to get instance metadata for node worker-1: no instance metadata: odd"
     logs = {"kube-system/cloud-controller-manager-6d4b-1/cloud-controller-manager": (error,)}
     description = describe_cluster(build.merge({"Node": [node]}, controller), logs=logs)
@@ -127,18 +127,18 @@ def test_cloud_controller_explains_an_uninitialized_node():
 def test_karpenter_explains_a_pod_that_selects_its_pool(label, is_cause):
     objects = build.unscheduled("0/1 nodes are available: 1 node(s) didn't match Pod's node affinity/selector.")
     objects["Pod"][0]["spec"]["nodeSelector"] = {label: "ledger"}
-    karpenter = build.program_with_replica_set("karpenter", "kube-system", "karpenter:1")
+    karpenter = build.component_with_replica_set("karpenter", "kube-system", "karpenter:1")
     logs = {"kube-system/karpenter-6d4b-1/karpenter": ("23:59:01 ERROR odd pool", "23:59:11 ERROR odd pool")}
     assert ("odd pool" in describe_cluster(build.merge(objects, karpenter), logs=logs)) == is_cause
 
 
 def test_deployment_explains_a_webhook_without_pods():
-    deployment = build.program("policy", "policy", "policy:1", app="policy")["Deployment"][0]
+    deployment = build.cluster_component("policy", "policy", "policy:1", app="policy")["Deployment"][0]
     failure = {"type": "ReplicaFailure", "status": "True", "message": "odd quota"}
     deployment["status"] = {"conditions": [failure]}
     service = build.service_with_endpoint("policy", "policy", 443, {"app": "policy"}, ready=False)
     hook = {"name": "policy.example.test", "clientConfig": {"service": {"namespace": "policy", "name": "policy"}}}
-    configuration = {"metadata": build.meta("policy", None), "webhooks": [hook]}
+    configuration = {"metadata": build.make_metadata("policy", None), "webhooks": [hook]}
     objects = build.merge(service, {"Deployment": [deployment], "ValidatingWebhookConfiguration": [configuration]})
     assert "odd quota" in describe_cluster(objects)
 
@@ -150,8 +150,8 @@ def test_cert_manager_explains_a_signed_certificate_without_secret(state, is_cau
     )
     owner = {"kind": "Certificate", "name": "node", "controller": True}
     ready = {"type": "Ready", "status": state}
-    request = {"metadata": build.meta("node-1", ownerReferences=[owner]), "status": {"conditions": [ready]}}
-    manager = build.program_with_replica_set("cert-manager", "cert-manager", "cert-manager:1")
+    request = {"metadata": build.make_metadata("node-1", ownerReferences=[owner]), "status": {"conditions": [ready]}}
+    manager = build.component_with_replica_set("cert-manager", "cert-manager", "cert-manager:1")
     logs = {"cert-manager/cert-manager-6d4b-1/cert-manager": ("E1231 23:59:01.1 1 a.go:1] odd keystore for Secret",)}
     objects = build_missing("Secret", certificate, manager, {"CertificateRequest": [request]})
     assert ("odd keystore" in describe_cluster(objects, logs=logs)) == is_cause
@@ -168,17 +168,17 @@ def test_warning_explains_a_certificate_that_is_not_updated():
 @pytest.mark.parametrize(("rejected_release", "is_cause"), [("node", True), ("other", False)])
 def test_rejected_update_of_a_release_explains_its_route(rejected_release, is_cause):
     labels = {"kustomize.toolkit.fluxcd.io/name": "org", "kustomize.toolkit.fluxcd.io/namespace": "flux-system"}
-    release = {"metadata": build.meta("node", labels=labels), "spec": {}}
+    release = {"metadata": build.make_metadata("node", labels=labels), "spec": {}}
     message = f"HelmRelease/org/{rejected_release} dry-run failed: odd field"
     objects = build.merge({"HelmRelease": [release]}, build_failed("Kustomization", "org", {}, message, "flux-system"))
-    roots = find_roots(Recorded("", "", "", "", "", objects, checks=(NO_ROUTE,)))
+    roots = find_roots(RecordedFault("", "", "", "", "", objects, checks=(NO_ROUTE,)))
     assert ([root.kind for root in roots] == ["Kustomization"]) == is_cause
 
 
 @pytest.mark.parametrize("has_workload", [False, True])
 def test_failed_release_explains_its_service_without_a_workload(has_workload):
     service = build.service_with_endpoint("node", "org", 80, {"app": "node"}, ready=False)
-    workloads = build.running()["StatefulSet"] if has_workload else []
+    workloads = build.running_pod()["StatefulSet"] if has_workload else []
     snapshot = build.snapshot_of(Pod=[], StatefulSet=workloads, **service)
     release = ReleaseState("org", "node", 1, "failed", build.NOW - 600, description="odd mode")
     snapshot = replace(snapshot, clusters=(replace(snapshot.clusters[0], releases=(release,)),))
@@ -202,7 +202,7 @@ def test_kustomization_that_has_applied_nothing_is_reported(name, message, is_re
 
 @pytest.mark.parametrize(("message", "is_quoted"), [("failed to get last release", True), ("failed: bad chart", False)])
 def test_release_without_a_reason_leads_to_its_controller(message, is_quoted):
-    controller = build.program("helm-controller", "flux-system", "fluxcd/helm-controller")
+    controller = build.cluster_component("helm-controller", "flux-system", "fluxcd/helm-controller")
     objects = build.merge(controller, build_failed("HelmRelease", "node", {}, message))
     entry = '{{"level":"error","name":"{0}","namespace":"org","error":"odd {0}"}}'
     logs = {"flux-system/helm-controller-6d4b-1/helm-controller": (entry.format("node"), entry.format("other"))}
@@ -220,5 +220,5 @@ def test_failed_issuance_is_quoted_after_its_event_is_old():
     certificate = build_failed("Certificate", "node-tls", {}, "Issuing certificate as Secret does not exist")
     issuing = {"type": "Issuing", "status": "False", "message": "odd alternate name"}
     certificate["Certificate"][0]["status"]["conditions"].append(issuing)
-    warning = {**build.event("Failed", "failed", "Certificate/node-tls"), "lastTimestamp": build.at(2000)}
+    warning = {**build.event("Failed", "failed", "Certificate/node-tls"), "lastTimestamp": build.time_ago(2000)}
     assert "odd alternate name" in describe_cluster(build.merge(certificate, {"Event": [warning]}))

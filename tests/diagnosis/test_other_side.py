@@ -7,9 +7,9 @@ import pytest
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import NO_PEERS, NO_RECORD, NO_ROUTE, halted
-from tests.diagnosis.reported.fault import Recorded
+from tests.diagnosis.reported.fault import RecordedFault
 from tests.diagnosis.root_causes import describe_cluster, find_roots
-from tests.diagnosis.traffic_symptoms import NO_ANSWER
+from tests.diagnosis.traffic_symptoms import TIMED_OUT_PROBE
 
 NO_ROOM = "0/1 nodes are available: 1 Insufficient cpu."
 
@@ -17,7 +17,7 @@ NO_ROOM = "0/1 nodes are available: 1 Insufficient cpu."
 def build_client(client_log, server_log, *, place="org", **service):
     """The Job's pod has ended at 23:59:30."""
     client = build.failing_job(*client_log)
-    server = build.program_with_replica_set("server", place, "server:1", fails=service.get("ready") is False)
+    server = build.component_with_replica_set("server", place, "server:1", fails=service.get("ready") is False)
     endpoints = build.service_with_endpoint("server", place, 80, {"app": "server"}, **{"ready": True, **service})
     logs = {**client["logs"], f"{place}/server-6d4b-1/server": server_log}
     return {"objects": build.merge(client["objects"], server, endpoints), "logs": logs}
@@ -53,7 +53,7 @@ def test_named_server_is_read_in_another_namespace(url, is_quoted):
 def test_quoted_server_error_leads_to_the_servers_log():
     client_log = ["URL: PUT http://server.vault/v1", "Error: Internal error"]
     cluster = build_client(client_log, ("23:59:28 ERROR odd index",), place="vault")
-    finding = find_roots(Recorded("", "", "", "", "", **cluster))[0]
+    finding = find_roots(RecordedFault("", "", "", "", "", **cluster))[0]
     assert "server-6d4b-1" in finding.remedy
     assert "-n vault logs server-6d4b-1 -c server" in finding.command
 
@@ -76,8 +76,12 @@ def test_crashing_server_explains_a_refused_client():
 def test_driver_explains_a_timeout_of_its_volume(volume, is_quoted):
     objects = build.stuck_pod("FailedMount", "Unable to attach or mount volumes: timed out waiting for the condition")
     objects["Pod"] = [build.with_claim(objects["Pod"][0])]
-    claim = {"metadata": build.meta("data-node-0"), "spec": {"storageClassName": "fast", "volumeName": "pvc-1a2b"}, "status": {"phase": "Bound"}}  # fmt: skip
-    storage_class = {"metadata": build.meta("fast", None), "provisioner": "disk.csi.example.com"}
+    claim = {
+        "metadata": build.make_metadata("data-node-0"),
+        "spec": {"storageClassName": "fast", "volumeName": "pvc-1a2b"},
+        "status": {"phase": "Bound"},
+    }
+    storage_class = {"metadata": build.make_metadata("fast", None), "provisioner": "disk.csi.example.com"}
     driver = build.ready_agent("disk-csi-node", "kube-system", "disk-csi:1")
     objects = build.merge(objects, {"PersistentVolumeClaim": [claim], "StorageClass": [storage_class]}, driver)
     logs = {"kube-system/disk-csi-node-x7k2p/disk-csi-node": (f"E1231 23:59:01.1 1 a.go:1] odd lun for {volume}",)}
@@ -88,7 +92,7 @@ def test_driver_explains_a_timeout_of_its_volume(volume, is_quoted):
     ("refusal", "is_blamed"), [(NO_ROOM, True), ("0/1 nodes are available: 1 node(s) had untolerated taint(s).", False)]
 )
 def test_failing_autoscaler_only_explains_missing_room(refusal, is_blamed):
-    objects = build.merge(build.unscheduled(refusal), build.program("karpenter", "karpenter", "karpenter:1"))
+    objects = build.merge(build.unscheduled(refusal), build.cluster_component("karpenter", "karpenter", "karpenter:1"))
     logs = {"karpenter/karpenter-6d4b-1/karpenter": ("23:59:01 ERROR odd subnets", "23:59:11 ERROR odd subnets")}
     assert ("odd subnets" in describe_cluster(objects, logs=logs)) == is_blamed
 
@@ -99,42 +103,46 @@ def test_reason_of_a_refusing_autoscaler_is_quoted():
     assert "2 node(s) had odd labels" in description and "trigger" not in description
 
 
-@pytest.mark.parametrize(("check", "is_blamed"), [(NO_ANSWER, True), (NO_ROUTE, False)])
+@pytest.mark.parametrize(("check", "is_blamed"), [(TIMED_OUT_PROBE, True), (NO_ROUTE, False)])
 def test_balancer_only_explains_an_address_without_answer(check, is_blamed):
-    objects = build.merge(build.behind_gateway(), build.program("metallb", "metallb-system", "metallb:1"))
+    objects = build.merge(build.behind_gateway(), build.cluster_component("metallb", "metallb-system", "metallb:1"))
     logs = {"metallb-system/metallb-6d4b-1/metallb": ("23:59:01 ERROR odd session",)}
     assert ("odd session" in describe_cluster(objects, logs=logs, checks=(check,))) == is_blamed
 
 
 def test_controller_errors_about_the_waiting_object_are_preferred():
-    objects = build.merge(build.behind_gateway(), build.program("metallb", "metallb-system", "metallb:1"))
+    objects = build.merge(build.behind_gateway(), build.cluster_component("metallb", "metallb-system", "metallb:1"))
     log = ("23:59:01 WARN odd pool for org/gateway", "23:59:02 ERROR odd port for shop/web")
-    description = describe_cluster(objects, logs={"metallb-system/metallb-6d4b-1/metallb": log}, checks=(NO_ANSWER,))
+    description = describe_cluster(
+        objects, logs={"metallb-system/metallb-6d4b-1/metallb": log}, checks=(TIMED_OUT_PROBE,)
+    )
     assert "odd pool" in description and "odd port" not in description
 
 
 @pytest.mark.parametrize(("is_repaired", "is_blamed"), [(False, True), (True, False)])
 def test_balancer_error_counts_until_the_next_success(is_repaired, is_blamed):
-    events = [{**build.event("SyncLoadBalancerFailed", "odd rule", "Service/gateway"), "lastTimestamp": build.at(60)}]
+    events = [
+        {**build.event("SyncLoadBalancerFailed", "odd rule", "Service/gateway"), "lastTimestamp": build.time_ago(60)}
+    ]
     if is_repaired:
         events.append(
             {**build.event("EnsuredLoadBalancer", "Ensured load balancer", "Service/gateway"), "type": "Normal"}
         )
     assert (
-        "odd rule" in describe_cluster({**build.behind_gateway(), "Event": events}, checks=(NO_ANSWER,))
+        "odd rule" in describe_cluster({**build.behind_gateway(), "Event": events}, checks=(TIMED_OUT_PROBE,))
     ) == is_blamed
 
 
 @pytest.mark.parametrize(("host", "is_blamed"), [("node.west.example.test", True), ("shop.example.org", False)])
 @pytest.mark.parametrize("has_crashed", [True, False])
 def test_name_server_only_explains_lookups_that_it_mentions(host, is_blamed, has_crashed):
-    name_server = build.program("coredns", "kube-system", "coredns:1")
+    name_server = build.cluster_component("coredns", "kube-system", "coredns:1")
     logs = {"kube-system/coredns-6d4b-1/coredns": (f"[ERROR] plugin/errors: 2 {host}. A: odd header",)}
     if has_crashed:
-        client = build.crashing("curl: (6) Could not resolve host: node.west.example.test")
+        client = build.crashing_pod("curl: (6) Could not resolve host: node.west.example.test")
         description = describe_cluster(build.merge(client["objects"], name_server), logs=logs | client["logs"])
     else:
-        description = describe_cluster(build.merge(build.running(), name_server), logs=logs, checks=(NO_PEERS,))
+        description = describe_cluster(build.merge(build.running_pod(), name_server), logs=logs, checks=(NO_PEERS,))
     assert ("odd header" in description) == is_blamed
 
 
@@ -149,17 +157,17 @@ def test_simultaneous_server_error_adds_to_a_known_one():
 
 @pytest.mark.parametrize(("complaint", "is_quoted"), [("WARN [store] status 500", True), ("WARN status 500", False)])
 def test_running_node_leads_to_the_server_it_mentions(complaint, is_quoted):
-    store = build.program_with_replica_set("store", "org", "store:1")
+    store = build.component_with_replica_set("store", "org", "store:1")
     service = build.service_with_endpoint("store", "org", 80, {"app": "store"}, ready=True)
     logs = {"org/node-0/node": (complaint,), "org/store-6d4b-1/store": ("ERROR odd shard",)}
-    objects = build.merge(build.running(), store, service)
-    root = find_roots(Recorded("", "", "", "", "", objects, logs=logs, checks=(halted(3),)))[0]
+    objects = build.merge(build.running_pod(), store, service)
+    root = find_roots(RecordedFault("", "", "", "", "", objects, logs=logs, checks=(halted(3),)))[0]
     assert "status 500" in root.cause and "odd shard" in root.cause
     assert ("logs store-6d4b-1" in root.command) == is_quoted
 
 
 def test_errors_of_two_containers_are_both_quoted():
-    objects = build.running()
+    objects = build.running_pod()
     statuses = objects["Pod"][0]["status"]["containerStatuses"]
     statuses.append({**statuses[0], "name": "store"})
     logs = {"org/node-0/node": ("ERROR odd commit",), "org/node-0/store": ("WARN odd shard",)}
@@ -169,7 +177,12 @@ def test_errors_of_two_containers_are_both_quoted():
 
 @pytest.mark.parametrize(("seconds", "is_reported"), [(700, True), (100, False)])
 def test_init_container_that_keeps_retrying_is_reported(seconds, is_reported):
-    agent = {"name": "agent", "ready": False, "restartCount": 0, "state": {"running": {"startedAt": build.at(seconds)}}}
+    agent = {
+        "name": "agent",
+        "ready": False,
+        "restartCount": 0,
+        "state": {"running": {"startedAt": build.time_ago(seconds)}},
+    }
     client = build.pod(state={"waiting": {"reason": "PodInitializing"}}, initContainerStatuses=[agent])
     logs = {"org/node-0/agent": ("ERROR dial tcp 192.0.2.9:8200: connect: connection refused",)}
     assert ("192.0.2.9:8200" in describe_cluster(build.merge({"Pod": [client]}), logs=logs)) == is_reported
@@ -185,7 +198,7 @@ def test_webhook_log_explains_a_broken_call():
     call = 'failed calling webhook "inject.test": Post "https://server.vault.svc:443/mutate?timeout=5s": EOF'
     objects = build.merge(
         build.refused_pods(f"Internal error occurred: {call}"),
-        build.program_with_replica_set("server", "vault", "server:1", fails=False),
+        build.component_with_replica_set("server", "vault", "server:1", fails=False),
         build.service_with_endpoint("server", "vault", 443, {"app": "server"}, ready=True),
     )
     description = describe_cluster(objects, logs={"vault/server-6d4b-1/server": ("http: panic serving: odd user",)})
@@ -195,8 +208,8 @@ def test_webhook_log_explains_a_broken_call():
 def describe_missing_secret(certified_secret, *events, conditions=()):
     """The pod mounts the Secret node-tls, and cert-manager logs an error about Certificate node."""
     objects = build.stuck_pod("FailedMount", 'MountVolume.SetUp failed for volume "tls" : secret "node-tls" not found')
-    certificate = {"metadata": build.meta("node"), "spec": {"secretName": certified_secret}, "status": {"conditions": conditions}}  # fmt: skip
-    cert_manager = build.program_with_replica_set("cert-manager", "cert-manager", "cert-manager:1", fails=False)
+    certificate = {"metadata": build.make_metadata("node"), "spec": {"secretName": certified_secret}, "status": {"conditions": conditions}}  # fmt: skip
+    cert_manager = build.component_with_replica_set("cert-manager", "cert-manager", "cert-manager:1", fails=False)
     objects = build.merge(objects, {"Certificate": [certificate], "Event": events}, cert_manager)
     line = 'E1231 23:59:43.6 1 controller.go:145] re-queuing "org/node" due to error: odd signature'
     return describe_cluster(objects, logs={"cert-manager/cert-manager-6d4b-1/cert-manager": (line,)})
@@ -223,10 +236,10 @@ def test_server_behind_the_gateway_is_found_by_its_route():
     client = build.failing_job("Error: odd answer of ledger.east.example.test:443")
     backend = {"service": {"name": "server"}}
     route = {
-        "metadata": build.meta("server"),
+        "metadata": build.make_metadata("server"),
         "spec": {"rules": [{"host": "ledger.east.example.test", "http": {"paths": [{"backend": backend}]}}]},
     }
-    server = build.program_with_replica_set("server", "org", "server:1", fails=False)
+    server = build.component_with_replica_set("server", "org", "server:1", fails=False)
     service = build.service_with_endpoint("server", "org", 80, {"app": "server"}, ready=True)
     logs = {**client["logs"], "org/server-6d4b-1/server": ("23:59:28 ERROR odd index",)}
     assert "odd index" in describe_cluster(
@@ -254,7 +267,7 @@ def test_ingress_without_an_address_explains_a_missing_record(addresses, is_caus
     route = build.routed("alb", "ingress.k8s.aws/alb")
     route["Ingress"][0]["status"] = {"loadBalancer": {"ingress": addresses}}
     warning = build.event("FailedBuildModel", "odd subnet", "Ingress/node")
-    objects = build.merge(build.running(), route, {"Event": [warning]})
+    objects = build.merge(build.running_pod(), route, {"Event": [warning]})
     assert ("odd subnet" in describe_cluster(objects, checks=(NO_RECORD,))) == is_cause
 
 
@@ -292,7 +305,7 @@ def test_own_service_does_not_explain_a_crash():
 
 def test_server_that_a_client_only_names_is_quoted():
     client = build.crashing_node("panic: error handling CouchDB request")
-    server = build.program_with_replica_set("couchdb", "org", "couchdb:3")
+    server = build.component_with_replica_set("couchdb", "org", "couchdb:3")
     service = build.service_with_endpoint("couchdb", "org", 5984, {"app": "couchdb"}, ready=True)
     logs = {**client["logs"], "org/couchdb-6d4b-1/couchdb": ("23:59:28 ERROR odd shard",)}
     assert "odd shard" in describe_cluster(build.merge(client["objects"], server, service), logs=logs)
@@ -326,7 +339,7 @@ def test_kube_proxy_without_updates_explains_a_timeout(error, is_cause):
 @pytest.mark.parametrize(("host", "is_cause"), [("db.corp.test", True), ("www.shop.test", False)])
 def test_name_server_explains_a_failed_lookup_of_java(host, is_cause):
     client = build.crashing_node("java.net.UnknownHostException: db.corp.test: Temporary failure in name resolution")
-    server = build.program_with_replica_set("coredns", "kube-system", "coredns:1")
+    server = build.component_with_replica_set("coredns", "kube-system", "coredns:1")
     logs = {**client["logs"], "kube-system/coredns-6d4b-1/coredns": (f"[ERROR] plugin/errors: 2 {host}. A: odd",)}
     assert ("odd" in describe_cluster(build.merge(client["objects"], server), logs=logs)) == is_cause
 
@@ -353,9 +366,9 @@ def test_orderer_explains_why_its_policy_rejects_an_update():
 
 @pytest.mark.parametrize(("image", "is_quoted"), [("postgres:16", True), ("mysql:8", False)])
 def test_database_is_found_by_its_clients_driver(image, is_quoted):
-    client = build.crashing("org.postgresql.util.PSQLException: An I/O error occurred")
+    client = build.crashing_pod("org.postgresql.util.PSQLException: An I/O error occurred")
     logs = {"org/db-1-6d4b-1/db-1": ("2025-12-31 23:59:28 FATAL: odd limit",)}
-    cluster = build.with_other_objects(client, build.program("db-1", "org", image), logs)
+    cluster = build.with_other_objects(client, build.cluster_component("db-1", "org", image), logs)
     assert ("odd limit" in describe_cluster(**cluster)) == is_quoted
 
 

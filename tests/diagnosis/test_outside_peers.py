@@ -6,7 +6,16 @@ import pytest
 
 from bevel_tui.diagnosis.health.evaluate import evaluate_cluster_links, evaluate_health
 from bevel_tui.records.snapshot import ProcessQueryResult
-from tests.diagnosis.ledger_snapshots import BESU, HEALTHY, TWO, besu_pages, describe, each, evaluate, take
+from tests.diagnosis.ledger_snapshots import (
+    BESU,
+    HEALTHY,
+    TWO_CLUSTER_FABRIC,
+    besu_pages,
+    describe_network,
+    evaluate_snapshot,
+    per_cluster,
+    take_snapshot,
+)
 
 
 def add_relayed_read(snapshot, organization, partner, state):
@@ -17,13 +26,15 @@ def add_relayed_read(snapshot, organization, partner, state):
 
 @pytest.mark.parametrize(("state", "answer"), [("answers", "yes"), ("unasked", "unknown")])
 def test_a_full_peer_count_does_not_replace_a_partners_response(state, answer):
-    snapshot = add_relayed_read(take(describe(*TWO), HEALTHY), "maker", "carrier", state)
-    assert evaluate(add_relayed_read(snapshot, "carrier", "maker", state)) == (answer, [])
+    snapshot = add_relayed_read(
+        take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), "maker", "carrier", state
+    )
+    assert evaluate_snapshot(add_relayed_read(snapshot, "carrier", "maker", state)) == (answer, [])
 
 
 @pytest.mark.parametrize(("has_responded", "answer"), [(True, "yes"), (False, "unknown")])
 def test_another_operators_endorser_is_not_confirmed_by_a_peer_count(has_responded, answer):
-    snapshot = take(describe(*TWO, chaincodes=False), HEALTHY, hidden=["west"])
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC, chaincodes=False), HEALTHY, hidden=["west"])
     if has_responded:
         snapshot = add_relayed_read(snapshot, "maker", "carrier", "answers")
     assert evaluate_health(snapshot, snapshot.networks[0]).organizations["maker"].answer == answer
@@ -31,5 +42,5 @@ def test_another_operators_endorser_is_not_confirmed_by_a_peer_count(has_respond
 
 @pytest.mark.parametrize(("block_age", "states"), [(3, ["ok", "ok"]), (300, [])])
 def test_a_full_peer_count_confirms_no_link_to_a_cluster_without_new_blocks(block_age, states):
-    snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(3, block_age)))
+    snapshot = take_snapshot(describe_network(*BESU), besu_pages(per_cluster(5, 5), per_cluster(3, block_age)))
     assert list(evaluate_cluster_links(snapshot).values()) == states

@@ -10,14 +10,14 @@ from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
 from bevel_tui.diagnosis.rules.running_logs import report_unrecognized_log_errors
 from bevel_tui.diagnosis.snapshot_file import from_tree
 from bevel_tui.records.checks import CheckResult
-from tests.diagnosis.fixture_files import FIXTURES, read
-from tests.diagnosis.ledger_snapshots import HEALTHY, TWO, describe, take
+from tests.diagnosis.fixture_files import FIXTURES, read_fixture
+from tests.diagnosis.ledger_snapshots import HEALTHY, TWO_CLUSTER_FABRIC, describe_network, take_snapshot
 
 PEER = "fabric-peernode-peer0-0"
 
 
 def read_tree(name):
-    return read(FIXTURES / f"{name}.yaml")["snapshot"]
+    return read_fixture(FIXTURES / f"{name}.yaml")["snapshot"]
 
 
 def test_a_failed_run_is_listed_after_a_current_problem():
@@ -49,7 +49,7 @@ def test_only_an_unready_pod_is_said_to_be_restarting(is_ready, state):
 
 def take_with_logged_error():
     """Return a working ledger in which carrier's peer, which is alone in west, keeps logging an unrecognized error."""
-    snapshot = take(describe(*TWO), HEALTHY)
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY)
     east, west = snapshot.clusters
     peer = next(pod for pod in west.objects["Pod"] if pod["metadata"]["name"] == PEER)
     peer["spec"]["containers"] = [{"name": "main"}]

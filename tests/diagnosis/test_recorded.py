@@ -9,13 +9,13 @@ import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
 from tests.diagnosis.recorded_cluster import read_cluster
-from tests.diagnosis.reported import RECORDED, Reported, evaluate
-from tests.diagnosis.reported.builders import merge, program, running, unscheduled
+from tests.diagnosis.reported import RECORDED, ReportedFault, evaluate
+from tests.diagnosis.reported.builders import cluster_component, merge, running_pod, unscheduled
 from tests.diagnosis.reported.collection import collect
 
 
 @cache
-def read_faults() -> dict[str, Reported]:
+def read_faults() -> dict[str, ReportedFault]:
     return {fault.name: fault for fault in collect(RECORDED)}
 
 
@@ -34,13 +34,13 @@ def test_errors_in_the_log_of_a_healthy_node_are_silent() -> None:
         ),
         "kube-system/coredns-6d4b-1/coredns": ("[ERROR] plugin/errors: 2 example.com. A: read udp: i/o timeout",),
     }
-    objects = merge(running(), program("coredns", "kube-system", "coredns:1"))
+    objects = merge(running_pod(), cluster_component("coredns", "kube-system", "coredns:1"))
     assert diagnose(asyncio.run(read_cluster(objects, logs))).findings == ()
 
 
 def test_unready_programs_that_nobody_waits_for_are_silent() -> None:
-    broken = program("kyverno-cleanup", "kyverno", "kyverno:1", fails=True)
-    assert diagnose(asyncio.run(read_cluster(merge(running(), broken), {}))).findings == ()
+    broken = cluster_component("kyverno-cleanup", "kyverno", "kyverno:1", fails=True)
+    assert diagnose(asyncio.run(read_cluster(merge(running_pod(), broken), {}))).findings == ()
 
 
 @pytest.mark.parametrize(
@@ -56,6 +56,6 @@ def test_unready_programs_that_nobody_waits_for_are_silent() -> None:
 )
 def test_log_of_the_autoscaler_only_counts_for_its_pod(line: str, cause: str) -> None:
     refused = unscheduled("0/1 nodes are available: 1 Insufficient cpu.")
-    objects = merge(refused, program("karpenter", "karpenter", "karpenter:1"))
+    objects = merge(refused, cluster_component("karpenter", "karpenter", "karpenter:1"))
     first = diagnose(asyncio.run(read_cluster(objects, {"karpenter/karpenter-6d4b-1/karpenter": (line,)}))).findings[0]
     assert first.code == "POD-SCHED-CPU" and cause in first.cause

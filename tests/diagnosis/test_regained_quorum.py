@@ -4,7 +4,14 @@ from dataclasses import replace
 
 import pytest
 
-from tests.diagnosis.ledger_snapshots import JUST_NOW, besu_pages, describe, each, evaluate, take
+from tests.diagnosis.ledger_snapshots import (
+    JUST_NOW,
+    besu_pages,
+    describe_network,
+    evaluate_snapshot,
+    per_cluster,
+    take_snapshot,
+)
 
 NETWORK = ("besu", ("bank", "east", 2, 1), ("fund", "west", 2, 1), ("shop", "north", 2, 1))
 
@@ -21,15 +28,17 @@ NETWORK = ("besu", ("bank", "east", 2, 1), ("fund", "west", 2, 1), ("shop", "nor
     ids=["old-block", "all-restarted", "new-block", "not-late-yet", "quorum-kept"],
 )
 def test_only_a_new_block_confirms_a_regained_quorum(restarted, block_age, expected):
-    pages = besu_pages(each(8, 8, 8), each(block_age, block_age, block_age))
-    before = take(describe(*NETWORK), pages)
-    after = take(describe(*NETWORK), pages, since=JUST_NOW)
+    pages = besu_pages(per_cluster(8, 8, 8), per_cluster(block_age, block_age, block_age))
+    before = take_snapshot(describe_network(*NETWORK), pages)
+    after = take_snapshot(describe_network(*NETWORK), pages, since=JUST_NOW)
     clusters = tuple(after.cluster(one.cluster) if one.cluster in restarted else one for one in before.clusters)
-    assert evaluate(replace(before, clusters=clusters)) == (expected, [])
+    assert evaluate_snapshot(replace(before, clusters=clusters)) == (expected, [])
 
 
 def test_a_reading_from_before_the_outage_confirms_nothing():
-    snapshot = take(describe(*NETWORK), besu_pages(each(8, 8, 8), each(1, 1, 1)), since=JUST_NOW)
+    snapshot = take_snapshot(
+        describe_network(*NETWORK), besu_pages(per_cluster(8, 8, 8), per_cluster(1, 1, 1)), since=JUST_NOW
+    )
     readings = tuple(replace(one, asked=one.asked - 30) for one in snapshot.ledgers)
-    assert evaluate(snapshot) == ("yes", [])
-    assert evaluate(replace(snapshot, ledgers=readings)) == ("unknown", [])
+    assert evaluate_snapshot(snapshot) == ("yes", [])
+    assert evaluate_snapshot(replace(snapshot, ledgers=readings)) == ("unknown", [])

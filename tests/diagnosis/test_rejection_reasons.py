@@ -23,7 +23,7 @@ OTHER_CA = (
 
 async def diagnose_client(error, server_lines, server_namespace="org"):
     client = builders.failing_job(error)
-    server = builders.program_with_replica_set("server", server_namespace, "registry.example.com/server:1")
+    server = builders.component_with_replica_set("server", server_namespace, "registry.example.com/server:1")
     logs = {**client["logs"], f"{server_namespace}/server-6d4b-1/server": server_lines}
     (root,) = diagnose(await read_cluster(builders.merge(client["objects"], server), logs, ())).roots
     return root

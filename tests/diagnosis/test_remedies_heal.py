@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.diagnosis.broken_networks import BROKEN, play, sandbox
+from tests.diagnosis.broken_networks import MANUAL_FAULTS, inject_and_repair, sandbox
 from tests.diagnosis.known_findings import FINDINGS
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(1500)]
@@ -63,7 +63,7 @@ NOT_TYPED = {
     "JOB-RESULT-GONE",  # tests/remedies/test_lost_objects.py follows its remedy
 }
 #: two networks share the work, by their defaults
-HALVES = {2024: BROKEN[: len(BROKEN) // 2], 2026: BROKEN[len(BROKEN) // 2 :]}
+HALVES = {2024: MANUAL_FAULTS[: len(MANUAL_FAULTS) // 2], 2026: MANUAL_FAULTS[len(MANUAL_FAULTS) // 2 :]}
 
 
 @pytest.mark.repeated
@@ -79,7 +79,7 @@ async def test_a_rollout_of_everything_is_no_problem(tmp_path: Path) -> None:
 @pytest.mark.parametrize("defaults", HALVES)
 async def test_proposed_commands_mend_what_people_broke(defaults: int, tmp_path: Path) -> None:
     async with sandbox(tmp_path, defaults) as person:
-        played = {fault.name: await play(fault, person, compare=False) for fault in HALVES[defaults]}
+        played = {fault.name: await inject_and_repair(fault, person, compare=False) for fault in HALVES[defaults]}
     assert {name: (one.grade, one.left) for name, one in played.items()} == dict.fromkeys(played, ("exact", ()))
     assert {name: one.first and one.first.code for name, one in played.items()} == {
         name: TYPED[name] for name in played
@@ -88,5 +88,5 @@ async def test_proposed_commands_mend_what_people_broke(defaults: int, tmp_path:
 
 def test_every_command_that_acts_is_typed() -> None:
     acting = {finding.code for finding in FINDINGS if finding.effect != "reads" and finding.command}
-    assert acting == {*(TYPED[fault.name] for fault in BROKEN if not fault.by_owner), *NOT_TYPED}
-    assert list(TYPED) == [fault.name for fault in BROKEN]
+    assert acting == {*(TYPED[fault.name] for fault in MANUAL_FAULTS if not fault.by_owner), *NOT_TYPED}
+    assert list(TYPED) == [fault.name for fault in MANUAL_FAULTS]

@@ -8,7 +8,7 @@ from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import Subject, explain, extract_core_message
 from bevel_tui.records.objects import Pod
-from tests.diagnosis.derived_remedies import derive
+from tests.diagnosis.derived_remedies import derive_finding
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import NO_PEERS, failed_check
 from tests.diagnosis.root_causes import describe_cluster, describe_snapshot
@@ -50,7 +50,7 @@ def test_a_word_or_symptom_selects_no_remedy(message: str) -> None:
     ],
 )  # fmt: skip
 def test_details_of_a_crash_decide(log: list[str], expected: str) -> None:
-    assert expected in describe_cluster(**build.crashing(*log))
+    assert expected in describe_cluster(**build.crashing_pod(*log))
 
 
 @pytest.mark.parametrize(
@@ -62,7 +62,7 @@ def test_details_of_a_crash_decide(log: list[str], expected: str) -> None:
     ],
 )
 def test_a_running_node_explains_its_failed_check(log: tuple[str, ...], expected: str) -> None:
-    assert expected in describe_cluster(build.running(), logs={"org/node-0/node": log}, checks=(NO_PEERS,))
+    assert expected in describe_cluster(build.running_pod(), logs={"org/node-0/node": log}, checks=(NO_PEERS,))
 
 
 @pytest.mark.parametrize(
@@ -88,15 +88,15 @@ def test_details_of_an_event_decide(subject: Subject, message: str, expected: st
 
 def test_a_gateway_timeout_does_not_blame_readiness() -> None:
     check = failed_check("protocol", "protocol-backend", "the component is not responding (HTTP 504)")
-    assert "route's timeout" in describe_cluster(build.running(), checks=(check,))
+    assert "route's timeout" in describe_cluster(build.running_pod(), checks=(check,))
 
 
 def test_a_full_subnet_is_not_a_quota() -> None:
-    assert derive("It fails: not enough IP space", code="SVC-LBPEND", kind="Service").remedy == NO_REMEDY.text
+    assert derive_finding("It fails: not enough IP space", code="SVC-LBPEND", kind="Service").remedy == NO_REMEDY.text
 
 
 def test_a_cluster_issuer_reads_secrets_from_one_namespace() -> None:
-    finding = derive('It fails: secrets "ca" not found', code="CONDITION", kind="ClusterIssuer")
+    finding = derive_finding('It fails: secrets "ca" not found', code="CONDITION", kind="ClusterIssuer")
     assert "cert-manager's namespace" in finding.remedy
 
 
@@ -110,19 +110,19 @@ def test_exhausted_retries_show_the_original_failure() -> None:
         {"type": "Ready", "status": "False", "reason": "InstallFailed", "message": "install retries exhausted"},
         {"type": "Released", "status": "False", "reason": "InstallFailed", "message": "odd hook"},
     ]
-    release = {"metadata": build.meta("peer"), "status": {"conditions": conditions}}
+    release = {"metadata": build.make_metadata("peer"), "status": {"conditions": conditions}}
     assert "exhausted: odd hook" in describe_snapshot(build.snapshot_of(HelmRelease=[release]))
 
 
 def test_a_job_past_its_deadline_names_the_setting() -> None:
     failed = {"type": "Failed", "status": "True", "reason": "DeadlineExceeded"}
-    job = {"metadata": build.meta("join"), "status": {"conditions": [failed]}}
+    job = {"metadata": build.make_metadata("join"), "status": {"conditions": [failed]}}
     assert "activeDeadlineSeconds" in describe_snapshot(build.snapshot_of(Job=[job]))
 
 
 def test_an_unready_network_agent_has_its_log_read() -> None:
     agent = build.crashing_agent("calico-node", "calico-system", "calico/node:v3")
-    running = {"state": {"running": {"startedAt": build.at(800)}}, "restartCount": 0, "lastState": {}}
+    running = {"state": {"running": {"startedAt": build.time_ago(800)}}, "restartCount": 0, "lastState": {}}
     agent["Pod"][0]["status"]["containerStatuses"][0] |= running
     given = build.crashing_node("Error: dial tcp 10.100.3.7:7050: i/o timeout")
     agent_log = {"calico-system/calico-node-x7k2p/calico-node": ("FATAL dial tcp 10.0.0.1:5473: i/o timeout",)}

@@ -5,12 +5,12 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
-from tests.diagnosis.reported import KNOWN, REPORTED, UNSOLVED, Reported, evaluate
+from tests.diagnosis.reported import KNOWN, REPORTED, UNSOLVED, ReportedFault, evaluate
 from tests.diagnosis.reported.collection import collect
 
 
 @pytest.mark.parametrize("fault", REPORTED, ids=lambda fault: fault.name)
-def test_a_reported_fault_is_named_exactly(fault: Reported) -> None:
+def test_a_reported_fault_is_named_exactly(fault: ReportedFault) -> None:
     judged = evaluate(fault)
     assert (judged.grade, judged.heals) == ("exact", True), judged.first
 

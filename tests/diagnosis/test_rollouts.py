@@ -10,37 +10,40 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.rules.reachability import is_outdated
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint, Snapshot
-from tests.diagnosis.snapshot_parts import NOW, at, cluster, meta
+from tests.diagnosis.snapshot_parts import NOW, cluster, make_metadata, time_ago
 
 
 def node(name: str, *, made: float, ready: bool, **more: Any) -> dict[str, Any]:
     return {
-        "metadata": {**meta(name, labels={"app": name.rpartition("-")[0]}, **more), "creationTimestamp": at(made)},
+        "metadata": {
+            **make_metadata(name, labels={"app": name.rpartition("-")[0]}, **more),
+            "creationTimestamp": time_ago(made),
+        },
         "spec": {"containers": [{"name": "main"}]},
         "status": {
             "phase": "Running",
-            "conditions": [{"type": "Ready", "status": str(ready), "lastTransitionTime": at(made)}],
+            "conditions": [{"type": "Ready", "status": str(ready), "lastTransitionTime": time_ago(made)}],
         },
     }
 
 
 def client(message: str) -> tuple[dict[str, Any], dict[str, tuple[str, ...]]]:
     """A pod whose container has failed four times with `message`."""
-    ended = {"terminated": {"exitCode": 1, "finishedAt": at(20)}}
+    ended = {"terminated": {"exitCode": 1, "finishedAt": time_ago(20)}}
     state = {"waiting": {"reason": "CrashLoopBackOff"}}
     found = node("client-0", made=700, ready=False)
     found["status"]["containerStatuses"] = [{"name": "main", "restartCount": 4, "state": state, "lastState": ended}]
     return found, {"org/client-0/main": (message,)}
 
 
-SERVICE = {"metadata": meta("ca"), "spec": {"selector": {"app": "ca"}, "ports": [{"port": 7054}]}}
+SERVICE = {"metadata": make_metadata("ca"), "spec": {"selector": {"app": "ca"}, "ports": [{"port": 7054}]}}
 
 
 @pytest.mark.parametrize(
     ("pod", "told"),
     [
         (node("ca-0", made=40, ready=False), []),
-        (node("ca-0", made=9000, ready=True, deletionTimestamp=at(-20)), []),
+        (node("ca-0", made=9000, ready=True, deletionTimestamp=time_ago(-20)), []),
         (node("ca-0", made=9000, ready=True), ["POD-CONNECT"]),
     ],
     ids=["starts", "ends", "runs"],
@@ -116,16 +119,16 @@ def test_only_a_later_start_of_its_pod_outdates_checks(check_id, pod, expected):
 )
 def test_kubelet_races_of_young_pods_are_ignored(words: str, waited: float, told: list[str]) -> None:
     pod = {
-        "metadata": meta("node-0"),
+        "metadata": make_metadata("node-0"),
         "spec": {"containers": []},
         "status": {
             "phase": "Pending",
-            "conditions": [{"type": "PodScheduled", "status": "True", "lastTransitionTime": at(waited)}],
+            "conditions": [{"type": "PodScheduled", "status": "True", "lastTransitionTime": time_ago(waited)}],
         },
     }
     about = {"kind": "Pod", "name": "node-0", "namespace": "org", "uid": "org/node-0"}
     event = {"involvedObject": about, "reason": "FailedMount", "type": "Warning", "message": words}
-    event |= {"metadata": {"name": "e"}, "lastTimestamp": at(5)}
+    event |= {"metadata": {"name": "e"}, "lastTimestamp": time_ago(5)}
     assert [f.code for f in diagnose(Snapshot(NOW, (cluster(Pod=[pod], Event=[event]),))).findings] == told
 
 
@@ -135,12 +138,12 @@ def test_leftover_pods_count_only_while_their_controller_lacks_one(ready: int, t
     owners = [{"kind": "ReplicaSet", "name": "gateway-79688b8b7b", "controller": True}]
     words = {"reason": "Terminated", "message": "Pod was terminated in response to imminent node shutdown."}
     pod = {
-        "metadata": {**meta("gateway-79688b8b7b-old1x"), "ownerReferences": owners},
+        "metadata": {**make_metadata("gateway-79688b8b7b-old1x"), "ownerReferences": owners},
         "spec": {"nodeName": "spot-1"},
         "status": {"phase": "Failed", **words},
     }
     deployment = {
-        "metadata": meta("gateway"),
+        "metadata": make_metadata("gateway"),
         "spec": {"replicas": 2},
         "status": {"replicas": 2, "readyReplicas": ready},
     }

@@ -19,7 +19,7 @@ from tests.diagnosis.reported import builders
 def test_lookup_before_a_service_had_a_ready_pod_is_ignored(host, ready_seconds, codes):
     """Real Fabric 2.5 peers log this line in the first half minute after each start."""
     line = f'DEBU [grpc] {{IDLE connection error: desc = "transport: Error while dialing dial tcp: lookup {host} on 10.96.0.10:53: no such host"}}'
-    objects = builders.running()
-    objects["Pod"][0]["status"]["conditions"][-1]["lastTransitionTime"] = builders.at(ready_seconds)
+    objects = builders.running_pod()
+    objects["Pod"][0]["status"]["conditions"][-1]["lastTransitionTime"] = builders.time_ago(ready_seconds)
     findings = diagnose(builders.snapshot_of(logs=(line,), **objects)).findings
     assert [finding.code for finding in findings] == codes

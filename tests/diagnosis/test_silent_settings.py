@@ -5,22 +5,24 @@ import pytest
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import CONNECTION_REFUSED, NO_RECORD, NO_ROUTE
 from tests.diagnosis.root_causes import describe_cluster, find_first_code
-from tests.diagnosis.traffic_symptoms import NO_ANSWER
+from tests.diagnosis.traffic_symptoms import TIMED_OUT_PROBE
 
 PROBE_PATH = "service.beta.kubernetes.io/azure-load-balancer-health-probe-request-path"
 
 
 def build_metallb(*advertisement_kinds):
-    objects = {kind: [{"metadata": build.meta("pool", "metallb")}] for kind in ("IPAddressPool", *advertisement_kinds)}
+    objects = {
+        kind: [{"metadata": build.make_metadata("pool", "metallb")}] for kind in ("IPAddressPool", *advertisement_kinds)
+    }
     return build.merge(build.behind_gateway(), objects)
 
 
 @pytest.mark.parametrize(
     ("kinds", "checks", "is_cause"),
     [
-        ((), (NO_ANSWER,), True),
-        (("L2Advertisement",), (NO_ANSWER,), False),
-        (("BGPAdvertisement",), (NO_ANSWER,), False),
+        ((), (TIMED_OUT_PROBE,), True),
+        (("L2Advertisement",), (TIMED_OUT_PROBE,), False),
+        (("BGPAdvertisement",), (TIMED_OUT_PROBE,), False),
         ((), (NO_ROUTE,), False),
         ((), (), False),
     ],
@@ -32,11 +34,11 @@ def test_metallb_without_an_advertisement_explains_a_timeout(kinds, checks, is_c
 @pytest.mark.parametrize(
     ("provider", "policy", "annotations", "check", "is_cause"),
     [
-        ("azure", "Cluster", {}, NO_ANSWER, True),
+        ("azure", "Cluster", {}, TIMED_OUT_PROBE, True),
         ("azure", "Cluster", {}, NO_ROUTE, False),
-        ("azure", "Local", {}, NO_ANSWER, False),
-        ("azure", "Cluster", {PROBE_PATH: "/healthz"}, NO_ANSWER, False),
-        ("aws", "Cluster", {}, NO_ANSWER, False),
+        ("azure", "Local", {}, TIMED_OUT_PROBE, False),
+        ("azure", "Cluster", {PROBE_PATH: "/healthz"}, TIMED_OUT_PROBE, False),
+        ("aws", "Cluster", {}, TIMED_OUT_PROBE, False),
     ],
 )
 def test_default_http_probe_of_azure_explains_a_timeout(provider, policy, annotations, check, is_cause):
@@ -67,7 +69,7 @@ def test_object_with_a_foreign_ambassador_id_is_named(kind, ids, is_ignored):
     objects = build.behind_gateway("emissary-ingress", "emissary")
     spec = {"hostname": "node.east.example.test", "service": "node.org:8545"}
     objects[kind] = [
-        {"metadata": build.meta(f"route-{number}"), "spec": {**spec, "ambassador_id": each}}
+        {"metadata": build.make_metadata(f"route-{number}"), "spec": {**spec, "ambassador_id": each}}
         for number, each in enumerate(ids)
     ]
     assert (f"ignores {kind}" in describe_cluster(objects, checks=(CONNECTION_REFUSED,))) == is_ignored
@@ -75,7 +77,7 @@ def test_object_with_a_foreign_ambassador_id_is_named(kind, ids, is_ignored):
 
 @pytest.mark.parametrize("has_external_dns", [True, False])
 def test_ingress_without_an_address_explains_a_missing_record(has_external_dns):
-    external_dns = build.program("external-dns", "dns", "external-dns") if has_external_dns else {}
+    external_dns = build.cluster_component("external-dns", "dns", "external-dns") if has_external_dns else {}
     objects = build.merge(build.behind_gateway(), external_dns)
     objects["Ingress"][0]["status"] = {}
     assert ("--publish-service" in describe_cluster(objects, checks=(NO_RECORD,))) == has_external_dns
@@ -83,7 +85,10 @@ def test_ingress_without_an_address_explains_a_missing_record(has_external_dns):
 
 @pytest.mark.parametrize(("secret_namespace", "is_missing"), [("org", True), ("certificates", False)])
 def test_host_may_use_a_secret_of_another_namespace(secret_namespace, is_missing):
-    host = {"metadata": build.meta("node"), "spec": {"tlsSecret": {"name": "wildcard", "namespace": secret_namespace}}}
+    host = {
+        "metadata": build.make_metadata("node"),
+        "spec": {"tlsSecret": {"name": "wildcard", "namespace": secret_namespace}},
+    }
     assert (find_first_code(build.merge({"Host": [host]})) == "TLS-MISSING") == is_missing
 
 
@@ -97,14 +102,14 @@ def test_host_may_use_a_secret_of_another_namespace(secret_namespace, is_missing
     ],
 )
 def test_unresolved_service_points_to_the_cluster_domain(spec, age, is_domain):
-    given = build.crashing("panic: dial tcp: lookup db.org.svc.cluster.local on 10.96.0.10:53: no such host")
-    given["objects"]["Service"] = [{"metadata": build.meta("db", made=age), "spec": spec}]
+    given = build.crashing_pod("panic: dial tcp: lookup db.org.svc.cluster.local on 10.96.0.10:53: no such host")
+    given["objects"]["Service"] = [{"metadata": build.make_metadata("db", made=age), "spec": spec}]
     assert ("/etc/resolv.conf" in describe_cluster(**given)) == is_domain
 
 
 @pytest.mark.parametrize(("address", "is_other_port"), [("0.0.0.0:9443", True), ("0.0.0.0:7049", False)])
 def test_refused_probe_lists_the_ports_in_the_log(address, is_other_port):
-    pod = build.pod(state={"running": {"startedAt": build.at(800)}}, phase="Running")
+    pod = build.pod(state={"running": {"startedAt": build.time_ago(800)}}, phase="Running")
     refusal = build.event("Unhealthy", "Readiness probe failed: dial tcp 10.0.0.5:7049: connect: connection refused")
     logs = {"org/node-0/node": (f"[INFO] Listening on https://{address}",)}
     description = describe_cluster(build.merge({"Pod": [pod], "Event": [refusal]}), logs=logs)
@@ -121,7 +126,7 @@ def test_refused_probe_lists_the_ports_in_the_log(address, is_other_port):
     ],
 )
 def test_resolver_of_the_node_explains_an_unknown_service(settings, is_cause):
-    given = build.crashing("java.net.UnknownHostException: db.org.svc.cluster.local: Name or service not known")
+    given = build.crashing_pod("java.net.UnknownHostException: db.org.svc.cluster.local: Name or service not known")
     given["objects"]["Pod"][0]["spec"] |= settings
     assert ("Set dnsPolicy: ClusterFirstWithHostNet" in describe_cluster(**given)) == is_cause
 
@@ -130,7 +135,9 @@ def test_resolver_of_the_node_explains_an_unknown_service(settings, is_cause):
     ("argument", "is_named"), [("--dry-run", True), ("--label-filter=a=b", True), ("--pdns-api-key=secret", False)]
 )
 def test_filters_of_external_dns_are_named(argument, is_named):
-    objects = build.merge(build.behind_annotated_gateway(), build.program("external-dns", "dns", "dns", argument))
+    objects = build.merge(
+        build.behind_annotated_gateway(), build.cluster_component("external-dns", "dns", "dns", argument)
+    )
     assert (argument in describe_cluster(objects, checks=(NO_RECORD,))) == is_named
 
 
@@ -142,10 +149,10 @@ def test_namespaces_of_an_idle_ingress_controller_are_named():
 
 
 def test_failed_announcement_counts_although_a_node_is_assigned():
-    failure = {**build.event("announceFailed", "odd interface", "Service/gateway"), "lastTimestamp": build.at(11)}
+    failure = {**build.event("announceFailed", "odd interface", "Service/gateway"), "lastTimestamp": build.time_ago(11)}
     events = [failure, build.normal_event("nodeAssigned", "announcing from node", "Service/gateway")]
     assert "odd interface" in describe_cluster(
-        build.merge(build.behind_gateway(), {"Event": events}), checks=(NO_ANSWER,)
+        build.merge(build.behind_gateway(), {"Event": events}), checks=(TIMED_OUT_PROBE,)
     )
 
 

@@ -14,7 +14,7 @@ from bevel_tui.diagnosis.rules.stalled_containers import select_failing_loop
 from bevel_tui.records.objects import Pod
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import NO_PEERS, NO_ROUTE
-from tests.diagnosis.reported.fault import Recorded
+from tests.diagnosis.reported.fault import RecordedFault
 from tests.diagnosis.root_causes import (
     copy_fault,
     describe_cluster,
@@ -54,7 +54,7 @@ from tests.diagnosis.root_causes import (
     ],
 )
 def test_the_decisive_line_reaches_the_finding(log: list[str], expected: str) -> None:
-    assert expected in describe_cluster(**build.crashing(*log))
+    assert expected in describe_cluster(**build.crashing_pod(*log))
 
 
 def test_request_ids_do_not_displace_the_cause() -> None:
@@ -130,7 +130,7 @@ def test_the_reason_in_an_event_selects_its_remedy(subject: Subject, message: st
     ],
 )
 def test_the_result_of_a_probe_selects_its_remedy(failure: str, expected: str) -> None:
-    given = build.crashing("INFO listening on 127.0.0.1:8545")
+    given = build.crashing_pod("INFO listening on 127.0.0.1:8545")
     kill = build.event("Killing", "Container node failed liveness probe, will be restarted")
     given["objects"]["Event"] = [build.event("Unhealthy", f"Liveness probe failed: {failure}"), kill]
     assert expected in describe_cluster(**given)
@@ -146,7 +146,12 @@ def test_a_warning_explains_an_exit_without_an_error() -> None:
     ("image", "seconds", "is_sized"), [("haproxy", 2, True), ("haproxy", 500, False), ("besu", 2, False)]
 )
 def test_only_an_early_memory_kill_suggests_open_files(image: str, seconds: int, is_sized: bool) -> None:
-    ended = {"reason": "OOMKilled", "exitCode": 137, "startedAt": build.at(30 + seconds), "finishedAt": build.at(30)}
+    ended = {
+        "reason": "OOMKilled",
+        "exitCode": 137,
+        "startedAt": build.time_ago(30 + seconds),
+        "finishedAt": build.time_ago(30),
+    }
     pod = build.pod(state={"terminated": ended}, phase="Running")
     pod["status"]["containerStatuses"][0]["image"] = image
     assert ("open files" in describe_snapshot(build.snapshot_of(Pod=[pod]))) == is_sized
@@ -172,7 +177,7 @@ def test_not_every_taint_should_be_tolerated(taint: str, other_reason: str, expe
     [({"hostPath": {"path": "/opt/a"}}, "/opt/a on the Kubernetes node"), ({"configMap": {"name": "a"}}, "defaultMode"), ({"emptyDir": {}}, "runAsUser")],
 )  # fmt: skip
 def test_the_volume_decides_how_access_is_granted(source: dict[str, Any], expected: str) -> None:
-    given = build.crashing("failed to open /files/a: permission denied")
+    given = build.crashing_pod("failed to open /files/a: permission denied")
     spec = given["objects"]["Pod"][0]["spec"]
     spec["volumes"] = [{"name": "files", **source}]
     spec["containers"][0]["volumeMounts"] = [{"name": "files", "mountPath": "/files"}]
@@ -181,7 +186,7 @@ def test_the_volume_decides_how_access_is_granted(source: dict[str, Any], expect
 
 @pytest.mark.parametrize("phase", ["Pending", "Running"])
 def test_a_mesh_only_cuts_off_init_containers(phase: str) -> None:
-    given = build.crashing("dial tcp 192.0.2.1:8200: connect: connection refused")
+    given = build.crashing_pod("dial tcp 192.0.2.1:8200: connect: connection refused")
     (pod,) = given["objects"]["Pod"]
     pod["spec"]["containers"].append({"name": "istio-proxy"})
     pod["status"]["phase"] = phase
@@ -197,7 +202,7 @@ def test_eks_auto_mode_needs_its_own_provisioner() -> None:
 def test_an_existing_pull_secret_is_to_be_renewed() -> None:
     objects = build.waiting_container("ErrImagePull", "denied: token has expired")
     objects["Pod"][0]["spec"]["imagePullSecrets"] = [{"name": "regcred"}]
-    assert "expired). Renew" in describe_cluster({**objects, "Secret": [{"metadata": build.meta("regcred")}]})
+    assert "expired). Renew" in describe_cluster({**objects, "Secret": [{"metadata": build.make_metadata("regcred")}]})
 
 
 def test_a_missing_class_only_explains_a_failed_check() -> None:
@@ -209,7 +214,9 @@ def test_a_missing_class_only_explains_a_failed_check() -> None:
 
 @pytest.mark.parametrize("fails", [True, False])
 def test_a_stopped_controller_manager_explains_missing_pods(fails: bool) -> None:
-    manager = build.program("manager", "kube-system", "manager:1", fails=fails, component="kube-controller-manager")
+    manager = build.cluster_component(
+        "manager", "kube-system", "manager:1", fails=fails, component="kube-controller-manager"
+    )
     objects = build.merge({"Pod": manager["Pod"], "StatefulSet": [build.SET_WITHOUT_PODS]})
     assert find_first_code(objects) == ("POD-CRASH" if fails else None)
 
@@ -219,8 +226,8 @@ def test_only_a_failed_kustomization_is_reported(reason: str) -> None:
     labels = {"kustomize.toolkit.fluxcd.io/name": "net", "kustomize.toolkit.fluxcd.io/namespace": "flux"}
     ready = {"type": "Ready", "status": "False", "reason": reason}
     objects = build.merge({
-        "HelmRelease": [{"metadata": build.meta("peer", labels=labels)}],
-        "Kustomization": [{"metadata": build.meta("net", "flux"), "status": {"conditions": [ready]}}],
+        "HelmRelease": [{"metadata": build.make_metadata("peer", labels=labels)}],
+        "Kustomization": [{"metadata": build.make_metadata("net", "flux"), "status": {"conditions": [ready]}}],
     })  # fmt: skip
     assert bool(describe_cluster(objects)) == (reason == "BuildFailed")
 
@@ -229,7 +236,9 @@ def test_an_untrusted_webhook_leads_to_the_cainjector() -> None:
     (release,) = copy_fault("flux-branch-missing").objects["HelmRelease"]
     message = 'failed calling webhook "webhook.cert-manager.io": x509: certificate signed by unknown authority'
     release["status"]["conditions"][0] |= {"reason": "InstallFailed", "message": message}
-    objects = build.merge({"HelmRelease": [release]}, build.program("cainjector", "cert-manager", "cainjector:1"))
+    objects = build.merge(
+        {"HelmRelease": [release]}, build.cluster_component("cainjector", "cert-manager", "cainjector:1")
+    )
     logs = {"cert-manager/cainjector-6d4b-1/cainjector": ("ERROR no lease",)}
     assert "no lease" in describe_cluster(objects, logs=logs)
 
@@ -371,9 +380,9 @@ def test_node_under_pressure_explains_a_pod_bound_to_it():
     ],
 )
 def test_policy_without_the_p2p_port_explains_missing_peers(allowed, checks, is_cause):
-    objects = build.running()
+    objects = build.running_pod()
     objects["Service"][0]["spec"]["ports"] = [{"port": 8545}, {"port": 30303}]
-    policy = {"metadata": build.meta("rpc"), "spec": {"podSelector": {}, "ingress": [{"ports": allowed}]}}
+    policy = {"metadata": build.make_metadata("rpc"), "spec": {"podSelector": {}, "ingress": [{"ports": allowed}]}}
     description = describe_cluster(build.merge(objects, {"NetworkPolicy": [policy]}), checks=checks)
     assert ("Allow port 30303" in description) == is_cause
 
@@ -385,8 +394,10 @@ def test_expired_certificate_gives_the_remedy_for_a_lost_leader():
 
 
 def test_missing_external_dns_does_not_explain_an_answered_check():
-    objects = build.merge(build.behind_annotated_gateway(), {"Namespace": [{"metadata": build.meta("org", None)}]})
-    causes = [root.cause for root in find_roots(Recorded("", "", "", "", "", objects, checks=(NO_ROUTE,)))]
+    objects = build.merge(
+        build.behind_annotated_gateway(), {"Namespace": [{"metadata": build.make_metadata("org", None)}]}
+    )
+    causes = [root.cause for root in find_roots(RecordedFault("", "", "", "", "", objects, checks=(NO_ROUTE,)))]
     assert any("external-dns" in cause for cause in causes) and any("no route" in cause for cause in causes)
 
 
@@ -405,10 +416,13 @@ def test_warning_of_every_healthy_start_is_no_cause():
 
 @pytest.mark.parametrize(("error", "is_cause"), [("Could not resolve host: db.org", True), ("odd state", False)])
 def test_stopped_cluster_dns_explains_failed_lookups(error, is_cause):
-    server = {"metadata": build.meta("coredns", "kube-system", labels={"k8s-app": "kube-dns"}), "spec": {"replicas": 0}}
-    client = build.crashing(f"Error: {error}")
+    server = {
+        "metadata": build.make_metadata("coredns", "kube-system", labels={"k8s-app": "kube-dns"}),
+        "spec": {"replicas": 0},
+    }
+    client = build.crashing_pod(f"Error: {error}")
     objects = build.merge(client["objects"], {"Deployment": [server]})
-    roots = find_roots(Recorded("", "", "", "", "", objects, client["logs"]))
+    roots = find_roots(RecordedFault("", "", "", "", "", objects, client["logs"]))
     assert ([root.code for root in roots] == ["CLUSTER-DNS"]) == is_cause
 
 
@@ -428,10 +442,14 @@ def test_autoscaler_that_finds_its_group_needs_no_other_selector():
 def test_cordoned_node_of_a_volume_is_named(is_cordoned):
     objects = build.unscheduled("0/2 nodes are available: 1 node(s) had volume node affinity conflict.")
     objects["Pod"] = [build.with_claim(objects["Pod"][0])]
-    claim = {"metadata": build.meta("data-node-0"), "spec": {"volumeName": "local"}, "status": {"phase": "Bound"}}
+    claim = {
+        "metadata": build.make_metadata("data-node-0"),
+        "spec": {"volumeName": "local"},
+        "status": {"phase": "Bound"},
+    }
     term = {"matchExpressions": [{"key": "kubernetes.io/hostname", "values": ["worker-2"]}]}
     volume = {
-        "metadata": build.meta("local", None),
+        "metadata": build.make_metadata("local", None),
         "spec": {"nodeAffinity": {"required": {"nodeSelectorTerms": [term]}}},
     }
     node = build.node(name="worker-2")
@@ -485,4 +503,4 @@ def test_weak_signature_of_a_webhook_needs_no_other_ca():
     ],
 )
 def test_familiar_phrase_about_another_thing_has_no_remedy(message):
-    assert NO_REMEDY.text in describe_cluster(**build.crashing(f"Error: {message}"))
+    assert NO_REMEDY.text in describe_cluster(**build.crashing_pod(f"Error: {message}"))

@@ -14,7 +14,7 @@ from tests.diagnosis.reported.checks import (
     failed_probe,
 )
 from tests.diagnosis.root_causes import describe_cluster, find_first_code
-from tests.diagnosis.traffic_symptoms import GATEWAY_LOG, NO_ANSWER
+from tests.diagnosis.traffic_symptoms import GATEWAY_LOG, TIMED_OUT_PROBE
 
 NO_BACKEND = failed_probe("protocol", "backend", "the component is not responding (HTTP 503)")
 
@@ -63,7 +63,7 @@ def test_unavailable_haproxy_backend_quotes_its_failed_health_check():
         pytest.param(NO_ROUTE, "CreateCertificate", True, id="no-route"),
         pytest.param(NO_ROUTE, "Sync", False, id="synced-by-a-controller"),
         pytest.param(NO_BACKEND, "", False, id="no-backend"),
-        pytest.param(NO_ANSWER, "", False, id="no-response"),
+        pytest.param(TIMED_OUT_PROBE, "", False, id="no-response"),
     ],
 )
 def test_ingress_without_an_address_is_blamed_only_if_no_controller_serves_it(check, event_reason, is_ignored):
@@ -74,7 +74,10 @@ def test_ingress_without_an_address_is_blamed_only_if_no_controller_serves_it(ch
 
 
 def test_mapping_to_a_missing_service_explains_a_503():
-    mapping = {"metadata": build.meta("node"), "spec": {"hostname": "node.east.example.test", "service": "typo:80"}}
+    mapping = {
+        "metadata": build.make_metadata("node"),
+        "spec": {"hostname": "node.east.example.test", "service": "typo:80"},
+    }
     objects = build.merge(build.behind_gateway(), {"Mapping": [mapping]})
     logs = {GATEWAY_LOG: ("ERROR odd upstream",)}
     assert find_first_code(objects, logs=logs, checks=(NO_BACKEND,)) == "GW-BACKEND"
@@ -89,7 +92,10 @@ def test_mapping_to_a_missing_service_explains_a_503():
     ],
 )
 def test_mapping_depends_on_a_service_only_if_its_target_is_in_the_cluster(target, services):
-    assert list_backend_services({"metadata": build.meta("node"), "spec": {"service": target}}, "Mapping") == services
+    assert (
+        list_backend_services({"metadata": build.make_metadata("node"), "spec": {"service": target}}, "Mapping")
+        == services
+    )
 
 
 def test_repeated_deletion_by_external_dns_explains_a_missing_record():
@@ -120,7 +126,7 @@ def test_missing_secret_of_a_network_plugin_refers_to_its_installation_guide():
 
 @pytest.mark.parametrize(("host", "is_quoted"), [("node.east.example.test", True), ("other.example.test", False)])
 def test_finding_for_a_refused_client_quotes_only_gateway_logs_about_its_host(host, is_quoted):
-    client = build.program("client", "org", "curl", fails=True)
+    client = build.cluster_component("client", "org", "curl", fails=True)
     logs = {
         "org/client-6d4b-1/client": ("Deploying to https://node.east.example.test", "Error: status 403"),
         GATEWAY_LOG: (f"[error] access forbidden by odd rule, server: {host}",) * 2,
@@ -160,6 +166,6 @@ def test_timeout_is_located_behind_the_gateway_if_another_host_works_on_that_por
 
 @pytest.mark.parametrize(("reason", "is_cause"), [("ConntrackFull", True), ("ImageGCFailed", False)])
 def test_full_conntrack_table_explains_a_timeout(reason, is_cause):
-    warning = build.event(reason, "nf_conntrack: table full", "Node/worker-1", space=None)
-    description = describe_cluster(build.merge(build.behind_gateway(), {"Event": [warning]}), checks=(NO_ANSWER,))
+    warning = build.event(reason, "nf_conntrack: table full", "Node/worker-1", namespace=None)
+    description = describe_cluster(build.merge(build.behind_gateway(), {"Event": [warning]}), checks=(TIMED_OUT_PROBE,))
     assert ("conntrack.maxPerCore" in description) == is_cause

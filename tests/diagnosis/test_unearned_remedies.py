@@ -20,7 +20,7 @@ from tests.diagnosis.root_causes import describe_cluster
     ],
 )
 def test_harmful_instruction_is_not_repeated(message):
-    remedy = describe_cluster(**build.crashing(message)).partition(message)[2]
+    remedy = describe_cluster(**build.crashing_pod(message)).partition(message)[2]
     assert remedy and not any(word in remedy for word in ("init_indy_keys", "insecure", "=false", "verify none"))
 
 
@@ -44,7 +44,7 @@ def test_harmful_instruction_is_not_repeated(message):
     ],
 )
 def test_unknown_reason_gets_no_remedy(message):
-    assert NO_REMEDY.text in describe_cluster(**build.crashing(message))
+    assert NO_REMEDY.text in describe_cluster(**build.crashing_pod(message))
 
 
 @pytest.mark.parametrize(
@@ -81,14 +81,14 @@ def test_whole_message_of_kubernetes_decides(subject, message, expected):
     ],
 )  # fmt: skip
 def test_finding_keeps_the_right_detail(log, expected):
-    assert expected in describe_cluster(**build.crashing(*log))
+    assert expected in describe_cluster(**build.crashing_pod(*log))
 
 
 @pytest.mark.parametrize(
     ("path", "expected"), [("/home/node/db/1.sst", "Kubernetes node's disk"), ("/data/db/1.sst", "Expand the claim")]
 )
 def test_full_disk_is_the_claim_only_below_its_mount(path, expected):
-    cluster = build.crashing(f"Error: write {path}: no space left on device")
+    cluster = build.crashing_pod(f"Error: write {path}: no space left on device")
     pod = cluster["objects"]["Pod"][0] = build.with_claim(cluster["objects"]["Pod"][0])
     pod["spec"]["containers"][0]["volumeMounts"] = [{"name": pod["spec"]["volumes"][0]["name"], "mountPath": "/data"}]
     remedy = describe_cluster(**cluster).partition("on device ")[2]

@@ -8,8 +8,8 @@ from bevel_tui.network.load import parse_stored
 from bevel_tui.network.save import dump
 from bevel_tui.plan.network_facts import build_network_facts
 from bevel_tui.records.snapshot import ProcessQueryResult
-from tests.diagnosis.ledger_snapshots import CHAINCODE, each, fabric_pages, take
-from tests.platforms.networks import document
+from tests.diagnosis.ledger_snapshots import CHAINCODE, fabric_pages, per_cluster, take_snapshot
+from tests.platforms.networks import make_document
 
 CLUSTERS = {"maker": "east", "carrier": "west", "bank": "north"}
 
@@ -19,15 +19,15 @@ def test_a_channel_that_needs_an_unread_organization_is_named():
     logs = CHAINCODE | {"name": "logs", "channels": ["audit"]}
     settings = {"type": "fabric", "channels": channels, "chaincodes": [CHAINCODE | {"channels": ["allchannel"]}, logs]}
     members = [{"name": name, "cluster": at, "fabric": {"orderers": 1, "peers": 1}} for name, at in CLUSTERS.items()]
-    tree = document(settings, "haproxy", members)
+    tree = make_document(settings, "haproxy", members)
     tree["clusters"] = [{"name": name, "context": name, "domain": f"{name}.example.test"} for name in CLUSTERS.values()]
     network = parse_stored(json.dumps(tree), source="test")
-    write_page = fabric_pages(each(1, 1), each(2, 2))
+    write_page = fabric_pages(per_cluster(1, 1), per_cluster(2, 2))
 
     def write_both_channels(node):
         return write_page(node) + write_page(node).replace("allchannel", "audit")
 
-    snapshot = take(build_network_facts(network, dump(network)), write_both_channels, hidden=["north"])
+    snapshot = take_snapshot(build_network_facts(network, dump(network)), write_both_channels, hidden=["north"])
     reads = [
         ProcessQueryResult(network.name, sender, "peer0", "peer", "answers", "", "None/0", partner)
         for sender, partner in (("maker", "carrier"), ("carrier", "maker"))

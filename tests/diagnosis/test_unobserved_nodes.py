@@ -13,15 +13,15 @@ from bevel_tui.records.trace import Hop, HopAttempt, PathTrace
 from bevel_tui.views.network_state import evaluate_networks
 from tests.diagnosis.ledger_snapshots import (
     BESU,
-    CUT,
     HEALTHY,
     JUST_NOW,
-    TWO,
+    PARTITIONED,
+    TWO_CLUSTER_FABRIC,
     besu_pages,
-    describe,
-    each,
-    evaluate,
-    take,
+    describe_network,
+    evaluate_snapshot,
+    per_cluster,
+    take_snapshot,
 )
 
 LONE_MEMBER = ("besu", ("bank", "east", 4, 0), ("fund", "west", 0, 1))
@@ -50,28 +50,34 @@ def add_read(snapshot, state):
 
 
 def take_isolated_member(block_age):
-    return take(describe(*LONE_MEMBER), besu_pages(each(3, 0), each(3, block_age)), since=FIVE_MINUTES_AGO)
+    return take_snapshot(
+        describe_network(*LONE_MEMBER), besu_pages(per_cluster(3, 0), per_cluster(3, block_age)), since=FIVE_MINUTES_AGO
+    )
 
 
 @pytest.mark.parametrize(
     ("pages", "read", "state"),
-    [(HEALTHY, "answers", "degraded"), (HEALTHY, "silent", "down"), (CUT, "unasked", "down")],
+    [(HEALTHY, "answers", "degraded"), (HEALTHY, "silent", "down"), (PARTITIONED, "unasked", "down")],
 )
 def test_a_peer_without_a_kubelet_is_down_only_if_the_others_miss_it(pages, read, state):
-    snapshot = add_read(take(describe(*TWO), pages, lost=["carrier/peer0", "carrier/cc-assets"]), read)
+    snapshot = add_read(
+        take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), pages, lost=["carrier/peer0", "carrier/cc-assets"]), read
+    )
     assert read_state(snapshot) == state
     assert diagnose(snapshot).roots[0].code == "NODE-NOTREADY"
 
 
 @pytest.mark.parametrize(("peers", "block_age", "answer"), [(5, 3, "yes"), (5, 300, "no"), (3, 3, "no")])
 def test_validators_without_a_kubelet_count_while_they_create_blocks(peers, block_age, answer):
-    pages = besu_pages(each(peers, peers), each(block_age, block_age))
-    snapshot = take(describe(*BESU), pages, lost=["bank/validator-1", "bank/validator-2"])
-    assert evaluate(snapshot) == (answer, [])
+    pages = besu_pages(per_cluster(peers, peers), per_cluster(block_age, block_age))
+    snapshot = take_snapshot(describe_network(*BESU), pages, lost=["bank/validator-1", "bank/validator-2"])
+    assert evaluate_snapshot(snapshot) == (answer, [])
 
 
 def test_a_halted_chain_confirms_a_lost_machine_on_a_ledger_without_metrics():
-    snapshot = take(describe("quorum", ("bank", "east", 4, 0)), None, lost=["bank/validator-1", "bank/validator-2"])
+    snapshot = take_snapshot(
+        describe_network("quorum", ("bank", "east", 4, 0)), None, lost=["bank/validator-1", "bank/validator-2"]
+    )
     assert read_state(snapshot) == "degraded"
     assert read_state(add_failure(snapshot, "ledger-grows", "node", "ledger-halted", "east")) == "down"
 
@@ -86,7 +92,9 @@ def test_a_halted_chain_confirms_a_lost_machine_on_a_ledger_without_metrics():
     ],
 )
 def test_an_organization_can_commit_only_if_it_reaches_its_endorsers(id, code, read, answer, blocked):
-    health = read_health(add_failure(add_read(take(describe(*TWO), HEALTHY), read), id, PEER, code))
+    health = read_health(
+        add_failure(add_read(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), read), id, PEER, code)
+    )
     assert (health.answer, health.blocked) == (answer, blocked)
 
 
@@ -94,19 +102,23 @@ def test_an_organization_can_commit_only_if_it_reaches_its_endorsers(id, code, r
 def test_the_trace_decides_which_link_is_broken(sender, may_be_local):
     hop = Hop("address", "address", "failed", (HopAttempt(sender, "address", "closed"),))
     trace = PathTrace(PEER, "west", "closed", (hop,), stops_at="address")
-    snapshot = add_failure(take(describe(*TWO), HEALTHY), "tls-handshake", PEER, "tls-closed", trace=trace)
+    snapshot = add_failure(
+        take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), "tls-handshake", PEER, "tls-closed", trace=trace
+    )
     (broken,) = read_health(snapshot).broken_links
     assert (broken.link, broken.may_be_local) == ("address", may_be_local)
 
 
 def test_a_missing_peer_count_does_not_confirm_a_lost_machine():
-    snapshot = take(describe(*TWO), HEALTHY, lost=["carrier/peer0"])
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY, lost=["carrier/peer0"])
     snapshot = replace(snapshot, ledgers=tuple(replace(one, peers=None) for one in snapshot.ledgers))
     assert [state.state for state in read_health(snapshot).nodes if str(state.node) == "carrier/peer0"] == ["unseen"]
 
 
 def test_clients_of_an_unobserved_peer_are_not_sent_elsewhere():
-    health = read_health(add_read(take(describe(*TWO), HEALTHY, lost=["carrier/peer0"]), "answers"))
+    health = read_health(
+        add_read(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY, lost=["carrier/peer0"]), "answers")
+    )
     assert (
         health.reason == "possibly not from carrier: carrier/peer0 could not be queried (the kubelet is not reporting)"
     )
@@ -118,14 +130,16 @@ def test_overdue_calls_confirm_a_chaincode_that_has_failed_frequently(failed, an
         RequestCounts(step="chaincode", channel="allchannel", contract="assets", passed=48, failed=failed),
         RequestCounts(step="chaincode", passed=48, waiting=5, waited=6.0),
     )
-    snapshot = take(describe(*TWO), HEALTHY)
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY)
     answers = [replace(one, requests=requests) if one.node == "peer0" else one for one in snapshot.answers]
     assert read_health(replace(snapshot, answers=tuple(answers))).answer == answer
 
 
 @pytest.mark.parametrize(("block_age", "blocked"), [(3, ("fund",)), (15, ())])
 def test_a_new_node_without_peers_is_reported_once_it_has_received_a_block(block_age, blocked):
-    snapshot = take(describe(*LONE_MEMBER), besu_pages(each(3, 0), each(3, block_age)), since=JUST_NOW)
+    snapshot = take_snapshot(
+        describe_network(*LONE_MEMBER), besu_pages(per_cluster(3, 0), per_cluster(3, block_age)), since=JUST_NOW
+    )
     assert read_health(snapshot).blocked == blocked
 
 
@@ -133,7 +147,7 @@ def test_a_node_that_never_had_peers_is_restarted():
     snapshot = take_isolated_member(block_age=400)
     first = diagnose(snapshot).roots[0]
     assert (first.code, first.name, first.effect) == ("LEDGER-ISOLATED", "besu-node-member-fund-1-0", "restarts")
-    assert evaluate(snapshot) == ("yes", [])
+    assert evaluate_snapshot(snapshot) == ("yes", [])
     assert read_health(snapshot).blocked == ("fund",)
 
 
@@ -152,19 +166,21 @@ def test_lost_peers_or_a_failed_probe_pod_show_a_partition():
     probed = add_failure(
         take_isolated_member(400), "cluster-path", "west -> east", "path-inside", "east", vantage="west"
     )
-    assert evaluate(take_isolated_member(100)) == evaluate(probed) == ("yes", ["east-west"])
+    assert evaluate_snapshot(take_isolated_member(100)) == evaluate_snapshot(probed) == ("yes", ["east-west"])
 
 
 @pytest.mark.parametrize(("peers", "code", "answer"), [(0, "ledger-no-peers", "no"), (4, "ledger-halted", "unknown")])
 def test_a_failed_ledger_check_names_the_organization(peers, code, answer):
-    snapshot = take(describe(*LONE_MEMBER), besu_pages(each(4, peers), each(3, 3)), since=JUST_NOW)
+    snapshot = take_snapshot(
+        describe_network(*LONE_MEMBER), besu_pages(per_cluster(4, peers), per_cluster(3, 3)), since=JUST_NOW
+    )
     health = read_health(add_failure(snapshot, "ledger-peers", MEMBER, code))
     assert {name: one.answer for name, one in health.organizations.items()} == {"bank": "yes", "fund": answer}
 
 
-@pytest.mark.parametrize(("pages", "codes"), [(CUT, ["CLUSTER-DNS"]), (HEALTHY, [])])
+@pytest.mark.parametrize(("pages", "codes"), [(PARTITIONED, ["CLUSTER-DNS"]), (HEALTHY, [])])
 def test_cluster_dns_has_no_grace_period_once_nodes_lose_contact(pages, codes):
-    snapshot = take(describe(*TWO), pages)
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), pages)
     east, west = snapshot.clusters
     server = {
         "kind": "Deployment",
@@ -179,7 +195,7 @@ def test_cluster_dns_has_no_grace_period_once_nodes_lose_contact(pages, codes):
 
 
 def test_keys_reveal_a_partition_that_outside_peers_hide():
-    snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(300, 300)))
+    snapshot = take_snapshot(describe_network(*BESU), besu_pages(per_cluster(5, 5), per_cluster(300, 300)))
     nodes = read_health(snapshot).nodes
     checks = []
     for state in nodes:
@@ -187,17 +203,28 @@ def test_keys_reveal_a_partition_that_outside_peers_hide():
         facts = {"node": str(state.node), "peers": " ".join([*neighbours, "a", "b", "c"])}
         place = {"cluster": state.cluster, "target": min(state.hosts)}
         checks.append(CheckResult(id="ledger-peers", status="ok", summary="", facts=facts, **place))
-    assert evaluate(snapshot) == ("no", [])
-    assert evaluate(replace(snapshot, checks=tuple(checks))) == ("no", ["east-west"])
+    assert evaluate_snapshot(snapshot) == ("no", [])
+    assert evaluate_snapshot(replace(snapshot, checks=tuple(checks))) == ("no", ["east-west"])
 
 
 def test_a_count_confirms_no_link_if_it_may_include_an_unobserved_node():
-    network = describe(*BESU, ("shop", "north", 0, 1))
-    assert evaluate_cluster_links(take(network, besu_pages(each(5, 5), each(3, 3)), hidden=["north"])) == {}
+    network = describe_network(*BESU, ("shop", "north", 0, 1))
+    assert (
+        evaluate_cluster_links(
+            take_snapshot(network, besu_pages(per_cluster(5, 5), per_cluster(3, 3)), hidden=["north"])
+        )
+        == {}
+    )
 
 
 def test_a_refused_connection_that_stops_at_the_gateway_does_not_blame_the_load_balancer():
     hop = Hop("gateway", "gateway", "failed", (HopAttempt("forward", "haproxy-a:443", "closed", is_serving=False),))
     trace = PathTrace(PEER, "west", "refused", (hop,), stops_at="gateway")
-    snapshot = add_failure(take(describe(*TWO), HEALTHY), "tcp-connect", "192.0.2.7:443", "tcp-refused", trace=trace)
+    snapshot = add_failure(
+        take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY),
+        "tcp-connect",
+        "192.0.2.7:443",
+        "tcp-refused",
+        trace=trace,
+    )
     assert [broken.link for broken in read_health(snapshot).broken_links] == ["gateway"]

@@ -14,18 +14,18 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import ClusterSnapshot, ListedVoters, ProcessQueryResult
 from tests.diagnosis.ledger_snapshots import (
     BESU,
-    CUT,
     HEALTHY,
     JUST_NOW,
     NOW,
-    TWO,
+    PARTITIONED,
+    TWO_CLUSTER_FABRIC,
     besu_pages,
-    describe,
-    each,
-    evaluate,
+    describe_network,
+    evaluate_snapshot,
     fabric_pages,
+    per_cluster,
     read_line,
-    take,
+    take_snapshot,
 )
 
 THREE = ("fabric", ("maker", "east", 3, 1), ("carrier", "west", 0, 1), ("store", "north", 0, 1))
@@ -34,25 +34,25 @@ ORDERERS_APART = ("fabric", ("maker", "east", 3, 0), ("carrier", "west", 0, 1))
 ONE_CLUSTER = ("fabric", ("maker", "east", 3, 1), ("carrier", "east", 0, 1))
 
 CASES = {
-    "healthy": (TWO, fabric_pages(each(2, 2), each(3)), {}, "yes", []),
-    "partition": (TWO, CUT, {}, "no", ["east-west"]),
-    "peers that have just started": (TWO, CUT, {"since": JUST_NOW}, "unknown", []),
-    "no metrics": (TWO, lambda node: "", {}, "unknown", []),
-    "no leader": (TWO, fabric_pages(each(2, 2), each(0)), {}, "no", []),
-    "one of two peers is lost": (TWO, fabric_pages(each(1, 1), each(3)), {"lost": ["maker/peer1"]}, "yes", []),
-    "the only peer of a cluster is lost": (TWO, CUT, {"lost": ["carrier/peer0"]}, "no", []),
-    "a member cannot see the orderers": (TWO, fabric_pages(each(2, 2), each(3)), {"hidden": ["east"]}, "unknown", []),
-    "a member is cut off": (TWO, CUT, {"hidden": ["east"]}, "no", ["east-west"]),
-    "a majority remains": (THREE, fabric_pages(each(1, 1, 0), each(3)), {}, "yes", ["east-north", "north-west"]),
-    "the majority lacks the orderers": (THREE, fabric_pages(each(0, 1, 1), each(3)), {}, "no", ["east-north", "east-west"]),
-    "one orderer is cut off": (SPREAD, fabric_pages(each(0), each(2, 2, 0)), {}, "yes", ["east-north", "north-west"]),
-    "no metric shows the way to the orderers": (ORDERERS_APART, fabric_pages(each(0), each(3)), {}, "unknown", []),
-    "one cluster": (ONE_CLUSTER, fabric_pages(each(1), each(3)), {}, "yes", []),
-    "two namespaces are separated": (ONE_CLUSTER, fabric_pages(each(0), each(3)), {}, "no", []),
-    "healthy Besu": (BESU, besu_pages(each(5, 5), each(3, 3)), {}, "yes", []),
-    "Besu with few peers and fresh blocks": (BESU, besu_pages(each(2, 2), each(3, 3)), {}, "yes", []),
-    "Besu in a partition": (BESU, besu_pages(each(2, 2), each(35, 35)), {}, "no", ["east-west"]),
-    "Besu without blocks": (BESU, besu_pages(each(5, 5), each(300, 300)), {}, "no", []),
+    "healthy": (TWO_CLUSTER_FABRIC, fabric_pages(per_cluster(2, 2), per_cluster(3)), {}, "yes", []),
+    "partition": (TWO_CLUSTER_FABRIC, PARTITIONED, {}, "no", ["east-west"]),
+    "peers that have just started": (TWO_CLUSTER_FABRIC, PARTITIONED, {"since": JUST_NOW}, "unknown", []),
+    "no metrics": (TWO_CLUSTER_FABRIC, lambda node: "", {}, "unknown", []),
+    "no leader": (TWO_CLUSTER_FABRIC, fabric_pages(per_cluster(2, 2), per_cluster(0)), {}, "no", []),
+    "one of two peers is lost": (TWO_CLUSTER_FABRIC, fabric_pages(per_cluster(1, 1), per_cluster(3)), {"lost": ["maker/peer1"]}, "yes", []),
+    "the only peer of a cluster is lost": (TWO_CLUSTER_FABRIC, PARTITIONED, {"lost": ["carrier/peer0"]}, "no", []),
+    "a member cannot see the orderers": (TWO_CLUSTER_FABRIC, fabric_pages(per_cluster(2, 2), per_cluster(3)), {"hidden": ["east"]}, "unknown", []),
+    "a member is cut off": (TWO_CLUSTER_FABRIC, PARTITIONED, {"hidden": ["east"]}, "no", ["east-west"]),
+    "a majority remains": (THREE, fabric_pages(per_cluster(1, 1, 0), per_cluster(3)), {}, "yes", ["east-north", "north-west"]),
+    "the majority lacks the orderers": (THREE, fabric_pages(per_cluster(0, 1, 1), per_cluster(3)), {}, "no", ["east-north", "east-west"]),
+    "one orderer is cut off": (SPREAD, fabric_pages(per_cluster(0), per_cluster(2, 2, 0)), {}, "yes", ["east-north", "north-west"]),
+    "no metric shows the way to the orderers": (ORDERERS_APART, fabric_pages(per_cluster(0), per_cluster(3)), {}, "unknown", []),
+    "one cluster": (ONE_CLUSTER, fabric_pages(per_cluster(1), per_cluster(3)), {}, "yes", []),
+    "two namespaces are separated": (ONE_CLUSTER, fabric_pages(per_cluster(0), per_cluster(3)), {}, "no", []),
+    "healthy Besu": (BESU, besu_pages(per_cluster(5, 5), per_cluster(3, 3)), {}, "yes", []),
+    "Besu with few peers and fresh blocks": (BESU, besu_pages(per_cluster(2, 2), per_cluster(3, 3)), {}, "yes", []),
+    "Besu in a partition": (BESU, besu_pages(per_cluster(2, 2), per_cluster(35, 35)), {}, "no", ["east-west"]),
+    "Besu without blocks": (BESU, besu_pages(per_cluster(5, 5), per_cluster(300, 300)), {}, "no", []),
     "GoQuorum with a quorum": (("quorum", ("bank", "east", 4, 0)), None, {"lost": ["bank/validator-1"]}, "yes", []),
     "GoQuorum whose kubelet is silent": (("quorum", ("bank", "east", 4, 0)), None, {"lost": ["bank/validator-1", "bank/validator-2"]}, "unknown", []),
 }  # fmt: skip
@@ -61,18 +61,20 @@ CASES = {
 @pytest.mark.parametrize("name", CASES)
 def test_the_verdict_follows_from_pods_and_metrics(name):
     network, pages, options, *expected = CASES[name]
-    assert list(evaluate(take(describe(*network), pages, **options))) == expected
+    assert list(evaluate_snapshot(take_snapshot(describe_network(*network), pages, **options))) == expected
 
 
 def test_a_lost_node_names_the_outage_and_the_chaincode():
-    diagnosis = diagnose(take(describe(*TWO), CUT, lost=["carrier/peer0", "carrier/cc-assets"]))
+    diagnosis = diagnose(
+        take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), PARTITIONED, lost=["carrier/peer0", "carrier/cc-assets"])
+    )
     (outage,) = (finding for finding in diagnosis.findings if finding.code == "LEDGER-OUTAGE")
     assert [finding.code for finding in diagnosis.chain(outage)] == ["LEDGER-OUTAGE", "NODE-NOTREADY"]
     assert "chaincode assets" in outage.cause
 
 
 def test_the_verdict_names_nodes_that_are_not_installed():
-    snapshot = take(describe(*TWO), CUT, hidden=["west"])
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), PARTITIONED, hidden=["west"])
     emptied = ClusterSnapshot("west", NOW, {"Pod": ()})
     verdict = evaluate_health(replace(snapshot, clusters=(*snapshot.clusters, emptied)), snapshot.networks[0])
     assert verdict.answer == "unknown"
@@ -81,26 +83,34 @@ def test_the_verdict_names_nodes_that_are_not_installed():
 
 def test_links_show_what_the_nodes_see():
     both = [("east", "west"), ("west", "east")]
-    assert evaluate_cluster_links(take(describe(*TWO), CUT)) == dict.fromkeys(both, "failed")
-    assert evaluate_cluster_links(take(describe(*TWO), fabric_pages(each(2, 2), each(3)))) == dict.fromkeys(both, "ok")
-    assert evaluate_cluster_links(take(describe(*TWO), lambda node: "")) == {}
+    assert evaluate_cluster_links(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), PARTITIONED)) == dict.fromkeys(
+        both, "failed"
+    )
+    assert evaluate_cluster_links(
+        take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), fabric_pages(per_cluster(2, 2), per_cluster(3)))
+    ) == dict.fromkeys(both, "ok")
+    assert evaluate_cluster_links(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), lambda node: "")) == {}
 
 
 def test_a_running_deployment_is_no_outage():
-    snapshot = take(describe(*TWO), CUT)
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), PARTITIONED)
     east, west = snapshot.clusters
     lease = {"metadata": {"name": "bevel-tui-net"}, "spec": {"holderIdentity": "a", "renewTime": JUST_NOW}}
     east = replace(east, objects={**east.objects, "Lease": (lease,)})
-    assert evaluate(replace(snapshot, clusters=(east, west))) == ("unknown", [])
+    assert evaluate_snapshot(replace(snapshot, clusters=(east, west))) == ("unknown", [])
 
 
 @pytest.mark.parametrize(
     ("pages", "is_reported"),
-    [(fabric_pages(each(2, 2), each(3)), False), (fabric_pages(each(2, 2), each(0)), True), (lambda node: "", True)],
+    [
+        (fabric_pages(per_cluster(2, 2), per_cluster(3)), False),
+        (fabric_pages(per_cluster(2, 2), per_cluster(0)), True),
+        (lambda node: "", True),
+    ],
     ids=["a leader", "no leader", "no metrics"],
 )
 def test_a_present_leader_outweighs_a_peers_log(pages, is_reported):
-    snapshot = take(describe(*TWO), pages)
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), pages)
     east, west = snapshot.clusters
     west.find("Pod", "carrier-net", "fabric-peernode-peer0-0")["status"]["containerStatuses"] = [{"name": "peer0"}]
     line = 'WARN [gateway] Submit -> Unsuccessful response status=SERVICE_UNAVAILABLE info="no Raft leader"'
@@ -110,7 +120,9 @@ def test_a_present_leader_outweighs_a_peers_log(pages, is_reported):
 
 
 def test_the_line_says_that_a_lost_node_stops_nothing():
-    snapshot = take(describe(*BESU), besu_pages(each(4, 4), each(3, 3)), lost=["bank/validator-1"])
+    snapshot = take_snapshot(
+        describe_network(*BESU), besu_pages(per_cluster(4, 4), per_cluster(3, 3)), lost=["bank/validator-1"]
+    )
     (network,) = snapshot.networks
     failed = CheckResult(id=WORKS, cluster="east", target=network.name, status="failed", summary="HTTP 503")
     (line,) = list_ledger_lines(replace(snapshot, checks=(failed,)))
@@ -130,28 +142,28 @@ def fail_check(network, check_id, organization):
     ("node", "answer"), [("carrier/cc-assets", "no"), ("maker/orderer2", "yes"), ("carrier/peer0", "no")]
 )
 def test_a_silent_program_is_the_one_root_cause(node, answer):
-    snapshot = take(describe(*TWO), HEALTHY, hung=[node])
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY, hung=[node])
     assert read_line(snapshot)[:2] == ("failed", answer)
     (root,) = diagnose(snapshot).roots
     assert root.code == "POD-HUNG" and node.partition("/")[2] in root.name
 
 
 def test_a_server_that_was_not_asked_is_unknown():
-    snapshot = take(describe(*TWO), HEALTHY)
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY)
     denied = [replace(one, state="unasked", detail="no pods/portforward") for one in snapshot.answers]
     (line,) = list_ledger_lines(replace(snapshot, answers=tuple(denied)))
     assert line.facts["answer"] == "unknown" and "pods/portforward" in line.summary
 
 
 def test_an_answer_does_not_outlive_a_restart():
-    snapshot = take(describe(*TWO), HEALTHY, hung=["carrier/cc-assets"])
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY, hung=["carrier/cc-assets"])
     snapshot.cluster("west").find("Pod", "carrier-net", "cc-assets-0")["metadata"]["uid"] = "new"
     assert read_line(snapshot)[1] == "unknown"
 
 
 @pytest.mark.parametrize(("since", "line"), [(4.0, ("failed", "yes", "carrier")), (1.0, ("ok", "yes", ""))])
 def test_a_peer_that_stays_behind_leaves_its_link_unconfirmed(since, line):
-    snapshot = take(describe(*TWO), HEALTHY)
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY)
     figures = tuple(
         replace(f, height=7, since=since, asked=NOW + since) if f.cluster == "west" else f for f in snapshot.ledgers
     )
@@ -162,24 +174,26 @@ def test_a_peer_that_stays_behind_leaves_its_link_unconfirmed(since, line):
 
 @pytest.mark.parametrize(("check_id", "for_all"), [("route-object", "no"), ("dns-resolves", "unknown")])
 def test_a_broken_way_stops_only_its_own_organization(check_id, for_all):
-    network = describe(*BESU)
-    snapshot = take(network, besu_pages(each(5, 5), each(3, 3)))
+    network = describe_network(*BESU)
+    snapshot = take_snapshot(network, besu_pages(per_cluster(5, 5), per_cluster(3, 3)))
     one, other = (fail_check(network, check_id, name) for name in ("fund", "bank"))
     assert read_line(replace(snapshot, checks=one)) == ("failed", "yes", "fund")
     assert read_line(replace(snapshot, checks=one + other))[1] == for_all
 
 
 def test_a_blocked_organization_is_listed_while_the_others_are_unknown():
-    network = describe(*TWO)
-    snapshot = replace(take(network, HEALTHY), checks=fail_check(network, "route-object", "carrier"))
+    network = describe_network(*TWO_CLUSTER_FABRIC)
+    snapshot = replace(take_snapshot(network, HEALTHY), checks=fail_check(network, "route-object", "carrier"))
     assert read_line(snapshot) == ("failed", "unknown", "carrier")
 
 
 def test_the_link_nearest_to_the_ledger_is_the_broken_one():
-    network = describe(*TWO)
+    network = describe_network(*TWO_CLUSTER_FABRIC)
     checks = fail_check(network, "dns-resolves", "carrier") + fail_check(network, "route-object", "carrier")
     for hung, link in (([], "gateway"), (["carrier/peer0"], "program")):
-        (broken,) = evaluate_health(replace(take(network, HEALTHY, hung=hung), checks=checks), network).broken_links
+        (broken,) = evaluate_health(
+            replace(take_snapshot(network, HEALTHY, hung=hung), checks=checks), network
+        ).broken_links
         assert broken.link == link
 
 
@@ -190,32 +204,36 @@ def with_voters(network, needed, *strangers, without=()):
 
 
 def test_voters_that_have_left_still_count():
-    network = describe("quorum", ("bank", "east", 4, 0))
+    network = describe_network("quorum", ("bank", "east", 4, 0))
     for needed, answer in ((4, "yes"), (5, "no")):
-        assert evaluate(take(with_voters(network, needed), None))[0] == answer
+        assert evaluate_snapshot(take_snapshot(with_voters(network, needed), None))[0] == answer
 
 
 def test_validators_voted_out_by_hand_are_not_missed():
-    network, gone = describe(*BESU), ["validator-1", "validator-2"]
-    pages, lost = besu_pages(each(3, 3), each(3, 3)), [f"bank/{name}" for name in gone]
-    assert evaluate(take(network, pages, lost=lost))[0] == "no"
-    assert evaluate(take(with_voters(network, 2, without=gone), pages, lost=lost))[0] == "yes"
+    network, gone = describe_network(*BESU), ["validator-1", "validator-2"]
+    pages, lost = besu_pages(per_cluster(3, 3), per_cluster(3, 3)), [f"bank/{name}" for name in gone]
+    assert evaluate_snapshot(take_snapshot(network, pages, lost=lost))[0] == "no"
+    assert evaluate_snapshot(take_snapshot(with_voters(network, 2, without=gone), pages, lost=lost))[0] == "yes"
 
 
 def test_missing_strangers_are_not_taken_for_grown_rounds():
-    network, halted = describe(*BESU), besu_pages(each(5, 5), each(300, 300))
-    assert evaluate_health(take(network, halted), network).has_connected_quorum
+    network, halted = describe_network(*BESU), besu_pages(per_cluster(5, 5), per_cluster(300, 300))
+    assert evaluate_health(take_snapshot(network, halted), network).has_connected_quorum
     network = with_voters(network, 5, "0xa", "0xb", "0xc")
-    health = evaluate_health(take(network, halted), network)
+    health = evaluate_health(take_snapshot(network, halted), network)
     assert (health.answer, health.has_connected_quorum) == ("no", False)
     assert "0xa" in health.reason
-    assert evaluate(take(network, besu_pages(each(5, 5), each(3, 3))))[0] == "yes"
+    assert evaluate_snapshot(take_snapshot(network, besu_pages(per_cluster(5, 5), per_cluster(3, 3))))[0] == "yes"
 
 
 @pytest.mark.parametrize(("height", "blocked"), [(17, ("fund",)), (18, ())])
 def test_a_node_that_downloads_the_chain_serves_no_clients(height, blocked):
-    network, current, old = describe(*BESU), besu_pages(each(5, 5), each(3, 3)), besu_pages(each(5, 5), each(0, 900))
-    snapshot = take(
+    network, current, old = (
+        describe_network(*BESU),
+        besu_pages(per_cluster(5, 5), per_cluster(3, 3)),
+        besu_pages(per_cluster(5, 5), per_cluster(0, 900)),
+    )
+    snapshot = take_snapshot(
         network,
         lambda node: old(node).replace("23.0", str(height)) if str(node) == "fund/member-fund-1" else current(node),
     )
@@ -228,17 +246,17 @@ def test_a_node_that_downloads_the_chain_serves_no_clients(height, blocked):
     ("peers", "waited", "answer"), [(4, 25.0, "unknown"), (4, 1.0, "yes"), (5, 25.0, "yes")], ids=str
 )
 def test_empty_blocks_do_not_hide_waiting_transactions(peers, waited, answer):
-    snapshot = take(describe(*BESU), besu_pages(each(peers, 5), each(3, 3)))
+    snapshot = take_snapshot(describe_network(*BESU), besu_pages(per_cluster(peers, 5), per_cluster(3, 3)))
     first, *others = snapshot.ledgers
     snapshot = replace(snapshot, ledgers=(replace(first, waiting=1, waited=waited), *others))
-    assert evaluate(snapshot)[0] == answer
+    assert evaluate_snapshot(snapshot)[0] == answer
     assert [root.code for root in diagnose(snapshot).roots] == ["NET-PARTITION"] * (answer == "unknown")
 
 
 def test_a_hung_token_proxy_stops_clients_but_not_votes():
-    network = describe(*BESU)
+    network = describe_network(*BESU)
     network = replace(network, document=network.document + "exposure: {rpc: token}\n")
-    snapshot = take(network, besu_pages(each(5, 5), each(3, 3)))
+    snapshot = take_snapshot(network, besu_pages(per_cluster(5, 5), per_cluster(3, 3)))
     for pod in (pod for cluster in snapshot.clusters for pod in cluster.of("Pod")):
         pod["spec"]["containers"] = [{"name": "rpc-proxy"}]
     proxies = tuple(
@@ -267,7 +285,9 @@ LOST = ("carrier/peer0", "maker", "silent")
 
 
 def test_a_lost_request_shows_a_cut_on_an_idle_ledger():
-    snapshot = relay(take(describe(*TWO), HEALTHY), LOST, ("maker/peer0", "carrier", "answers"))
+    snapshot = relay(
+        take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), LOST, ("maker/peer0", "carrier", "answers")
+    )
     assert read_line(snapshot) == ("failed", "yes", "carrier")
     assert evaluate_health(snapshot, snapshot.networks[0]).cuts == {("west", "east")}
     assert [root.code for root in diagnose(snapshot).roots] == ["NET-PARTITION"]
@@ -276,12 +296,16 @@ def test_a_lost_request_shows_a_cut_on_an_idle_ledger():
 @pytest.mark.parametrize(("other", "line"), [("silent", ("failed", "yes", "maker")), ("answers", ("ok", "yes", ""))])
 def test_one_peer_that_gets_through_is_enough(other, line):
     requests = [("maker/peer0", "carrier", "silent"), ("maker/peer1", "carrier", other)]
-    assert read_line(relay(take(describe(*TWO), HEALTHY), *requests)) == line
+    assert read_line(relay(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), *requests)) == line
 
 
 def test_organizations_in_one_cluster_can_be_kept_apart():
-    network = describe("fabric", ("maker", "east", 3, 1), ("carrier", "east", 0, 1))
-    snapshot = relay(take(network, fabric_pages(each(1), each(3))), LOST, ("maker/peer0", "carrier", "answers"))
+    network = describe_network("fabric", ("maker", "east", 3, 1), ("carrier", "east", 0, 1))
+    snapshot = relay(
+        take_snapshot(network, fabric_pages(per_cluster(1), per_cluster(3))),
+        LOST,
+        ("maker/peer0", "carrier", "answers"),
+    )
     assert read_line(snapshot) == ("failed", "yes", "carrier")
     assert evaluate_health(snapshot, network).cuts == set()
     assert [root.code for root in diagnose(snapshot).roots] == ["LEDGER-REQUESTS"]
@@ -289,33 +313,35 @@ def test_organizations_in_one_cluster_can_be_kept_apart():
 
 @pytest.mark.parametrize("state", [{"hung": ["maker/peer1"]}, {"since": JUST_NOW}])
 def test_a_hung_or_starting_partner_proves_no_cut(state):
-    snapshot = relay(take(describe(*TWO), HEALTHY, **state), LOST)
+    snapshot = relay(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY, **state), LOST)
     health = evaluate_health(snapshot, snapshot.networks[0])
     assert (health.cuts, health.faults, health.organizations["carrier"].answer) == (set(), (), "unknown")
 
 
 @pytest.mark.parametrize("check_id", ["route-object", "dns-resolves"])
 def test_a_broken_way_stops_the_senders_that_need_it(check_id):
-    network = describe(*TWO)
-    snapshot = replace(relay(take(network, HEALTHY), LOST), checks=fail_check(network, check_id, "maker"))
+    network = describe_network(*TWO_CLUSTER_FABRIC)
+    snapshot = replace(relay(take_snapshot(network, HEALTHY), LOST), checks=fail_check(network, check_id, "maker"))
     health = evaluate_health(snapshot, network)
     assert (health.answer, health.cuts) == ("no", set())
 
 
 def test_a_missing_right_for_the_relay_raises_a_doubt():
-    snapshot = relay(take(describe(*TWO), HEALTHY), ("carrier/peer0", "maker", "unasked"))
+    snapshot = relay(
+        take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), ("carrier/peer0", "maker", "unasked")
+    )
     (line,) = list_ledger_lines(snapshot)
     assert line.status == "warning" and "no right" in line.facts["untested"]
 
 
 def test_a_wrong_name_on_the_path_precedes_other_names():
-    network = describe(*TWO)
+    network = describe_network(*TWO_CLUSTER_FABRIC)
     (wrong,) = (
         check.model_copy(update={"code": "dns-wrong"}) for check in fail_check(network, "dns-address", "carrier")
     )
     hosts = {e.host for e in network.endpoints if e.organization == "carrier"} - {wrong.target}
     missing = [wrong.model_copy(update={"id": "dns-resolves", "code": "dns-missing", "target": host}) for host in hosts]
-    roots = diagnose(replace(take(network, HEALTHY), checks=(*missing, wrong))).roots
+    roots = diagnose(replace(take_snapshot(network, HEALTHY), checks=(*missing, wrong))).roots
     assert [root.code for root in roots] == ["DNS-WRONG", "DNS-RECORD"]
 
 
@@ -323,8 +349,8 @@ def test_a_wrong_name_on_the_path_precedes_other_names():
     ("has_heights", "ending"), [(True, ""), (False, "; bevel-tui cannot test whether the nodes are in sync")]
 )
 def test_sync_is_only_called_untested_if_the_nodes_report_no_heights(has_heights, ending):
-    network = describe(*BESU)
-    snapshot = take(network, besu_pages(each(4, 4), each(4, 4)))
+    network = describe_network(*BESU)
+    snapshot = take_snapshot(network, besu_pages(per_cluster(4, 4), per_cluster(4, 4)))
     if not has_heights:
         snapshot = replace(snapshot, ledgers=tuple(replace(one, height=None) for one in snapshot.ledgers))
     total = CheckResult(

@@ -4,7 +4,7 @@ import pytest
 
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.collection import collect
-from tests.diagnosis.reported.fault import Recorded
+from tests.diagnosis.reported.fault import RecordedFault
 from tests.diagnosis.snapshot_parts import apply_rules
 
 LOGS = [
@@ -15,13 +15,13 @@ LOGS = [
 
 
 def find_problems(line, service):
-    given = build.crashing(line)
+    given = build.crashing_pod(line)
     (pod,) = given["objects"]["Pod"]
     pod["spec"]["containers"][0]["image"] = "quay.io/jcmoraisjr/haproxy-ingress:v0.16.1"
     pod["metadata"]["labels"] = {"app": "gateway"}
     service = {**service, "spec": {**service["spec"], "selector": {"app": "gateway"}}}
     objects = build.merge(given["objects"], {"Service": [service]})
-    (cluster,) = collect([Recorded("", "", "", "", "", objects, logs=given["logs"])])[0].snapshot.clusters
+    (cluster,) = collect([RecordedFault("", "", "", "", "", objects, logs=given["logs"])])[0].snapshot.clusters
     return apply_rules(cluster, frozenset())
 
 

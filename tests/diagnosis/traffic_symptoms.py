@@ -4,6 +4,6 @@ from __future__ import annotations
 
 from tests.diagnosis.reported.checks import failed_probe
 
-NO_ANSWER = failed_probe("protocol", "timeout", "no response from node.east.example.test:443 within 10 s")
+TIMED_OUT_PROBE = failed_probe("protocol", "timeout", "no response from node.east.example.test:443 within 10 s")
 
 GATEWAY_LOG = "org/haproxy-ingress-6d4b-1/haproxy-ingress"

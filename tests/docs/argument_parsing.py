@@ -8,7 +8,7 @@ import click
 _VALUE = "VALUE"
 
 
-def taken(command: click.Command, parent: click.Context, arguments: list[str]) -> None:
+def parse_arguments(command: click.Command, parent: click.Context, arguments: list[str]) -> None:
     """Parse the arguments without running the command. Raises click.UsageError for unknown options and choices."""
     ctx = click.Context(command, info_name="x", parent=parent)
     options, rest, _ = command.make_parser(ctx).parse_args(list(arguments))

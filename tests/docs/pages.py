@@ -67,14 +67,14 @@ class Command:
         return f"{self.page.relative_to(ROOT)}:{self.line}: {self.text}"
 
 
-def blocks(page: Path) -> Iterator[Block]:
+def list_shell_blocks(page: Path) -> Iterator[Block]:
     """Yield the page's shell blocks in order."""
     text = page.read_text(encoding="utf-8")
     for match in _FENCE.finditer(text):
         yield Block(page, text.count("\n", 0, match.start()) + 1, match["mark"] or "", match["body"])
 
 
-def edits(page: Path) -> Iterator[Edit]:
+def list_edits(page: Path) -> Iterator[Edit]:
     """Yield the page's comments of the form ``edit FILE: "old" -> "new"``, in order."""
     text = page.read_text(encoding="utf-8")
     for match in _EDIT.finditer(text):
@@ -82,7 +82,7 @@ def edits(page: Path) -> Iterator[Edit]:
         yield Edit(text.count("\n", 0, match.start()) + 1, match["file"], old, new)
 
 
-def commands(page: Path) -> list[Command]:
+def list_commands(page: Path) -> list[Command]:
     """Return the commands in the page's shell blocks, indented blocks and CI steps, in order."""
     text = page.read_text(encoding="utf-8")
     found = []
@@ -104,7 +104,7 @@ def commands(page: Path) -> list[Command]:
     return sorted(found, key=lambda command: command.line)
 
 
-def mentions(page: Path) -> list[Command]:
+def list_inline_commands(page: Path) -> list[Command]:
     """Return the commands that appear as inline code."""
     text = _ANY_FENCE.sub(lambda fence: re.sub(r"[^\n]", "", fence[0]), page.read_text(encoding="utf-8"))
     return [Command(page, text.count("\n", 0, m.start()) + 1, " ".join(m[1].split())) for m in _SPAN.finditer(text)]

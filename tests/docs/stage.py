@@ -36,7 +36,7 @@ from bevel_tui.records.steps import ReleaseStep
 from tests.docs.pages import ROOT, Command
 from tests.offline.attempts import guard_environment
 from tests.tools import binaries
-from tests.ui.terminal import terminal
+from tests.ui.terminal import run_in_tmux
 
 SPEED = "50"
 PRESET = "besu-two-clusters"
@@ -57,7 +57,7 @@ WORDS = {
 
 
 @dataclass
-class Stage:
+class CommandEnvironment:
     """A home directory, the sandbox's kubeconfig, and the output of the last command."""
 
     home: Path
@@ -226,7 +226,7 @@ class Stage:
     def _screen(self, arguments: list[str]) -> int:
         """Wait for the first screen, then quit."""
         plain = "--plain" in arguments
-        with terminal(self.home, *arguments, environ=self.environ) as screen:
+        with run_in_tmux(self.home, *arguments, environ=self.environ) as screen:
             screen.wait("New network" if plain else "bevel-tui")
             screen.keys("C-c" if plain else "C-q")
             left = screen.wait("left with")
@@ -251,7 +251,7 @@ def tools() -> list[str]:
 
 
 @contextmanager
-def clusters(folder: Path) -> Iterator[Path]:
+def start_clusters(folder: Path) -> Iterator[Path]:
     """Start the simulated clusters, and yield a kubeconfig with all their context names."""
     program = [sys.executable, "-m", "bevel_tui.sandbox", f"--contexts={','.join(CONTEXTS)}", f"--speed={SPEED}"]
     domains = [f"--domain={side}.example.test" for side in ("east", "west")]

@@ -19,9 +19,9 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.records.contracts import ContractCall
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
-from tests.docs.pages import commands
+from tests.docs.pages import list_commands
 from tests.offline.attempts import guard_environment
-from tests.sandbox.conftest import running
+from tests.sandbox.conftest import start_sandbox
 
 pytestmark = [pytest.mark.repeated, pytest.mark.sandbox]
 
@@ -72,10 +72,12 @@ async def test_a_folder_is_deployed_called_and_changed(
     (indexes / "size.json").write_text('{"index": {"fields": ["size"]}}')
     (tmp_path / "price.txt").write_text("4711")
     preset.write_text(re.findall(r"```yaml\n(.*?)```", PAGE.read_text(), re.DOTALL)[0] + REST)
-    async with running(tmp_path, "east") as box:
+    async with start_sandbox(tmp_path, "east") as box:
         monkeypatch.setenv("KUBECONFIG", str(box.kubeconfig))
         outputs = [
-            await type_command(command.text, capfd) for command in commands(PAGE) if "--registry" not in command.text
+            await type_command(command.text, capfd)
+            for command in list_commands(PAGE)
+            if "--registry" not in command.text
         ]
         assert all("sandbox" in output.lower() for output in outputs[:4]), "each result says that no code ran"
         channels = box.world.ledger(Ledgers).channels
@@ -114,7 +116,9 @@ async def test_a_folder_is_deployed_called_and_changed(
 
         (source / "main.go").write_text("package main\n// changed\n")
         preset.write_text(preset.read_text().replace("500ms", "1s").replace("example.com/team", "example.com/old"))
-        (deployment,) = (one.text for one in commands(PAGE.with_name("applications.md")) if "--registry" in one.text)
+        (deployment,) = (
+            one.text for one in list_commands(PAGE.with_name("applications.md")) if "--registry" in one.text
+        )
         output = await type_command(deployment.replace("my-network.yaml", preset.name), capfd)
         second = channels["audit"].committed["assets"]
         assert second.sequence == 2

@@ -21,15 +21,17 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.services import BALANCER_ZONE
 from tests.cli.conftest import Run, bevel  # noqa: F401 - a fixture
-from tests.docs.pages import ROOT, commands
+from tests.docs.pages import ROOT, list_commands
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
 PRESET = "besu-haproxy"
 REFUSED = BevelError(Code.NOT_ADMITTED, "").exit_code
-AUTO, OWN_DOMAIN = (command.text for command in commands(ROOT / "docs" / "clusters.md") if "MY-EAST" in command.text)
+AUTO, OWN_DOMAIN = (
+    command.text for command in list_commands(ROOT / "docs" / "clusters.md") if "MY-EAST" in command.text
+)
 (WRITE_EKS_PRESET,) = (
-    command.text for command in commands(ROOT / "docs" / "clusters.md") if "> eks.yaml" in command.text
+    command.text for command in list_commands(ROOT / "docs" / "clusters.md") if "> eks.yaml" in command.text
 )
 #: a label that identifies the provider's nodes, and their allocatable CPU and memory
 EKS = ("eks.amazonaws.com/nodegroup", "1930m", "6900Mi")

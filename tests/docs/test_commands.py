@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from bevel_tui import api
-from tests.docs.pages import PAGES, ROOT, Command, commands
-from tests.docs.stage import PRESET, Stage, clusters
+from tests.docs.pages import PAGES, ROOT, Command, list_commands
+from tests.docs.stage import PRESET, CommandEnvironment, start_clusters
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -82,7 +82,7 @@ def to_run() -> dict[Path, list[Command]]:
     found: dict[str, Command] = {}
     # this page destroys the network, so it comes last
     for page in sorted(PAGES, key=lambda page: page.name == "day-two.md"):
-        for command in commands(page):
+        for command in list_commands(page):
             if why_not(command) is None:
                 found.setdefault(command.text, command)
     pages: dict[Path, list[Command]] = {}
@@ -95,13 +95,13 @@ RUN = to_run()
 
 
 @pytest.fixture(scope="module")
-def stage(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stage]:
+def stage(tmp_path_factory: pytest.TempPathFactory) -> Iterator[CommandEnvironment]:
     """Start simulated clusters and deploy the network that the pages refer to."""
     if shutil.which("tmux") is None:
         pytest.skip("tmux is required to inspect the screens")
     home = tmp_path_factory.mktemp("docs")
-    with clusters(home) as kubeconfig:
-        made = Stage(home, kubeconfig)
+    with start_clusters(home) as kubeconfig:
+        made = CommandEnvironment(home, kubeconfig)
         (home / "k3s.yaml").write_bytes(kubeconfig.read_bytes())
         (home / "presets").symlink_to(ROOT / "presets")
         (home / "bevels.yaml").write_text(api.export_network_yaml(api.load(PRESET)).text)
@@ -112,7 +112,7 @@ def stage(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stage]:
 
 @pytest.mark.parametrize("page", RUN, ids=lambda page: str(page.relative_to(ROOT)))
 def test_the_commands_of_a_page(
-    page: Path, stage: Stage, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+    page: Path, stage: CommandEnvironment, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
 ) -> None:
     stage.lay()
     for command in RUN[page]:
@@ -122,7 +122,7 @@ def test_the_commands_of_a_page(
 
 
 def test_every_skip_pattern_matches_a_command() -> None:
-    texts = [command.text for page in PAGES for command in commands(page)]
+    texts = [command.text for page in PAGES for command in list_commands(page)]
     assert [pattern for pattern in NOT_HERE if not any(re.match(pattern, text) for text in texts)] == []
 
 

@@ -13,8 +13,8 @@ import pytest
 
 from bevel_tui.cli import cli
 from bevel_tui.cli.common.command_names import COMMANDS
-from tests.docs.argument_parsing import _VALUE, taken
-from tests.docs.pages import PAGES, ROOT, commands, mentions
+from tests.docs.argument_parsing import _VALUE, parse_arguments
+from tests.docs.pages import PAGES, ROOT, list_commands, list_inline_commands
 
 #: a command in one of the program's messages, up to the end of its clause
 _SAID = re.compile(
@@ -30,7 +30,7 @@ def documented() -> list[tuple[str, str]]:
     for page in PAGES:
         if page.name == "commands.md":  # generated from the CLI
             continue
-        for command in (*commands(page), *mentions(page)):
+        for command in (*list_commands(page), *list_inline_commands(page)):
             text = re.sub(r"^kubectl bevel (--context \S+ -n \S+) (\w+)", r"bevel-tui \2 \1", command.text)
             if text.startswith("bevel-tui") and "..." not in text.replace("sha256:...", ""):
                 found.setdefault(text, command.name)
@@ -82,7 +82,7 @@ def test_the_cli_accepts_the_command(where: str, line: str) -> None:
         assert child is not None, f"{where}: there is no command {name}"
         command = child
     try:
-        taken(command, ctx, arguments)
+        parse_arguments(command, ctx, arguments)
     except click.BadOptionUsage as error:
         # the argument is appended at runtime
         assert where.endswith(".py") and "requires an argument" in error.message
@@ -96,7 +96,7 @@ def test_invalid_arguments_are_rejected(arguments: list[str]) -> None:
     plan = cli.get_command(ctx, "plan")
     assert plan is not None
     with pytest.raises(click.UsageError):
-        taken(plan, ctx, arguments)
+        parse_arguments(plan, ctx, arguments)
 
 
 def test_commands_are_found() -> None:

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.docs.pages import ROOT, Block, Edit, blocks, edits
+from tests.docs.pages import ROOT, Block, Edit, list_edits, list_shell_blocks
 from tests.offline.attempts import guard_environment
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
@@ -28,7 +28,7 @@ def test_the_tutorial(tmp_path: Path) -> None:
     }
     path, background, ran = "PATH", [], 0
     page = ROOT / "docs" / "tutorial.md"
-    todo: list[Block | Edit] = sorted([*blocks(page), *edits(page)], key=lambda item: item.line)
+    todo: list[Block | Edit] = sorted([*list_shell_blocks(page), *list_edits(page)], key=lambda item: item.line)
     try:
         for block in todo:
             if isinstance(block, Edit):

@@ -88,7 +88,9 @@ class Chain:
 @asynccontextmanager
 async def run_chain(*arguments: str) -> AsyncIterator[Chain]:
     """anvil with free gas, like the chains of Bevel."""
-    (port,) = edges.free_ports(1)
+    (port,) = edges.find_free_ports(1)
     free_gas = ("--base-fee", "0", "--gas-price", "0", "--disable-min-priority-fee")
-    async with edges.running([edges.find("anvil"), "--port", port, "--chain-id", "1337", *free_gas, *arguments], port):
+    async with edges.run_server(
+        [edges.find("anvil"), "--port", port, "--chain-id", "1337", *free_gas, *arguments], port
+    ):
         yield Chain(port)

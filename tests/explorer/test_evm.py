@@ -18,7 +18,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.fields import SecretRef
 from tests.explorer.evm import ENDPOINTS, NETWORK, Chain, needs_anvil, run_chain
 from tests.offline.attempts import guard_environment
-from tests.tools.edges import free_ports
+from tests.tools.edges import find_free_ports
 
 pytestmark = needs_anvil
 #: the first of anvil's published development accounts, which has funds
@@ -135,14 +135,14 @@ async def test_unknown_instruction_proposes_an_evm_version(tmp_path):
 
 
 async def test_silent_nodes_are_listed():
-    error = await refuse(Chain(*free_ports(1)).deploy("assets"))
+    error = await refuse(Chain(*find_free_ports(1)).deploy("assets"))
     assert error.code is Code.LEDGER_UNREACHABLE
     assert len(error.details) == 10  # each by its name, and by a forwarded port
 
 
 async def test_nodes_are_reached_without_their_gateway():
     async with run_chain() as chain:
-        (chain.gateway_port,) = free_ports(1)
+        (chain.gateway_port,) = find_free_ports(1)
         assert (await chain.deploy("assets")).block == 1
 
 

@@ -29,9 +29,9 @@ from bevel_tui.ui.deployment.session import Deployment
 from tests.docs.pages import ROOT
 from tests.explorer.evm import COMPILED
 from tests.offline.attempts import guard_environment
-from tests.sandbox.conftest import rehearsal
-from tests.sandbox.conftest import running as run_sandbox
-from tests.ui.snapshot import picture, running
+from tests.sandbox.conftest import start_plan_runner
+from tests.sandbox.conftest import start_sandbox as run_sandbox
+from tests.ui.snapshot import read_screen, run_app
 
 SOURCE = api.ContractSource(path=COMPILED, name="assets")
 CREATE = api.ContractCall(contract="assets", function="CreateAsset", arguments=("a1", "blue", "5"))
@@ -39,8 +39,8 @@ CREATE = api.ContractCall(contract="assets", function="CreateAsset", arguments=(
 
 async def wait_for_text(pilot, *texts):
     deadline = time.monotonic() + 240
-    while not all(text in picture(pilot.app) for text in texts):
-        assert time.monotonic() < deadline, picture(pilot.app)
+    while not all(text in read_screen(pilot.app) for text in texts):
+        assert time.monotonic() < deadline, read_screen(pilot.app)
         await asyncio.sleep(0.3)
 
 
@@ -54,7 +54,7 @@ async def test_network_with_a_token_serves_screens_and_client(tmp_path):
         kubeconfig = str(box.kubeconfig)
         options = api.RunOptions(kubeconfig=kubeconfig)
         screen = DeployScreen(Deployment(network=network, options=options, preset="network.yaml"))
-        async with running(BevelApp(screen), (80, 24)) as pilot:
+        async with run_app(BevelApp(screen), (80, 24)) as pilot:
             await wait_for_text(pilot, "i Send")
             await api.deploy_contract(network, SOURCE, options)
             await pilot.press("i")
@@ -62,7 +62,7 @@ async def test_network_with_a_token_serves_screens_and_client(tmp_path):
             pilot.app.focused.value = "assets CreateAsset a1 'dark blue' 5"
             await pilot.press("enter")
             await wait_for_text(pilot, "Sent via east", "✓ west 1/1")
-            assert "bevel-tui contract invoke assets CreateAsset a1 'dark blue' 5" in picture(pilot.app)
+            assert "bevel-tui contract invoke assets CreateAsset a1 'dark blue' 5" in read_screen(pilot.app)
             await wait_for_text(pilot, "assets: CreateAsset")
 
         await write_files(network, tmp_path / "public", kubeconfig)
@@ -90,7 +90,7 @@ async def test_network_with_a_token_serves_screens_and_client(tmp_path):
 
 @pytest.mark.sandbox
 async def test_node_without_gateway_takes_contracts_and_runs_no_code(tmp_path):
-    async with rehearsal(tmp_path, "quorum-one-cluster", speed=20.0) as run:
+    async with start_plan_runner(tmp_path, "quorum-one-cluster", speed=20.0) as run:
         await run.run(seconds=300.0)
         kubeconfig = str(run.box.kubeconfig)
         deployed = await api.deploy_contract(run.network, SOURCE, api.RunOptions(kubeconfig=kubeconfig))

@@ -8,7 +8,7 @@ from typing import Any
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.network.model import Network
 from bevel_tui.records.steps import ObjectRef
-from tests.faults.scene import Scene, ended
+from tests.faults.scene import FaultTestbed, read_outcome
 
 
 def change_network(network: Network, *nodes: tuple[int, int], **settings: Any) -> Network:
@@ -22,15 +22,15 @@ def change_network(network: Network, *nodes: tuple[int, int], **settings: Any) -
     return Network.model_validate(document)
 
 
-async def deploy(scene: Scene, network: Network | None = None, **options: Any) -> None:
-    events = await scene.deploy(network=network, **options)
-    assert ended(events)[0] == 0, ended(events)
+async def deploy(testbed: FaultTestbed, network: Network | None = None, **options: Any) -> None:
+    events = await testbed.deploy(network=network, **options)
+    assert read_outcome(events)[0] == 0, read_outcome(events)
 
 
-def blocks(scene: Scene, *clusters: str) -> dict[str, tuple[int, str]]:
+def read_blocks(testbed: FaultTestbed, *clusters: str) -> dict[str, tuple[int, str]]:
     """The newest block and the hash of block 1 of each running node in these clusters."""
-    ledger = scene.ledger
-    contexts = {scene.network.cluster(name).context for name in clusters}
+    ledger = testbed.ledger
+    contexts = {testbed.network.cluster(name).context for name in clusters}
     return {
         node.pod["metadata"]["name"]: (ledger.block_number(node), ledger.block_hash(node, 1))
         for node in ledger.nodes()

@@ -9,16 +9,16 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.faults.scene import Scene
+from tests.faults.scene import FaultTestbed
 
 SPEED = 25.0
 
 
 @pytest.fixture
-async def scene(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[Scene]:
+async def testbed(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[FaultTestbed]:
     """Empty simulated clusters for the preset in the test's parameter, or for besu-one-cluster."""
     network = api.load(getattr(request, "param", "besu-one-cluster"))
     specs = [ClusterSpec(cluster.context) for cluster in network.clusters]
     domains = [cluster.domain for cluster in network.clusters if cluster.domain]
     async with serve(specs, speed=SPEED, state_dir=tmp_path / "state", domains=domains) as running:
-        yield Scene(network, running)
+        yield FaultTestbed(network, running)

@@ -12,13 +12,13 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.ledgers.fabric.replication import read_copy
 from tests.faults.besu_scenarios import delete_namespaces
-from tests.faults.scene import Scene, ended
+from tests.faults.scene import FaultTestbed, read_outcome
 from tests.sandbox.older_volumes import find_nodes, write_blocks
 
 KEY = pyrage.x25519.Identity.generate()
 
 
-class Disaster(Scene):
+class DisasterTestbed(FaultTestbed):
     def __init__(self, deployed, folder):
         super().__init__(deployed.network, deployed.sandbox)
         self.folder = folder
@@ -63,7 +63,7 @@ class Disaster(Scene):
 
     async def recover(self, **options):
         events = await self.deploy(**options)
-        assert ended(events)[0] == 0, (ended(events), events[-1].remedy)
+        assert read_outcome(events)[0] == 0, (read_outcome(events), events[-1].remedy)
         return events
 
     def read_channels(self):

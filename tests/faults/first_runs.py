@@ -31,8 +31,8 @@ from bevel_tui.views.state import RunView
 from bevel_tui.views.trace import draw_hops
 from tests.cli.output.conftest import Terminal
 from tests.sequences.shell import Shell
-from tests.ui.runs import Played
-from tests.ui.snapshot import picture, settle
+from tests.ui.runs import ReplayedSession
+from tests.ui.snapshot import read_screen, settle
 
 _EAST = {"name": "east", "context": "east", "domain": "east.example.test"}
 _WEST = {"name": "west", "context": "west", "domain": "west.example.test"}
@@ -134,12 +134,12 @@ def render_reports(events) -> dict[str, str]:
 
 async def draw_screen(events) -> str:
     """Return the text of the deployment screen at the end of the run."""
-    session = Played(events)
+    session = ReplayedSession(events)
     await session.ended()
     app = BevelApp(DeployScreen(session))
     async with app.run_test(size=(120, 40)) as pilot:
         await settle(pilot)
-        return picture(app)
+        return read_screen(app)
 
 
 def find_first_problem(events) -> Problem:
@@ -153,7 +153,7 @@ def _keep_letters(text: str) -> str:
     return "".join(filter(str.isalnum, html.unescape(text))).lower()
 
 
-def require_proper_ending(run: RecordedRun, exit_code: int) -> None:
+def assert_failure_is_reported(run: RecordedRun, exit_code: int) -> None:
     """Require the exit code, and that every format shows the result, the first cause and its trace."""
     events = run.events
     assert events, run.output

@@ -23,7 +23,7 @@ ROOT = Path(__file__).parents[2]
 
 
 @dataclass(frozen=True)
-class Ground:
+class TappedClusters:
     """Clusters for one network. `kubeconfig` connects through the `taps`, and `direct` bypasses them.
 
     `player` is the process that simulates the workloads of real control planes.
@@ -42,7 +42,7 @@ class Ground:
 
 
 @contextlib.contextmanager
-def tapped(name: str, preset: str, direct: str, folder: Path, player: int = 0) -> Iterator[Ground]:
+def tap_clusters(name: str, preset: str, direct: str, folder: Path, simulator: int = 0) -> Iterator[TappedClusters]:
     """Put a tap in front of each cluster of a kubeconfig."""
     document: dict[str, Any] = yaml.safe_load(Path(direct).read_text())
     taps: dict[str, Tap] = {}
@@ -57,11 +57,11 @@ def tapped(name: str, preset: str, direct: str, folder: Path, player: int = 0) -
         path = folder / "tapped.kubeconfig"
         path.touch(0o600)
         path.write_text(json.dumps(document))
-        yield Ground(name, preset, str(path), direct, by_context, player)
+        yield TappedClusters(name, preset, str(path), direct, by_context, simulator)
 
 
 @contextlib.contextmanager
-def simulated(preset: str, speed: float, folder: Path) -> Iterator[Ground]:
+def start_simulated_clusters(preset: str, speed: float, folder: Path) -> Iterator[TappedClusters]:
     """Start bevel-tui's sandbox, and keep it running during the block."""
     process = subprocess.Popen(
         [sys.executable, "-m", "bevel_tui", "sandbox", "up", "--preset", preset, "--speed", str(speed)],
@@ -74,33 +74,33 @@ def simulated(preset: str, speed: float, folder: Path) -> Iterator[Ground]:
     )
     assert process.stdout is not None
     try:
-        with tapped("simulated clusters", preset, process.stdout.readline().strip(), folder) as ground:
-            yield ground
+        with tap_clusters("simulated clusters", preset, process.stdout.readline().strip(), folder) as clusters:
+            yield clusters
     finally:
         process.terminate()
         process.wait(60)
 
 
 @contextlib.contextmanager
-def real(preset: str, speed: float, folder: Path) -> Iterator[Ground]:
+def start_real_clusters(preset: str, speed: float, folder: Path) -> Iterator[TappedClusters]:
     """Start real control planes with simulated nodes, pods, gateways and DNS. Raises LookupError without the binaries."""
     from tests.control_plane import binary, planes
-    from tests.control_plane.playing import Player
+    from tests.control_plane.playing import SimulatorProcess
 
     path = binary.find()
     if path is None:
-        raise LookupError(f"real control planes are not built: {binary.HOW}")
+        raise LookupError(f"real control planes are not built: {binary.INSTALL_HINT}")
     network = yaml.safe_load(Path(preset).read_text())
     clusters = network["clusters"]
     running = planes.start(path, folder / "planes", [cluster["context"] for cluster in clusters])
     try:
         simulator = planes.write_kubeconfig(folder / "simulator.kubeconfig", running, user="simulator")
         domains = [cluster["domain"] for cluster in clusters if "domain" in cluster]
-        player = Player(simulator, [plane.name for plane in running], domains=domains, speed=speed)
+        player = SimulatorProcess(simulator, [plane.name for plane in running], domains=domains, speed=speed)
         try:
             direct = planes.write_kubeconfig(folder / "direct.kubeconfig", running)
             name = f"real control planes (Kubernetes {binary.VERSION})"
-            with tapped(name, preset, str(direct), folder, player.process.pid) as ground:
+            with tap_clusters(name, preset, str(direct), folder, player.process.pid) as ground:
                 yield ground
         finally:
             player.stop()

@@ -35,7 +35,7 @@ _HOME = "bevel-tui"
 _TAG = re.compile(r"s\d{4}")
 
 
-async def dump(kubeconfig: str, tag: str = "") -> dict[str, Any]:
+async def dump_objects(kubeconfig: str, tag: str = "") -> dict[str, Any]:
     """All objects of all contexts, by ``context kind namespace/name``. With a `tag` those that bear it, without it in
     their names, and those that bear none: what others have left behind may still be going."""
     found = await _all(kubeconfig)
@@ -44,7 +44,7 @@ async def dump(kubeconfig: str, tag: str = "") -> dict[str, Any]:
     return plain
 
 
-async def sweep(kubeconfig: str, before: dict[str, Any]) -> None:
+async def delete_new_objects(kubeconfig: str, before: dict[str, Any]) -> None:
     """Delete the objects that did not exist before, without waiting. bevel-tui's namespace is only emptied."""
     clients: dict[str, KubeClient] = {}
     async with contextlib.AsyncExitStack() as stack:
@@ -108,7 +108,7 @@ def shape(kind: str, obj: dict[str, Any]) -> Any:
     return spec
 
 
-def differences(wanted: dict[str, Any], found: dict[str, Any]) -> list[str]:
+def list_differences(wanted: dict[str, Any], found: dict[str, Any]) -> list[str]:
     """List the missing, unexpected and different objects."""
     lines = []
     for key in sorted(wanted.keys() | found.keys()):

@@ -20,7 +20,9 @@ ROOT = Path(__file__).parents[2]
 Events = list[dict[str, Any]]
 
 
-def command(arguments: Sequence[str], scratch: Path, environ: Mapping[str, str] | None = None) -> subprocess.Popen[str]:
+def start_command(
+    arguments: Sequence[str], scratch: Path, environ: Mapping[str, str] | None = None
+) -> subprocess.Popen[str]:
     """A bevel-tui process whose temporary folder is `scratch`."""
     return subprocess.Popen(
         [sys.executable, "-m", "bevel_tui", *arguments],
@@ -34,7 +36,7 @@ def command(arguments: Sequence[str], scratch: Path, environ: Mapping[str, str] 
     )
 
 
-def follow(
+def follow_events(
     process: subprocess.Popen[str],
     at: int | Callable[[dict[str, Any]], bool] | None = None,
     then: Callable[[], None] | None = None,
@@ -65,7 +67,7 @@ def children() -> dict[int, list[int]]:
     return found
 
 
-def descendants(pid: int) -> list[int]:
+def list_descendants(pid: int) -> list[int]:
     """All processes below one (Helm's have sessions of their own)."""
     known = children()
     found = list(known.get(pid, []))
@@ -76,7 +78,7 @@ def descendants(pid: int) -> list[int]:
 
 def kill_tree(pid: int) -> None:
     """SIGKILL to a process and everything below it, by their ids."""
-    for one in [pid, *descendants(pid)]:
+    for one in [pid, *list_descendants(pid)]:
         kill(one)
 
 
@@ -86,7 +88,7 @@ def kill(pid: int) -> None:
         os.kill(pid, signal.SIGKILL)
 
 
-def runs(pid: int) -> bool:
+def is_running(pid: int) -> bool:
     """Whether a process exists and is not a zombie."""
     try:
         return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] != "Z"
@@ -94,10 +96,10 @@ def runs(pid: int) -> bool:
         return False
 
 
-def helms(pid: int) -> list[int]:
+def list_helm_processes(pid: int) -> list[int]:
     """The Helm processes below one that work on a release (CLI or SDK)."""
     found = []
-    for one in descendants(pid):
+    for one in list_descendants(pid):
         with contextlib.suppress(OSError):
             words = Path(f"/proc/{one}/cmdline").read_bytes().split(b"\0")
             if words[0].endswith(b"helm") and words[1:2] in ([b"install"], [b"upgrade"], [b"-P"]):
@@ -105,11 +107,11 @@ def helms(pid: int) -> list[int]:
     return found
 
 
-def kill_a_helm(pid: int, seconds: float = 8.0) -> bool:
+def kill_next_helm(pid: int, seconds: float = 8.0) -> bool:
     """Send SIGKILL to the next Helm process below `pid`. Returns False if none starts in time."""
     deadline = time.monotonic() + seconds
-    while time.monotonic() < deadline and runs(pid):
-        if found := helms(pid):
+    while time.monotonic() < deadline and is_running(pid):
+        if found := list_helm_processes(pid):
             kill(found[-1])
             return True
         time.sleep(0.02)

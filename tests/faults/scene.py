@@ -15,7 +15,7 @@ from bevel_tui.sandbox.apiserver import SimulatedCluster
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 
 
-class Scene:
+class FaultTestbed:
     """Simulated clusters and a network for them."""
 
     def __init__(self, network: Network, running: Any) -> None:
@@ -47,7 +47,7 @@ class Scene:
                     await waiting
         return events
 
-    def spoil(self, cluster: str, fault: Callable[[Any], Any]) -> None:
+    def intercept(self, cluster: str, fault: Callable[[Any], Any]) -> None:
         """Let `fault` intercept bevel-tui's requests to a cluster."""
         server = self.servers[cluster]
         token = f"Bearer {server.admin.token}"
@@ -60,7 +60,7 @@ class Scene:
         return await KubeClient.connect(self.network.cluster(cluster).context, self.kubeconfig)
 
 
-def answer(status: int, reason: str, message: str, **headers: str) -> Any:
+def make_error_response(status: int, reason: str, message: str, **headers: str) -> Any:
     from aiohttp import web
 
     body = {
@@ -74,7 +74,7 @@ def answer(status: int, reason: str, message: str, **headers: str) -> Any:
     return web.json_response(body, status=status, headers={k.replace("_", "-"): v for k, v in headers.items()})
 
 
-def ended(events: list[Any]) -> tuple[int, str]:
+def read_outcome(events: list[Any]) -> tuple[int, str]:
     last = events[-1]
     assert last.type == "run-finished"
     reasons = [e.reason or "" for e in events if e.type == "step-finished" and e.outcome in {"failed", "timed-out"}]
@@ -82,7 +82,7 @@ def ended(events: list[Any]) -> tuple[int, str]:
     return last.exit_code, "\n".join([last.error or "", *reasons, *causes])
 
 
-def every(number: int) -> Iterator[bool]:
+def true_every(number: int) -> Iterator[bool]:
     count = 0
     while True:
         count += 1

@@ -17,19 +17,28 @@ from typing import Any
 
 import yaml
 
-from tests.faults.grounds import Ground
-from tests.faults.objects import differences, dump, sweep
-from tests.faults.processes import Events, command, descendants, follow, kill, kill_a_helm, kill_tree, runs
+from tests.faults.grounds import TappedClusters
+from tests.faults.objects import delete_new_objects, dump_objects, list_differences
+from tests.faults.processes import (
+    Events,
+    follow_events,
+    is_running,
+    kill,
+    kill_next_helm,
+    kill_tree,
+    list_descendants,
+    start_command,
+)
 
 #: how a run is broken; the first as often as all others together
-WAYS = ("everything", "everything", "everything", "bevel-tui alone", "helm", "network")
+INTERRUPTIONS = ("everything", "everything", "everything", "bevel-tui alone", "helm", "network")
 BUDGET = "300"
 #: seconds in which namespaces that are being deleted must have gone
 SETTLE = 60.0
 
 
 @dataclass
-class Seed:
+class SeedResult:
     """The result of one seed."""
 
     seed: int
@@ -41,7 +50,7 @@ class Seed:
 
 
 @dataclass(frozen=True)
-class Yardstick:
+class Baseline:
     """An uninterrupted run: the objects before and after it, and its number of events."""
 
     before: dict[str, Any]
@@ -50,66 +59,66 @@ class Yardstick:
 
 
 @dataclass(frozen=True)
-class Site:
+class NetworkUnderTest:
     """A network and its clusters.
 
     A `tag` becomes part of the network's names, so it can be deployed while the previous one is still being deleted.
     Comparisons ignore the tag.
     """
 
-    ground: Ground
+    ground: TappedClusters
     preset: str
     scratch: Path
     tag: str = ""
 
     @classmethod
-    def tagged(cls, ground: Ground, scratch: Path, number: int) -> Site:
+    def tagged(cls, clusters: TappedClusters, scratch: Path, number: int) -> NetworkUnderTest:
         """The network of the ground's preset under names of its own."""
         tag = f"s{number:04d}"
-        document: dict[str, Any] = yaml.safe_load(Path(ground.preset).read_text())
+        document: dict[str, Any] = yaml.safe_load(Path(clusters.preset).read_text())
         document["name"] += tag
         for organization in document["organizations"]:
             organization["name"] += tag
         preset = scratch.with_name(f"{tag}.yaml")
         preset.write_text(yaml.safe_dump(document))
-        return cls(ground, str(preset), scratch, tag)
+        return cls(clusters, str(preset), scratch, tag)
 
     def start(self, environ: dict[str, str] | None = None) -> Popen[str]:
         """Deploy."""
-        return command([*self._where(), "--yes", "-o", "jsonl", "--timeout", BUDGET], self.scratch, environ)
+        return start_command([*self._where(), "--yes", "-o", "jsonl", "--timeout", BUDGET], self.scratch, environ)
 
     def destroy(self) -> tuple[int | None, Events]:
         """Remove the network and its data."""
         options = ["--yes", "--purge-data", "-o", "jsonl", "--timeout", BUDGET]
-        process = command(["destroy", *self._where(), *options], self.scratch)
-        events = follow(process)
+        process = start_command(["destroy", *self._where(), *options], self.scratch)
+        events = follow_events(process)
         return process.returncode, events
 
     def sweep(self, before: dict[str, Any]) -> None:
         """Delete the objects that did not exist before, without waiting for them to disappear."""
-        asyncio.run(sweep(self.ground.direct, before))
+        asyncio.run(delete_new_objects(self.ground.direct, before))
 
     def dump(self) -> dict[str, Any]:
         """The objects in the clusters, except for those with another network's tag."""
-        return asyncio.run(dump(self.ground.direct, self.tag))
+        return asyncio.run(dump_objects(self.ground.direct, self.tag))
 
-    def measure(self) -> Yardstick:
+    def measure(self) -> Baseline:
         """Deploy without faults. Raises RuntimeError if that fails."""
         before = self.dump()
         process = self.start()
-        events = follow(process)
+        events = follow_events(process)
         if process.returncode != 0:
             raise RuntimeError(f"the run without faults ended with {process.returncode}: {events[-1:]}")
-        return Yardstick(before, self.dump(), len(events))
+        return Baseline(before, self.dump(), len(events))
 
-    def clear(self, before: dict[str, Any], seed: Seed) -> None:
+    def clear(self, before: dict[str, Any], seed: SeedResult) -> None:
         """Destroy the network, and check that it is gone."""
         seed.destroyed = True
         code, events = self.destroy()
         if code:
             seed.problems.append(f"destroy ended with {code}: {events[-1:]}")
         deadline = time.monotonic() + SETTLE
-        while (left := differences(before, self.dump())) and time.monotonic() < deadline:
+        while (left := list_differences(before, self.dump())) and time.monotonic() < deadline:
             time.sleep(0.5)  # our own namespace is deleted last, and nobody waits for it
         seed.problems += [f"after destroy: {line}" for line in left]
 
@@ -117,20 +126,22 @@ class Site:
         return ["--preset", self.preset, "--kubeconfig", self.ground.kubeconfig]
 
 
-class Breaking:
+class FaultInjector:
     """Interrupts a deployment in the ways that a seed selects."""
 
-    def __init__(self, site: Site, yardstick: Yardstick, number: int, helm: str, ways: Sequence[str] = WAYS) -> None:
+    def __init__(
+        self, site: NetworkUnderTest, yardstick: Baseline, number: int, helm: str, ways: Sequence[str] = INTERRUPTIONS
+    ) -> None:
         self.site = site
         self.yardstick = yardstick
         self.ways = ways
-        self.seed = Seed(number)
+        self.seed = SeedResult(number)
         self._chance = random.Random(number)
         self._environ = {"BEVEL_TUI_HELM": self._chance.choice(["sdk", helm])}
         self._applied: dict[str, list[str]] = {}
         self._helms: list[int] = []
 
-    def run(self) -> Seed:
+    def run(self) -> SeedResult:
         """Deploy with faults until a run succeeds, and compare the result with the baseline."""
         began = time.monotonic()
         seed, taps = self.seed, self.site.ground.taps
@@ -139,8 +150,8 @@ class Breaking:
             context, pause = self._chance.choice(list(taps)), self._chance.uniform(0.5, 6.0)
             process = self.site.start(self._environ)
             happened: list[str] = []
-            events = follow(process, at, self._fault(way, process.pid, context, pause, happened))
-            taps[context].mend()
+            events = follow_events(process, at, self._fault(way, process.pid, context, pause, happened))
+            taps[context].resume()
             self._note(events)
             seed.broken.update(happened)
             if (orphans := self._orphans(happened)) is not None:
@@ -154,11 +165,11 @@ class Breaking:
             if not happened:
                 seed.problems.append(f"an undisturbed start ended with {process.returncode}: {events[-1:]}")
         process = self.site.start(self._environ)
-        events = follow(process)
+        events = follow_events(process)
         self._note(events)
         if process.returncode != 0:
             seed.problems.append(f"the last start ended with {process.returncode}: {events[-1:]}")
-        seed.problems += differences(self.yardstick.wanted, self.site.dump())
+        seed.problems += list_differences(self.yardstick.wanted, self.site.dump())
         seed.problems += [f"{name} was applied again: {how}" for name, how in self._applied.items() if len(how) > 1]
         if left := [path.name for path in self.site.scratch.iterdir()]:
             seed.problems.append(f"temporary folders left: {', '.join(left)}")
@@ -179,18 +190,18 @@ class Breaking:
         tap = self.site.ground.taps[context]
 
         def act() -> None:
-            self._helms = descendants(pid)
+            self._helms = list_descendants(pid)
             if way == "everything":
                 kill_tree(pid)
             elif way == "bevel-tui alone":
                 kill(pid)
             elif way == "helm":
-                if not kill_a_helm(pid):
+                if not kill_next_helm(pid):
                     return
             else:
                 tap.cut()
                 time.sleep(pause)
-                tap.mend()
+                tap.resume()
             happened.append(way)
 
         return act
@@ -200,7 +211,7 @@ class Breaking:
         if happened != ["bevel-tui alone"]:
             return None
         deadline = time.monotonic() + 10
-        while alive := [pid for pid in self._helms if runs(pid)]:
+        while alive := [pid for pid in self._helms if is_running(pid)]:
             if time.monotonic() > deadline:
                 for pid in alive:
                     kill(pid)

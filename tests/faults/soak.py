@@ -28,8 +28,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from queue import SimpleQueue
 
-from tests.faults.grounds import ROOT, Ground, real, simulated
-from tests.faults.seeds import WAYS, Breaking, Seed, Site
+from tests.faults.grounds import ROOT, TappedClusters, start_real_clusters, start_simulated_clusters
+from tests.faults.seeds import INTERRUPTIONS, FaultInjector, NetworkUnderTest, SeedResult
 
 SMALL = str(ROOT / "tests" / "faults" / "small.yaml")
 TINY = str(ROOT / "tests" / "faults" / "tiny.yaml")
@@ -39,64 +39,66 @@ _DESTROYED = 4
 _YARDSTICK = 9999
 
 
-def one_by_one(ground: Ground, seeds: Iterable[int], scratch: Path, ways: Sequence[str] = WAYS) -> Iterator[Seed]:
+def run_seeds_serially(
+    clusters: TappedClusters, seeds: Iterable[int], scratch: Path, ways: Sequence[str] = INTERRUPTIONS
+) -> Iterator[SeedResult]:
     """Seeds that have all clusters to themselves. Raises RuntimeError when nothing works even undisturbed."""
     scratch.mkdir()
-    site = Site(ground, ground.preset, scratch)
+    site = NetworkUnderTest(clusters, clusters.preset, scratch)
     yardstick = site.measure()
-    helm = helm_program()
-    aside = Seed(-1)
+    helm = find_helm()
+    aside = SeedResult(-1)
     site.clear(yardstick.before, aside)
     if aside.problems:
         raise RuntimeError(f"after the run without faults: {aside.problems}")
     for number in seeds:
-        seed = Breaking(site, yardstick, number, helm, ways).run()
+        seed = FaultInjector(site, yardstick, number, helm, ways).run()
         site.clear(yardstick.before, seed)
         yield seed
 
 
-def side_by_side(
-    grounds: Sequence[Ground],
+def run_seeds_in_parallel(
+    cluster_sets: Sequence[TappedClusters],
     seeds: Iterable[int],
     folder: Path,
-    ways: Sequence[str] = WAYS,
-    told: Callable[[Seed], None] = lambda seed: None,
-) -> list[Seed]:
+    ways: Sequence[str] = INTERRUPTIONS,
+    told: Callable[[SeedResult], None] = lambda seed: None,
+) -> list[SeedResult]:
     """Seeds on several grounds that are alike, one on each at a time; `told` is called with each in the end, from any
     thread. Raises RuntimeError when nothing works even undisturbed."""
-    helm = helm_program()
-    free: SimpleQueue[Ground] = SimpleQueue()
-    for ground in grounds:
-        free.put(ground)
+    helm = find_helm()
+    free: SimpleQueue[TappedClusters] = SimpleQueue()
+    for clusters in cluster_sets:
+        free.put(clusters)
 
-    def place(ground: Ground, number: int) -> Site:
+    def place(clusters: TappedClusters, number: int) -> NetworkUnderTest:
         scratch = folder / str(number) / "scratch"
         scratch.mkdir(parents=True)
-        return Site.tagged(ground, scratch, number)
+        return NetworkUnderTest.tagged(clusters, scratch, number)
 
-    first = place(grounds[0], _YARDSTICK)
+    first = place(cluster_sets[0], _YARDSTICK)
     yardstick = first.measure()
     first.sweep(yardstick.before)
 
-    def one(number: int) -> Seed:
-        ground = free.get()
+    def one(number: int) -> SeedResult:
+        clusters = free.get()
         try:
-            site = place(ground, number)
-            seed = Breaking(site, yardstick, number, helm, ways).run()
+            site = place(clusters, number)
+            seed = FaultInjector(site, yardstick, number, helm, ways).run()
             if number % _DESTROYED == 0:
                 site.clear(yardstick.before, seed)
             else:
                 site.sweep(yardstick.before)
         finally:
-            free.put(ground)
+            free.put(clusters)
         told(seed)
         return seed
 
-    with ThreadPoolExecutor(len(grounds)) as pool:
+    with ThreadPoolExecutor(len(cluster_sets)) as pool:
         return list(pool.map(one, seeds))
 
 
-def helm_program() -> str:
+def find_helm() -> str:
     """A Helm program, else the SDK: what BEVEL_TUI_HELM may be set to."""
     from tests.tools.binaries import BinaryMissingError, helm
 
@@ -115,33 +117,35 @@ def main() -> int:
     parser.add_argument("--first", type=int, default=0)
     parser.add_argument("--lanes", type=int, default=0, help="sets of clusters; 0: one, destroyed after each")
     parser.add_argument("--speed", type=float, default=100.0)
-    parser.add_argument("--way", choices=sorted(set(WAYS)), action="append", help="break it in these ways only")
+    parser.add_argument(
+        "--way", choices=sorted(set(INTERRUPTIONS)), action="append", help="break it in these ways only"
+    )
     parser.add_argument("--record", type=Path)
     options = parser.parse_args()
     known: set[int] = set()
     if options.record is not None and options.record.exists():
         known = {json.loads(line)["seed"] for line in options.record.read_text().splitlines()}
     began = time.monotonic()
-    done: list[Seed] = []
-    ways = options.way or WAYS
+    done: list[SeedResult] = []
+    ways = options.way or INTERRUPTIONS
     preset = options.preset or (TINY if options.lanes else SMALL)
-    place = real if options.on == "real" else simulated
+    place = start_real_clusters if options.on == "real" else start_simulated_clusters
     numbers = [n for n in range(options.first, options.first + options.seeds) if n not in known]
     with contextlib.ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
-        grounds: list[Ground] = []
+        cluster_sets: list[TappedClusters] = []
         for lane in range(max(options.lanes, 1)):
             (folder / f"lane-{lane}").mkdir()
-            grounds.append(stack.enter_context(place(preset, options.speed, folder / f"lane-{lane}")))
+            cluster_sets.append(stack.enter_context(place(preset, options.speed, folder / f"lane-{lane}")))
 
-        def told(seed: Seed) -> None:
+        def told(seed: SeedResult) -> None:
             done.append(seed)
             lines = [f"seed {seed.seed}: {seed.starts} starts, {dict(seed.broken)}, {seed.seconds:.0f} s"]
             print("\n".join(lines + [f"  {problem}" for problem in seed.problems]), file=sys.stderr, flush=True)
             if options.record is not None:
                 row = {
                     "seed": seed.seed,
-                    "ground": grounds[0].name,
+                    "ground": cluster_sets[0].name,
                     "network": Path(preset).stem,
                     "starts": seed.starts,
                 }
@@ -151,14 +155,14 @@ def main() -> int:
                     out.write(json.dumps(row) + "\n")
 
         if options.lanes:
-            side_by_side(grounds, numbers, folder / "seeds", ways, told)
+            run_seeds_in_parallel(cluster_sets, numbers, folder / "seeds", ways, told)
         else:
-            for seed in one_by_one(grounds[0], numbers, folder / "scratch", ways):
+            for seed in run_seeds_serially(cluster_sets[0], numbers, folder / "scratch", ways):
                 told(seed)
     faults = sum((seed.broken for seed in done), Counter[str]())
     problems = sum(len(seed.problems) for seed in done)
     print(f"{len(done)} seeds, {sum(s.starts for s in done)} starts, faults {dict(faults)}, {problems} problems,")
-    print(f"{time.monotonic() - began:.0f} s on {grounds[0].name}")
+    print(f"{time.monotonic() - began:.0f} s on {cluster_sets[0].name}")
     return 1 if problems else 0
 
 

@@ -39,7 +39,7 @@ class Tap:
         """Keep and accept connections, but forward no data."""
         self._loop.call_soon_threadsafe(self._flowing.clear)
 
-    def mend(self) -> None:
+    def resume(self) -> None:
         """Forward traffic again, including the data that was held back."""
         self._loop.call_soon_threadsafe(self._flowing.set)
         self._call(self._listen())

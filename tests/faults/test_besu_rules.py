@@ -10,23 +10,23 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.stop_pause_retry import Cancellation
-from tests.faults.besu_scenarios import blocks, change_network, delete_namespaces, deploy
-from tests.faults.scene import Scene, ended
+from tests.faults.besu_scenarios import change_network, delete_namespaces, deploy, read_blocks
+from tests.faults.scene import FaultTestbed, read_outcome
 
 pytestmark = [
     pytest.mark.sandbox,
     pytest.mark.timeout(900),
-    pytest.mark.parametrize("scene", [str(Path(__file__).with_name("consortium.yaml"))], indirect=True),
+    pytest.mark.parametrize("testbed", [str(Path(__file__).with_name("consortium.yaml"))], indirect=True),
 ]
 
 
-def list_periods(scene: Scene) -> list[int | None]:
+def list_periods(testbed: FaultTestbed) -> list[int | None]:
     """The changed block period of each node that gets blocks."""
-    nodes = [node for node in scene.ledger.nodes() if scene.ledger.is_receiving_blocks(node)]
-    return [scene.ledger.read_rules(node).get("blockperiodseconds") for node in nodes]
+    nodes = [node for node in testbed.ledger.nodes() if testbed.ledger.is_receiving_blocks(node)]
+    return [testbed.ledger.read_rules(node).get("blockperiodseconds") for node in nodes]
 
 
-async def interrupt_after_nodes(scene: Scene, network: Any, count: int) -> None:
+async def interrupt_after_nodes(testbed: FaultTestbed, network: Any, count: int) -> None:
     cancel, restarted = Cancellation(), []
 
     def stop(event: Any) -> None:
@@ -35,39 +35,39 @@ async def interrupt_after_nodes(scene: Scene, network: Any, count: int) -> None:
             if len(restarted) == count:
                 cancel.request()
 
-    assert ended(await scene.deploy(network=network, when=stop, cancel=cancel))[0] != 0
+    assert read_outcome(await testbed.deploy(network=network, when=stop, cancel=cancel))[0] != 0
     assert len(restarted) >= count
 
 
-async def test_no_interruption_splits_the_chain(scene: Scene) -> None:
-    await deploy(scene, change_network(scene.network, (2, 0), (2, 0), evm_version="london", block_period=3))
-    (first_block,) = {block for _, block in blocks(scene, "east", "west").values()}
-    backups = await api.take_backup(scene.network, kubeconfig=scene.kubeconfig)
-    wanted = change_network(scene.network, (2, 0), (2, 0), evm_version="osaka", block_period=2)
+async def test_no_interruption_splits_the_chain(testbed: FaultTestbed) -> None:
+    await deploy(testbed, change_network(testbed.network, (2, 0), (2, 0), evm_version="london", block_period=3))
+    (first_block,) = {block for _, block in read_blocks(testbed, "east", "west").values()}
+    backups = await api.take_backup(testbed.network, kubeconfig=testbed.kubeconfig)
+    wanted = change_network(testbed.network, (2, 0), (2, 0), evm_version="osaka", block_period=2)
     for count in (1, 2, 3, 4):
-        await interrupt_after_nodes(scene, wanted, count)
-        scene.ledger.skip_to(int(time.time()) + 3600)
-        assert list_periods(scene) in ([None] * 4, [2] * 4)
-        scene.ledger.rule_clock.skipped_to = 0
-    await deploy(scene, wanted)
-    assert list_periods(scene) == [2] * 4
-    writes = scene.writes("east"), scene.writes("west")
-    await deploy(scene, wanted)
-    assert (scene.writes("east"), scene.writes("west")) == writes
+        await interrupt_after_nodes(testbed, wanted, count)
+        testbed.ledger.skip_to(int(time.time()) + 3600)
+        assert list_periods(testbed) in ([None] * 4, [2] * 4)
+        testbed.ledger.rule_clock.skipped_to = 0
+    await deploy(testbed, wanted)
+    assert list_periods(testbed) == [2] * 4
+    writes = testbed.writes("east"), testbed.writes("west")
+    await deploy(testbed, wanted)
+    assert (testbed.writes("east"), testbed.writes("west")) == writes
 
-    async with await scene.client("west") as client:
+    async with await testbed.client("west") as client:
         await delete_namespaces(client, "buyer-bes", "bevel-tui")
     (backup,) = [backup for backup in backups if backup.cluster == "west"]
-    await api.restore_backup(backup, "bevel-west", kubeconfig=scene.kubeconfig)
-    await deploy(scene, change_network(wanted, (2, 0), (2, 1)))
-    assert list_periods(scene) == [2] * 5
-    assert {block for _, block in blocks(scene, "east", "west").values()} == {first_block}
+    await api.restore_backup(backup, "bevel-west", kubeconfig=testbed.kubeconfig)
+    await deploy(testbed, change_network(wanted, (2, 0), (2, 1)))
+    assert list_periods(testbed) == [2] * 5
+    assert {block for _, block in read_blocks(testbed, "east", "west").values()} == {first_block}
 
 
-async def test_a_chain_on_london_changes_its_period_at_a_block(scene: Scene) -> None:
-    await deploy(scene, change_network(scene.network, (1, 0), evm_version="london", block_period=3))
-    height = scene.ledger.block_number(next(scene.ledger.nodes()))
-    await deploy(scene, change_network(scene.network, (1, 0), block_period=2))
-    rules = scene.ledger.read_rules(next(scene.ledger.nodes()))
+async def test_a_chain_on_london_changes_its_period_at_a_block(testbed: FaultTestbed) -> None:
+    await deploy(testbed, change_network(testbed.network, (1, 0), evm_version="london", block_period=3))
+    height = testbed.ledger.block_number(next(testbed.ledger.nodes()))
+    await deploy(testbed, change_network(testbed.network, (1, 0), block_period=2))
+    rules = testbed.ledger.read_rules(next(testbed.ledger.nodes()))
     assert rules["blockperiodseconds"] == 2
     assert height + 390 / 3 < rules["block"] < 1_000_000

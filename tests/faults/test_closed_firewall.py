@@ -21,10 +21,10 @@ from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.report import page
 from bevel_tui.views.state import RunView
-from tests.faults.first_runs import find_first_problem, require_proper_ending, set_pod_faults, start_clusters
+from tests.faults.first_runs import assert_failure_is_reported, find_first_problem, set_pod_faults, start_clusters
 from tests.marks import repeated
 from tests.offline.attempts import guard_environment
-from tests.virtual import play
+from tests.virtual import run_in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 
@@ -59,11 +59,11 @@ def test_failed_check_is_repeated_until_the_path_works(tmp_path, monkeypatch):
             assert (inventory.data, inventory.annotations) == (failed_inventory.data, {})
             return [*runs, await user.deploy("", on_question=lambda: questions.append("asked"))]
 
-    runs = play(deploy_four_times())
+    runs = run_in_virtual_time(deploy_four_times())
     assert ([run.code for run in runs], questions) == ([5, 5, 0, 0], [])
     for run in runs[:2]:
         assert find_first_problem(run.events).trace.stops_at == "address"
-    require_proper_ending(runs[0], 5)
+    assert_failure_is_reported(runs[0], 5)
     assert {event.result.vantage for event in runs[-1].events if event.type == "check-done"} == {"here"}
 
 
@@ -76,7 +76,7 @@ def test_unchanged_replay_shows_the_notes_about_an_old_version(tmp_path, monkeyp
             await user.deploy()
             return await user.deploy("", on_question=lambda: None), list_version_notes(api.load(str(user.preset)))
 
-    run, notes = play(replay())
+    run, notes = run_in_virtual_time(replay())
     assert run.code == 0, run.output
     assert f"note: {notes[0]}" in " ".join(run.output.split())
 
@@ -89,7 +89,7 @@ def test_failed_job_is_traced_to_the_other_cluster(tmp_path):
             await open_firewall()
             return [*runs, await user.deploy()]
 
-    runs = play(deploy_three_times())
+    runs = run_in_virtual_time(deploy_three_times())
     assert [run.code for run in runs] == [1, 1, 0]
     for run in runs[:2]:
         problem = find_first_problem(run.events)
@@ -99,7 +99,7 @@ def test_failed_job_is_traced_to_the_other_cluster(tmp_path):
         findings = [event.finding for event in run.events if event.type == "finding-raised"]
         job_failure = [one for one in findings if one.code == "JOB-BACKOFF"][-1]
         assert (shown.cause, shown.evidence[-1]) == (problem.cause, job_failure.cause)
-    require_proper_ending(runs[0], 1)
+    assert_failure_is_reported(runs[0], 1)
 
 
 @pytest.mark.parametrize(
@@ -117,10 +117,10 @@ def test_failed_job_blames_only_a_broken_hop(tmp_path, faults, pod_faults, expec
             await set_pod_faults(user, "west", **pod_faults)
             return await user.deploy()
 
-    run = play(deploy())
+    run = run_in_virtual_time(deploy())
     trace = find_first_problem(run.events).trace
     assert (trace and (trace.origin, trace.cluster, trace.stops_at)) == expected, run.output
-    require_proper_ending(run, 1)
+    assert_failure_is_reported(run, 1)
 
 
 @pytest.mark.parametrize(
@@ -151,7 +151,7 @@ def test_forbidden_probe_neither_fails_the_run_nor_clears_the_mark(tmp_path):
             assert (await user.deploy()).code == 0
             assert FAILED_CHECKS in (await read_inventory(user)).annotations
 
-    play(deploy())
+    run_in_virtual_time(deploy())
 
 
 @pytest.mark.usefixtures("expects_bug")
@@ -162,7 +162,7 @@ def test_bug_in_a_report_does_not_change_the_result(tmp_path, monkeypatch):
         async with start_clusters(tmp_path, "node", "expired") as user:
             return await user.deploy()
 
-    run = play(deploy())
+    run = run_in_virtual_time(deploy())
     assert run.code == 3
     assert "warning: The report could not be created." in run.output
 

@@ -19,8 +19,8 @@ from bevel_tui.sandbox.faults.outage import cut_off_cluster, silence_api_server
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.watch_cache import build_object
 from bevel_tui.views.network_state import evaluate_networks
-from tests.faults.scene import Scene, ended
-from tests.virtual import play
+from tests.faults.scene import FaultTestbed, read_outcome
+from tests.virtual import run_in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
 
@@ -35,11 +35,11 @@ API_SILENT = (
 class OutageDrill:
     """Takes one cluster of a deployed network away in different ways, and checks what an operator sees."""
 
-    def __init__(self, scene, sandbox, index):
-        self.scene = scene
+    def __init__(self, testbed, sandbox, index):
+        self.scene = testbed
         self.sandbox = sandbox
-        self.cluster = scene.network.clusters[index]
-        self.organization = scene.network.organizations[index].name
+        self.cluster = testbed.network.clusters[index]
+        self.organization = testbed.network.organizations[index].name
 
     def describe(self, snapshot):
         diagnosis = api.diagnose(snapshot)
@@ -132,20 +132,20 @@ class OutageDrill:
             await wait_for(healthy, 120)
 
     async def replace_cluster(self):
-        scene = self.scene
-        backups = await api.take_backup(scene.network, kubeconfig=scene.kubeconfig)
+        testbed = self.scene
+        backups = await api.take_backup(testbed.network, kubeconfig=testbed.kubeconfig)
         (backup,) = (one for one in backups if one.cluster == self.cluster.name)
         await self.cut_off()
         await self.scale_nodes(0)
         warnings = []
-        options = RestoreOptions(context="spare", folder=Path(), identities=(), kubeconfig=scene.kubeconfig)
+        options = RestoreOptions(context="spare", folder=Path(), identities=(), kubeconfig=testbed.kubeconfig)
         await restore_files(backup, options, tell=lambda text: None, warn=warnings.append)
         has_volume_warning = any("stored only on these volumes" in warning for warning in warnings)
-        assert has_volume_warning == (scene.network.platform.type == "fabric"), warnings
-        moved = use_contexts(scene.network, [f"{self.cluster.name}=spare"])
-        code, reasons = ended(await scene.deploy(network=moved))
+        assert has_volume_warning == (testbed.network.platform.type == "fabric"), warnings
+        moved = use_contexts(testbed.network, [f"{self.cluster.name}=spare"])
+        code, reasons = read_outcome(await testbed.deploy(network=moved))
         assert code == 0, reasons
-        snapshot = await api.snapshot([moved], kubeconfig=scene.kubeconfig, probe=True)
+        snapshot = await api.snapshot([moved], kubeconfig=testbed.kubeconfig, probe=True)
         assert self.describe(snapshot) == ("Healthy", "Ledger accepts transactions", set())
 
 
@@ -160,24 +160,24 @@ async def run_drills(platform, count, folder, drills):
     network = draft.evaluate().network
     specs = [ClusterSpec(context) for context in (*contexts, "spare")]
     async with serve(specs, speed=30, state_dir=folder, domains=[one.domain for one in network.clusters]) as sandbox:
-        scene = Scene(network, sandbox)
-        code, reasons = ended(await scene.deploy(check=False))
+        testbed = FaultTestbed(network, sandbox)
+        code, reasons = read_outcome(await testbed.deploy(check=False))
         assert code == 0, reasons
         await asyncio.sleep(10)
         for drill, index in drills:
-            await drill(OutageDrill(scene, sandbox, index))
+            await drill(OutageDrill(testbed, sandbox, index))
 
 
 @pytest.mark.parametrize("platform", ["fabric", "besu"])
 def test_three_clusters_survive_the_loss_of_the_founder(platform, tmp_path):
     drills = (OutageDrill.silence_api, OutageDrill.drop_traffic, OutageDrill.stop_nodes, OutageDrill.replace_cluster)
-    play(run_drills(platform, 3, tmp_path, [(drill, 0) for drill in drills]))
+    run_in_virtual_time(run_drills(platform, 3, tmp_path, [(drill, 0) for drill in drills]))
 
 
 @pytest.mark.repeated
 @pytest.mark.parametrize("platform", ["fabric", "besu"])
 def test_a_second_loss_is_reported_with_both_causes(platform, tmp_path):
-    play(run_drills(platform, 3, tmp_path, [(OutageDrill.lose_quorum, 0)]))
+    run_in_virtual_time(run_drills(platform, 3, tmp_path, [(OutageDrill.lose_quorum, 0)]))
 
 
 @pytest.mark.repeated
@@ -187,4 +187,6 @@ def test_the_proposal_survives_the_loss_of_any_cluster(platform, count, tmp_path
     positions = (0, 1, -1)  # the founder, another voter, and the last cluster, which may have no orderer
     drills = [(drill, index) for index in positions for drill in (OutageDrill.drop_traffic, OutageDrill.stop_nodes)]
     drills += [(OutageDrill.silence_api, -1), (OutageDrill.respond_late, 1), (OutageDrill.watch_rehearsal, 0)]
-    play(run_drills(platform, count, tmp_path, [*drills, (OutageDrill.replace_cluster, (count + 1) % 3)]))
+    run_in_virtual_time(
+        run_drills(platform, count, tmp_path, [*drills, (OutageDrill.replace_cluster, (count + 1) % 3)])
+    )

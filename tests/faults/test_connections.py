@@ -20,24 +20,24 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from tests.faults.catalogue import fault
-from tests.faults.scene import Scene, ended
+from tests.faults.scene import FaultTestbed, read_outcome
 from tests.faults.tap import Tap
-from tests.platforms.ethereum.networks import as_open
-from tests.web import Web
+from tests.platforms.ethereum.networks import with_open_defaults
+from tests.web import LoopbackServer
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 
-two = pytest.mark.parametrize("scene", ["besu-two-clusters"], indirect=True)
-tiny = pytest.mark.parametrize("scene", [str(Path(__file__).parent / "tiny.yaml")], indirect=True)
+two = pytest.mark.parametrize("testbed", ["besu-two-clusters"], indirect=True)
+tiny = pytest.mark.parametrize("testbed", [str(Path(__file__).parent / "tiny.yaml")], indirect=True)
 
 
 @contextlib.contextmanager
-def tapped(scene: Scene, tmp_path: Path) -> Iterator[dict[str, Tap]]:
+def tapped(testbed: FaultTestbed, tmp_path: Path) -> Iterator[dict[str, Tap]]:
     """A tap before each cluster's API server, by the cluster's name in the Network."""
-    document: dict[str, Any] = yaml.safe_load(Path(scene.kubeconfig).read_text())
+    document: dict[str, Any] = yaml.safe_load(Path(testbed.kubeconfig).read_text())
     with contextlib.ExitStack() as stack:
         taps = {}
-        for name, server in scene.servers.items():
+        for name, server in testbed.servers.items():
             taps[name] = Tap(server.port)
             stack.callback(taps[name].close)
             for entry in document["clusters"]:
@@ -46,21 +46,21 @@ def tapped(scene: Scene, tmp_path: Path) -> Iterator[dict[str, Tap]]:
         path = tmp_path / "tapped.kubeconfig"
         path.touch(0o600)
         path.write_text(yaml.safe_dump(document))
-        scene.kubeconfig = str(path)
+        testbed.kubeconfig = str(path)
         yield taps
 
 
-async def forget_lease(scene: Scene, cluster: str) -> None:
+async def forget_lease(testbed: FaultTestbed, cluster: str) -> None:
     """What this process could not give back; it still lives, so time would have to pass."""
-    async with await scene.client(cluster) as client:
+    async with await testbed.client(cluster) as client:
         await client.delete(
-            ObjectRef("coordination.k8s.io/v1", "Lease", f"bevel-tui-{scene.network.name}", "bevel-tui")
+            ObjectRef("coordination.k8s.io/v1", "Lease", f"bevel-tui-{testbed.network.name}", "bevel-tui")
         )
 
 
 @fault("hanging connections", "a line that hangs for a while delays the run, which then succeeds")
-async def test_a_line_that_hangs_for_a_while(scene: Scene, tmp_path: Path) -> None:
-    with tapped(scene, tmp_path) as taps:
+async def test_a_line_that_hangs_for_a_while(testbed: FaultTestbed, tmp_path: Path) -> None:
+    with tapped(testbed, tmp_path) as taps:
         tap = taps["east"]
 
         async def hold() -> None:
@@ -68,7 +68,7 @@ async def test_a_line_that_hangs_for_a_while(scene: Scene, tmp_path: Path) -> No
             while tap.held < 4:
                 await asyncio.sleep(0.02)
             await asyncio.sleep(1.0)
-            tap.mend()
+            tap.resume()
 
         waiting: list[asyncio.Task[None]] = []
 
@@ -76,8 +76,8 @@ async def test_a_line_that_hangs_for_a_while(scene: Scene, tmp_path: Path) -> No
             if event.type == "release-applied" and event.release == "validator-1":
                 waiting.append(asyncio.create_task(hold()))
 
-        events = await scene.deploy(when=when)
-    code, reasons = ended(events)
+        events = await testbed.deploy(when=when)
+    code, reasons = read_outcome(events)
     assert code == 0, reasons
     assert waiting
     assert tap.held >= 4
@@ -85,16 +85,18 @@ async def test_a_line_that_hangs_for_a_while(scene: Scene, tmp_path: Path) -> No
 
 @fault("hanging connections", "a cluster that never answers is named with exit code 3; nothing is changed anywhere")
 @two
-async def test_a_line_that_hangs_from_the_start(scene: Scene, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_a_line_that_hangs_from_the_start(
+    testbed: FaultTestbed, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(transport, "FIRST_RESPONSE_TIMEOUT", 0.5)
-    with tapped(scene, tmp_path) as taps:
+    with tapped(testbed, tmp_path) as taps:
         taps["west"].hang()
-        before = scene.writes("east")
-        code, reasons = ended(await scene.deploy())
+        before = testbed.writes("east")
+        code, reasons = read_outcome(await testbed.deploy())
         assert code == 3
         assert "bevel-west" in reasons
         assert "the server did not respond in time" in reasons
-        assert scene.writes("east") == before
+        assert testbed.writes("east") == before
 
 
 @pytest.mark.repeated
@@ -103,9 +105,9 @@ async def test_a_line_that_hangs_from_the_start(scene: Scene, tmp_path: Path, mo
     "a cluster that falls silent half-way keeps nobody else; the budget ends the run, and the next start finishes",
 )
 @two
-async def test_a_line_that_hangs_half_way_and_stays_so(scene: Scene, tmp_path: Path) -> None:
+async def test_a_line_that_hangs_half_way_and_stays_so(testbed: FaultTestbed, tmp_path: Path) -> None:
     cancel = Cancellation()
-    with tapped(scene, tmp_path) as taps:
+    with tapped(testbed, tmp_path) as taps:
 
         def when(event: Any) -> None:
             if event.type == "step-started" and event.step == "west/dns":
@@ -113,14 +115,14 @@ async def test_a_line_that_hangs_half_way_and_stays_so(scene: Scene, tmp_path: P
             if event.type == "step-finished" and event.step == "east/check":
                 cancel.expire()  # as the budget of the run does when it is spent
 
-        events = await scene.deploy(when=when, cancel=cancel)
+        events = await testbed.deploy(when=when, cancel=cancel)
         done = {e.step for e in events if e.type == "step-finished" and e.outcome in {"ok", "unchanged"}}
         assert {"east/supplychain-bes/member-supplychain-1", "east/check"} <= done
         assert "west/carrier-bes/genesis" not in done
-        assert ended(events)[0] == 4
-        taps["west"].mend()
-        await forget_lease(scene, "west")
-        assert ended(await scene.deploy())[0] == 0
+        assert read_outcome(events)[0] == 4
+        taps["west"].resume()
+        await forget_lease(testbed, "west")
+        assert read_outcome(await testbed.deploy())[0] == 0
 
 
 # ---------------------------------------------------------------- charts
@@ -168,11 +170,11 @@ ANNOTATIONS = b"""{{- if false }}
 """
 
 
-def repository(scene: Scene) -> Web:
+def repository(testbed: FaultTestbed) -> LoopbackServer:
     """A Helm repository on loopback with the charts of a network."""
-    web = Web()
+    web = LoopbackServer()
     entries: dict[str, list[dict[str, Any]]] = {}
-    for step in build(scene.network).steps:
+    for step in build(testbed.network).steps:
         if not isinstance(step, ReleaseStep) or step.chart in entries:
             continue
         tree = dict(chart_of(step.chart, step.chart_version, manifests(step), origin="manifests").tree)
@@ -201,18 +203,18 @@ def repository(scene: Scene) -> Web:
     "chart repository gone half-way", "gone once the plan is carried out: nobody needs it any more; the run succeeds"
 )
 @tiny
-async def test_a_chart_repository_that_goes_away(scene: Scene) -> None:
+async def test_a_chart_repository_that_goes_away(testbed: FaultTestbed) -> None:
     # these charts have only what the patches of the open form with Bevel's defaults look for
-    scene.network = as_open(scene.network).model_copy(update={"defaults": 2024})
-    charts = repository(scene)
+    testbed.network = with_open_defaults(testbed.network).model_copy(update={"defaults": 2024})
+    charts = repository(testbed)
     url = f"http://{charts.host}"
     try:
-        before = scene.writes("east")
+        before = testbed.writes("east")
         charts.answers = 2  # the index and the first chart
-        code, reasons = ended(await scene.deploy(charts=url))
+        code, reasons = read_outcome(await testbed.deploy(charts=url))
         assert code == 2
         assert charts.host in reasons
-        assert scene.writes("east") == before
+        assert testbed.writes("east") == before
         charts.answers = None
 
         def when(event: Any) -> None:
@@ -220,8 +222,8 @@ async def test_a_chart_repository_that_goes_away(scene: Scene) -> None:
                 charts.answers = len(charts.asked)
                 charts.close()
 
-        events = await scene.deploy(charts=url, when=when)
-        code, reasons = ended(events)
+        events = await testbed.deploy(charts=url, when=when)
+        code, reasons = read_outcome(events)
         assert code == 0, reasons
         assert charts.answers is not None
         applied = [e for e in events if e.type == "release-applied"]

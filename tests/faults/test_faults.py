@@ -21,22 +21,22 @@ from bevel_tui.operations.deploy.run import event_log as emitter
 from bevel_tui.operations.deploy.run import event_log as journal
 from bevel_tui.records.steps import ObjectRef
 from tests.faults.catalogue import fault
-from tests.faults.scene import Scene, answer, ended, every
+from tests.faults.scene import FaultTestbed, make_error_response, read_outcome, true_every
 from tests.marks import repeated
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 
-two_clusters = pytest.mark.parametrize("scene", ["besu-two-clusters"], indirect=True)
+two_clusters = pytest.mark.parametrize("testbed", ["besu-two-clusters"], indirect=True)
 #: for faults that stop every node's release in the same way, so that more nodes would only repeat the failure
-one_node = pytest.mark.parametrize("scene", [str(Path(__file__).with_name("tiny.yaml"))], indirect=True, ids=["tiny"])
+one_node = pytest.mark.parametrize("testbed", [str(Path(__file__).with_name("tiny.yaml"))], indirect=True, ids=["tiny"])
 
 
 # ---------------------------------------------------------------- what is slow or passing is lived with
 
 
 @fault("429 with Retry-After", "the server is asked again when it allows it; the run succeeds")
-async def test_too_many_requests_now_and_then(scene: Scene) -> None:
-    turn = every(7)
+async def test_too_many_requests_now_and_then(testbed: FaultTestbed) -> None:
+    turn = true_every(7)
     refused = 0
 
     def limit(_: Any) -> Any:
@@ -44,17 +44,17 @@ async def test_too_many_requests_now_and_then(scene: Scene) -> None:
         if not next(turn):
             return None
         refused += 1
-        return answer(429, "TooManyRequests", "slow down", Retry_After="0")
+        return make_error_response(429, "TooManyRequests", "slow down", Retry_After="0")
 
-    scene.spoil("east", limit)
-    assert ended(await scene.deploy())[0] == 0
+    testbed.intercept("east", limit)
+    assert read_outcome(await testbed.deploy())[0] == 0
     assert refused > 10
 
 
 @pytest.mark.repeated
 @fault("500 bursts", "what only reads is repeated; the run succeeds")
-async def test_bursts_of_500_when_something_is_read_by_us(scene: Scene) -> None:
-    turn = every(5)
+async def test_bursts_of_500_when_something_is_read_by_us(testbed: FaultTestbed) -> None:
+    turn = true_every(5)
     refused: list[str] = []
 
     def burst(request: Any) -> Any:
@@ -64,26 +64,26 @@ async def test_bursts_of_500_when_something_is_read_by_us(scene: Scene) -> None:
         if not (ours and reading and next(turn)) or refused.count(request.path_qs) >= 3:
             return None
         refused.append(request.path_qs)
-        return answer(500, "InternalError", "etcdserver: leader changed")
+        return make_error_response(500, "InternalError", "etcdserver: leader changed")
 
-    scene.spoil("east", burst)
-    assert ended(await scene.deploy())[0] == 0
+    testbed.intercept("east", burst)
+    assert read_outcome(await testbed.deploy())[0] == 0
 
 
 @pytest.mark.repeated
 @fault("slow API", "at 0.15 s per request (real time, Helm included) the run succeeds")
-async def test_a_slow_api_server(scene: Scene) -> None:
+async def test_a_slow_api_server(testbed: FaultTestbed) -> None:
     async def slowly(_: Any) -> None:
         await asyncio.sleep(0.15)
 
-    scene.spoil("east", slowly)
-    assert ended(await scene.deploy())[0] == 0
+    testbed.intercept("east", slowly)
+    assert read_outcome(await testbed.deploy())[0] == 0
 
 
 @fault("watches closed every second", "they are taken up where they broke; the run succeeds")
 @fault("410 Gone", "the list is read anew and compared; the run succeeds")
-async def test_run_survives_closed_watches_and_expired_history(scene: Scene) -> None:
-    server = scene.servers["east"]
+async def test_run_survives_closed_watches_and_expired_history(testbed: FaultTestbed) -> None:
+    server = testbed.servers["east"]
     closed = resumed = 0
     version = 0
 
@@ -101,10 +101,10 @@ async def test_run_survives_closed_watches_and_expired_history(scene: Scene) -> 
             server.store.close_watches()
             closed += 1
 
-    scene.spoil("east", watched)
+    testbed.intercept("east", watched)
     task = asyncio.create_task(closing())
     try:
-        assert ended(await scene.deploy())[0] == 0
+        assert read_outcome(await testbed.deploy())[0] == 0
     finally:
         task.cancel()
     assert closed >= 2
@@ -113,18 +113,20 @@ async def test_run_survives_closed_watches_and_expired_history(scene: Scene) -> 
 
 @pytest.mark.repeated
 @fault("disk full for the journal", "one that cannot be opened is a notice as well")
-async def test_a_journal_that_cannot_be_written_is_a_notice(scene: Scene, tmp_path: Path, monkeypatch: Any) -> None:
+async def test_a_journal_that_cannot_be_written_is_a_notice(
+    testbed: FaultTestbed, tmp_path: Path, monkeypatch: Any
+) -> None:
     (tmp_path / "file").write_text("")
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "file"))
-    events = await scene.deploy()
-    assert ended(events)[0] == 0
+    events = await testbed.deploy()
+    assert read_outcome(events)[0] == 0
     assert any(e.type == "notice" and "journal" in e.text.lower() for e in events)
 
 
 @pytest.mark.repeated
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="no device that is always full")
 @fault("disk full for the journal", "a notice says so once; the run succeeds without a journal")
-async def test_full_disk_under_the_journal_gives_a_notice(scene: Scene, monkeypatch: Any) -> None:
+async def test_full_disk_under_the_journal_gives_a_notice(testbed: FaultTestbed, monkeypatch: Any) -> None:
     """From the twentieth line on the file is one on a full disk: every write fails with ENOSPC."""
 
     class Filling(journal.Journal):
@@ -139,8 +141,8 @@ async def test_full_disk_under_the_journal_gives_a_notice(scene: Scene, monkeypa
             super().write(line)
 
     monkeypatch.setattr(emitter, "Journal", Filling)
-    events = await scene.deploy()
-    assert ended(events)[0] == 0
+    events = await testbed.deploy()
+    assert read_outcome(events)[0] == 0
     told = [e.text for e in events if e.type == "notice" and "journal" in e.text.lower()]
     assert len(told) == 1
     assert "No space left on device" in told[0]
@@ -154,27 +156,27 @@ printf '{{"apiVersion":"client.authentication.k8s.io/v1","kind":"ExecCredential"
 
 @pytest.mark.repeated
 @fault("expired and rotated credentials", "the exec plugin is called once more, not per request; the run goes on")
-async def test_rotated_credentials_are_fetched_again(scene: Scene, tmp_path: Path) -> None:
+async def test_rotated_credentials_are_fetched_again(testbed: FaultTestbed, tmp_path: Path) -> None:
     """The old token is refused from one moment on; the plugin of the kubeconfig gives another."""
-    server = scene.servers["east"]
+    server = testbed.servers["east"]
     calls, token, plugin = tmp_path / "calls", tmp_path / "token", tmp_path / "plugin"
     plugin.write_text(PLUGIN.format(calls=calls, token=token))
     plugin.chmod(0o700)
     old = server.add_user("before", "system:masters").token
     new = server.add_user("after", "system:masters").token
     token.write_text(old)
-    document = yaml.safe_load(Path(scene.kubeconfig).read_text())
+    document = yaml.safe_load(Path(testbed.kubeconfig).read_text())
     command = {"apiVersion": "client.authentication.k8s.io/v1", "command": str(plugin), "interactiveMode": "Never"}
     document["users"][0]["user"] = {"exec": command}
-    scene.kubeconfig = str(tmp_path / "kubeconfig")
-    Path(scene.kubeconfig).write_text(yaml.safe_dump(document))
+    testbed.kubeconfig = str(tmp_path / "kubeconfig")
+    Path(testbed.kubeconfig).write_text(yaml.safe_dump(document))
     refused = 0
 
     def expired(request: Any) -> Any:
         nonlocal refused
         if token.read_text() == new and request.headers.get("Authorization") == f"Bearer {old}":
             refused += 1
-            return answer(401, "Unauthorized", "the token has expired")
+            return make_error_response(401, "Unauthorized", "the token has expired")
         return None
 
     server.faults.append(expired)
@@ -184,7 +186,7 @@ async def test_rotated_credentials_are_fetched_again(scene: Scene, tmp_path: Pat
             token.write_text(new)
             server.store.close_watches()
 
-    code, reasons = ended(await scene.deploy(when=when))
+    code, reasons = read_outcome(await testbed.deploy(when=when))
     assert refused >= 1, "nothing met the old token: nothing was tested"
     assert calls.read_text().split() == [str(os.getpid())] * 2, "once in the beginning, once when it had expired"
     assert code == 0, reasons
@@ -197,8 +199,8 @@ async def test_rotated_credentials_are_fetched_again(scene: Scene, tmp_path: Pat
     "API server restart",
     "requests and watches are repeated; a Helm operation that met the closed port is looked at and done again: the run succeeds",
 )
-async def test_an_api_server_that_restarts(scene: Scene) -> None:
-    server = scene.servers["east"]
+async def test_an_api_server_that_restarts(testbed: FaultTestbed) -> None:
+    server = testbed.servers["east"]
 
     async def restart() -> None:
         await server.stop()
@@ -208,75 +210,75 @@ async def test_an_api_server_that_restarts(scene: Scene) -> None:
     def when(event: Any) -> Awaitable[None] | None:
         return restart() if event.type == "release-applied" and event.release == "validator-1" else None
 
-    code, reasons = ended(await scene.deploy(when=when))
+    code, reasons = read_outcome(await testbed.deploy(when=when))
     if "-pre-install-hook" in reasons:  # the script of another node's hook has met the closed port: see the next test
-        code, reasons = ended(await scene.deploy())
+        code, reasons = read_outcome(await testbed.deploy())
     assert code == 0, reasons
 
 
 @pytest.mark.parametrize("resource", ["secrets", repeated("configmaps")])
-async def test_next_run_repairs_a_hook_that_met_an_outage(scene: Scene, resource: str) -> None:
+async def test_next_run_repairs_a_hook_that_met_an_outage(testbed: FaultTestbed, resource: str) -> None:
     """Bevel's hook Jobs do not repeat a request, and fail at their first restart (backoffLimit: 1)."""
-    server = scene.servers["east"]
+    server = testbed.servers["east"]
 
     def refuse_scripts(request: Any) -> Any:
         is_ours = request.headers.get("Authorization") == f"Bearer {server.admin.token}"
         if is_ours or request.method != "POST" or not request.path.endswith(resource):
             return None
-        return answer(503, "ServiceUnavailable", "the server is restarting")
+        return make_error_response(503, "ServiceUnavailable", "the server is restarting")
 
     def when(event: Any) -> None:
         if event.type == "step-started" and event.release == "member-supplychain-1":
             server.faults.append(refuse_scripts)
 
-    code, reasons = ended(await scene.deploy(when=when))
+    code, reasons = read_outcome(await testbed.deploy(when=when))
     assert (code, "-pre-install-hook" in reasons) == (1, True), reasons
     server.faults.remove(refuse_scripts)
-    code, reasons = ended(await scene.deploy())
+    code, reasons = read_outcome(await testbed.deploy())
     assert code == 0, reasons
 
 
 @two_clusters
 @fault("one cluster down from the start", "exit code 3 names it; nothing is changed anywhere")
-async def test_unreachable_cluster_at_the_start_prevents_all_changes(scene: Scene) -> None:
-    await scene.servers["west"].stop()
-    before = scene.writes("east")
-    code, reasons = ended(await scene.deploy())
+async def test_unreachable_cluster_at_the_start_prevents_all_changes(testbed: FaultTestbed) -> None:
+    await testbed.servers["west"].stop()
+    before = testbed.writes("east")
+    code, reasons = read_outcome(await testbed.deploy())
     assert code == 3
     assert "bevel-west" in reasons
-    assert scene.writes("east") == before
+    assert testbed.writes("east") == before
 
 
 @pytest.mark.repeated
 @two_clusters
 @fault("one cluster dying half-way", "the others go on as far as their needs allow; the next start finishes")
-async def test_failed_cluster_does_not_stop_the_other(scene: Scene, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_failed_cluster_does_not_stop_the_other(testbed: FaultTestbed, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(silence, "OUTAGE_TIMEOUT", 3.0)  # it is not worth more of a test's time
-    west = scene.servers["west"]
+    west = testbed.servers["west"]
 
     def when(event: Any) -> Awaitable[None] | None:
         return west.stop() if event.type == "step-finished" and event.step == "west/gateway" else None
 
-    events = await scene.deploy(when=when)
+    events = await testbed.deploy(when=when)
     done = {e.step for e in events if e.type == "step-finished" and e.outcome in {"ok", "unchanged"}}
     assert {"east/supplychain-bes/member-supplychain-1", "east/check"} <= done
     assert "west/carrier-bes/genesis" not in done
-    assert ended(events)[0] == 1
+    assert read_outcome(events)[0] == 1
     await west.start()
     # This process could not give back its Lease there, and still lives: time would have to pass.
-    async with await scene.client("west") as client:
+    async with await testbed.client("west") as client:
         await client.delete(
-            ObjectRef("coordination.k8s.io/v1", "Lease", f"bevel-tui-{scene.network.name}", "bevel-tui")
+            ObjectRef("coordination.k8s.io/v1", "Lease", f"bevel-tui-{testbed.network.name}", "bevel-tui")
         )
-    assert ended(await scene.deploy())[0] == 0
+    assert read_outcome(await testbed.deploy())[0] == 0
 
 
 @two_clusters
 @fault(
     "DNS server dead", "the gate waits, names the servers that do not answer, and ends at the budget with exit code 4"
 )
-async def test_silent_name_server_ends_the_run_at_its_timeout(scene: Scene) -> None:
-    await scene.names.stop()
+async def test_silent_name_server_ends_the_run_at_its_timeout(testbed: FaultTestbed) -> None:
+    await testbed.names.stop()
     cancel = Cancellation()
     servers: list[str] = []
 
@@ -285,8 +287,8 @@ async def test_silent_name_server_ends_the_run_at_its_timeout(scene: Scene) -> N
             servers.extend(event.servers.values())
             cancel.expire()  # as the budget of the run does when it is spent
 
-    events = await scene.deploy(when=when, cancel=cancel)
-    assert ended(events)[0] == 4
+    events = await testbed.deploy(when=when, cancel=cancel)
+    assert read_outcome(events)[0] == 4
     assert servers
     assert not any(state == "ok" for state in servers)
 
@@ -294,48 +296,52 @@ async def test_silent_name_server_ends_the_run_at_its_timeout(scene: Scene) -> N
 @fault(
     "chart repository gone half-way", "one that is away from the start is named with exit code 2; nothing is changed"
 )
-async def test_an_unreachable_chart_repository_changes_nothing(scene: Scene) -> None:
-    before = scene.writes("east")
-    code, reasons = ended(await scene.deploy(charts="http://127.0.0.1:1/charts"))
+async def test_an_unreachable_chart_repository_changes_nothing(testbed: FaultTestbed) -> None:
+    before = testbed.writes("east")
+    code, reasons = read_outcome(await testbed.deploy(charts="http://127.0.0.1:1/charts"))
     assert code == 2
     assert "127.0.0.1:1" in reasons
-    assert scene.writes("east") == before
+    assert testbed.writes("east") == before
 
 
 @one_node
 @fault("webhook down", "the refusal is quoted with the name of the webhook")
-async def test_a_webhook_without_endpoints_is_quoted(scene: Scene) -> None:
+async def test_a_webhook_without_endpoints_is_quoted(testbed: FaultTestbed) -> None:
     words = 'failed calling webhook "policy.example.test": no endpoints available for service "policy"'
-    scene.spoil(
+    testbed.intercept(
         "east",
         lambda r: (
-            answer(500, "InternalError", words) if r.method in {"POST", "PATCH"} and "/services" in r.path else None
+            make_error_response(500, "InternalError", words)
+            if r.method in {"POST", "PATCH"} and "/services" in r.path
+            else None
         ),
     )
-    code, reasons = ended(await scene.deploy())
+    code, reasons = read_outcome(await testbed.deploy())
     assert code == 1
     assert "policy.example.test" in reasons
 
 
 @pytest.mark.repeated
 @fault("full etcd", "the refusal is quoted; once there is room the next start finishes")
-async def test_next_run_completes_after_etcd_had_no_space(scene: Scene) -> None:
+async def test_next_run_completes_after_etcd_had_no_space(testbed: FaultTestbed) -> None:
     full = True
 
     def refuse(request: Any) -> Any:
         wanted = full and request.method in {"POST", "PUT", "PATCH"} and "statefulsets" in request.path
-        return answer(500, "InternalError", "etcdserver: mvcc: database space exceeded") if wanted else None
+        return (
+            make_error_response(500, "InternalError", "etcdserver: mvcc: database space exceeded") if wanted else None
+        )
 
-    scene.spoil("east", refuse)
-    code, reasons = ended(await scene.deploy())
+    testbed.intercept("east", refuse)
+    code, reasons = read_outcome(await testbed.deploy())
     assert code == 1
     assert "database space exceeded" in reasons
     full = False
-    assert ended(await scene.deploy())[0] == 0
+    assert read_outcome(await testbed.deploy())[0] == 0
 
 
-async def occupy(scene: Scene, *objects: dict[str, Any]) -> None:
-    async with await scene.client("east") as client:
+async def occupy(testbed: FaultTestbed, *objects: dict[str, Any]) -> None:
+    async with await testbed.client("east") as client:
         for obj in objects:
             await client.create(obj)
 
@@ -350,40 +356,40 @@ NAMESPACE = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "supp
 
 
 @fault("ResourceQuota", "the quota is named before the first change")
-async def test_a_quota_without_pods_refuses_the_deployment(scene: Scene) -> None:
+async def test_a_quota_without_pods_refuses_the_deployment(testbed: FaultTestbed) -> None:
     quota = {
         "apiVersion": "v1",
         "kind": "ResourceQuota",
         "metadata": {"name": "tight", "namespace": "supplychain-bes"},
         "spec": {"hard": {"pods": "0"}},
     }
-    await occupy(scene, NAMESPACE, quota)
-    events = await scene.deploy()
-    code, reasons = ended(events)
+    await occupy(testbed, NAMESPACE, quota)
+    events = await testbed.deploy()
+    code, reasons = read_outcome(events)
     assert code == 1
     assert "tight" in reasons and "QUOTA" in reasons
     assert not any(event.type == "release-applied" for event in events)
 
 
 @fault("LimitRange", "the range is named and the wait ends early")
-async def test_a_limit_range_that_refuses_the_pods_is_quoted(scene: Scene) -> None:
+async def test_a_limit_range_that_refuses_the_pods_is_quoted(testbed: FaultTestbed) -> None:
     limits = {
         "apiVersion": "v1",
         "kind": "LimitRange",
         "metadata": {"name": "small", "namespace": "supplychain-bes"},
         "spec": {"limits": [{"type": "Pod", "min": {"memory": "64Gi"}}]},
     }
-    await occupy(scene, NAMESPACE, limits)
-    probe = scene.network.probe.model_copy(update={"admission": False})  # or the run would not begin
-    events = await scene.deploy(network=scene.network.model_copy(update={"probe": probe}))
-    code, reasons = ended(events)
+    await occupy(testbed, NAMESPACE, limits)
+    probe = testbed.network.probe.model_copy(update={"admission": False})  # or the run would not begin
+    events = await testbed.deploy(network=testbed.network.model_copy(update={"probe": probe}))
+    code, reasons = read_outcome(events)
     assert code == 1
     assert "a LimitRange in namespace supplychain-bes" in reasons
     assert events[-1].duration < budget(events)
 
 
 @pytest.mark.repeated
-async def test_a_deployment_waits_for_the_removal_of_the_last_network(scene: Scene) -> None:
+async def test_a_deployment_waits_for_the_removal_of_the_last_network(testbed: FaultTestbed) -> None:
     """`destroy` returns while Kubernetes still deletes the namespace with the inventory."""
     home = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "bevel-tui"}}
     last = {
@@ -391,8 +397,8 @@ async def test_a_deployment_waits_for_the_removal_of_the_last_network(scene: Sce
         "kind": "ConfigMap",
         "metadata": {"name": "last", "namespace": "bevel-tui", "finalizers": ["example.test/slow"]},
     }
-    await occupy(scene, home, last)
-    async with await scene.client("east") as client:
+    await occupy(testbed, home, last)
+    async with await testbed.client("east") as client:
         await client.delete(ObjectRef("v1", "Namespace", "bevel-tui"))
 
         async def finish() -> None:
@@ -400,22 +406,22 @@ async def test_a_deployment_waits_for_the_removal_of_the_last_network(scene: Sce
             await client.patch(ObjectRef("v1", "ConfigMap", "last", "bevel-tui"), {"metadata": {"finalizers": None}})
 
         finishing = asyncio.create_task(finish())
-        code, reasons = ended(await scene.deploy())
+        code, reasons = read_outcome(await testbed.deploy())
         await finishing
     assert code == 0, reasons
 
 
 @fault("namespace stuck Terminating", "it is named with what holds it")
-async def test_a_namespace_that_is_stuck_terminating_is_named(scene: Scene) -> None:
+async def test_a_namespace_that_is_stuck_terminating_is_named(testbed: FaultTestbed) -> None:
     stuck = {
         "apiVersion": "v1",
         "kind": "ConfigMap",
         "metadata": {"name": "stuck", "namespace": "supplychain-bes", "finalizers": ["example.test/never"]},
     }
-    await occupy(scene, NAMESPACE, stuck)
-    async with await scene.client("east") as client:
+    await occupy(testbed, NAMESPACE, stuck)
+    async with await testbed.client("east") as client:
         await client.delete(ObjectRef("v1", "Namespace", "supplychain-bes"))
-    code, reasons = ended(await scene.deploy())
+    code, reasons = read_outcome(await testbed.deploy())
     assert code == 1
     assert "Namespace supplychain-bes is being deleted" in reasons
     assert "example.test/never" in reasons

@@ -6,10 +6,10 @@ import pytest
 
 from bevel_tui.records.errors import ExitCode
 from bevel_tui.sandbox.faults.catalogue import BY_NAME
-from tests.faults.first_runs import require_proper_ending, start_clusters
+from tests.faults.first_runs import assert_failure_is_reported, start_clusters
 from tests.marks import repeat_except
 from tests.remedies.cases import CASES
-from tests.virtual import play
+from tests.virtual import run_in_virtual_time
 
 #: One fault for each place at which a run can stop. Most of the others only differ in their message.
 ALWAYS = (
@@ -35,8 +35,8 @@ def test_first_deployment_ends_properly(tmp_path, fault):
         async with start_clusters(tmp_path, network, fault) as user:
             return await user.deploy(f"--yes --timeout {seconds}")
 
-    run = play(deploy())
+    run = run_in_virtual_time(deploy())
     if exit_code == ExitCode.OK:
         assert run.code == ExitCode.OK, run.output
     else:
-        require_proper_ending(run, exit_code)
+        assert_failure_is_reported(run, exit_code)

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.faults.grounds import simulated
-from tests.faults.soak import TINY, side_by_side
+from tests.faults.grounds import start_simulated_clusters
+from tests.faults.soak import TINY, run_seeds_in_parallel
 
 pytestmark = [
     pytest.mark.sandbox,
@@ -22,7 +22,7 @@ pytestmark = [
 
 @pytest.mark.repeated
 def test_next_run_completes_after_a_random_interruption(tmp_path: Path) -> None:
-    with simulated(TINY, 100.0, tmp_path) as ground:
-        seeds = side_by_side([ground], range(2), tmp_path / "seeds")
+    with start_simulated_clusters(TINY, 100.0, tmp_path) as ground:
+        seeds = run_seeds_in_parallel([ground], range(2), tmp_path / "seeds")
     assert [f"seed {seed.seed}: {problem}" for seed in seeds for problem in seed.problems] == []
     assert sum(seed.broken.total() for seed in seeds) >= 2

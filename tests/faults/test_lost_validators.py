@@ -14,9 +14,9 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.network.model import Network
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.workloads.jobs import is_ready
-from tests.deployed import Deployed, with_deployed_copy
-from tests.faults.besu_scenarios import blocks, delete_namespaces
-from tests.faults.scene import Scene, ended
+from tests.deployed import DeployedNetwork, with_deployed_copy
+from tests.faults.besu_scenarios import delete_namespaces, read_blocks
+from tests.faults.scene import FaultTestbed, read_outcome
 from tests.sandbox.older_volumes import find_nodes, scale
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
@@ -24,12 +24,12 @@ pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
 SMALL = str(Path(__file__).parent / "small.yaml")
 
 
-async def restore_east_without_volumes(scene: Scene, *, new_address: bool = False) -> int:
+async def restore_east_without_volumes(testbed: FaultTestbed, *, new_address: bool = False) -> int:
     """Empty cluster east when the ledger has some blocks, and restore only the keys. Return the height of the ledger."""
-    while min(height for height, _ in blocks(scene, "west").values()) < 5:
+    while min(height for height, _ in read_blocks(testbed, "west").values()) < 5:
         await asyncio.sleep(0.2)
-    backups = await api.take_backup(scene.network, kubeconfig=scene.kubeconfig)
-    async with await scene.client("east") as client:
+    backups = await api.take_backup(testbed.network, kubeconfig=testbed.kubeconfig)
+    async with await testbed.client("east") as client:
         spaces = [one["metadata"]["name"] for one in await client.list("v1", "Namespace")]
         own = [name for name in spaces if name == "bevel-tui" or name.endswith(("-bes", "-quo"))]
         await delete_namespaces(client, *own, *(["ambassador"] if new_address else []))
@@ -41,14 +41,14 @@ async def restore_east_without_volumes(scene: Scene, *, new_address: bool = Fals
                 if service and (service.get("status") or {}).get("loadBalancer"):
                     break
     (backup,) = [one for one in backups if one.cluster == "east"]
-    await api.restore_backup(backup, scene.network.cluster("east").context, kubeconfig=scene.kubeconfig)
-    return max(height for height, _ in blocks(scene, "west").values())
+    await api.restore_backup(backup, testbed.network.cluster("east").context, kubeconfig=testbed.kubeconfig)
+    return max(height for height, _ in read_blocks(testbed, "west").values())
 
 
-async def isolate_member(scene: Scene) -> None:
+async def isolate_member(testbed: FaultTestbed) -> None:
     """Start the member again while the validators' names have no record, so that it never dials them."""
-    scene.world.names.remove("*.east.example.test", "A")
-    west = scene.world.sites[scene.network.cluster("west").context]
+    testbed.world.names.remove("*.east.example.test", "A")
+    west = testbed.world.sites[testbed.network.cluster("west").context]
     member = ("Pod", "carrier-bes", "besu-node-member-carrier-1-0")
     former_uid = west.view.get(*member)["metadata"]["uid"]
 
@@ -72,83 +72,83 @@ def shorten_retries(network: Network) -> Network:
 
 
 @pytest.mark.repeated
-@pytest.mark.parametrize("scene", ["besu-two-clusters", "quorum-two-clusters"], indirect=True)
-async def test_restored_validators_take_the_ledger_of_the_others(scene: Scene) -> None:
-    assert ended(await scene.deploy())[0] == 0
-    ((_, first),) = blocks(scene, "west").values()
-    height = await restore_east_without_volumes(scene)
-    events = await scene.deploy()
-    assert ended(events)[0] == 0, ended(events)
-    now = blocks(scene, "east", "west").values()
+@pytest.mark.parametrize("testbed", ["besu-two-clusters", "quorum-two-clusters"], indirect=True)
+async def test_restored_validators_take_the_ledger_of_the_others(testbed: FaultTestbed) -> None:
+    assert read_outcome(await testbed.deploy())[0] == 0
+    ((_, first),) = read_blocks(testbed, "west").values()
+    height = await restore_east_without_volumes(testbed)
+    events = await testbed.deploy()
+    assert read_outcome(events)[0] == 0, read_outcome(events)
+    now = read_blocks(testbed, "east", "west").values()
     assert {block for _, block in now} == {first}
     assert min(number for number, _ in now) >= height
 
 
 @pytest.mark.repeated
 @with_deployed_copy("besu-two-clusters")
-async def test_validators_wait_until_the_others_reach_them(deployed: Deployed) -> None:
-    scene = Scene(deployed.network, deployed.sandbox)
-    ((_, first),) = blocks(scene, "west").values()
-    await restore_east_without_volumes(scene, new_address=True)
-    await isolate_member(scene)
-    events = await scene.deploy(network=shorten_retries(scene.network))
-    code, reasons = ended(events)
+async def test_validators_wait_until_the_others_reach_them(deployed: DeployedNetwork) -> None:
+    testbed = FaultTestbed(deployed.network, deployed.sandbox)
+    ((_, first),) = read_blocks(testbed, "west").values()
+    await restore_east_without_volumes(testbed, new_address=True)
+    await isolate_member(testbed)
+    events = await testbed.deploy(network=shorten_retries(testbed.network))
+    code, reasons = read_outcome(events)
     assert (code, list_awaited_validators(events)) == (1, {"validator-1", "validator-2"})
     assert "received no blocks from the nodes that have the ledger" in reasons
-    assert {height for height, _ in blocks(scene, "east").values()} == {0}
+    assert {height for height, _ in read_blocks(testbed, "east").values()} == {0}
 
     command = re.search(r"kubectl --context (\S+) -n (\S+) delete pod (\S+)$", str(events[-1].remedy))
     assert command, events[-1]
     assert "--allow-destructive" not in str(events[-1].remedy)
-    async with await KubeClient.connect(command[1], scene.kubeconfig) as client:
+    async with await KubeClient.connect(command[1], testbed.kubeconfig) as client:
         await client.delete(ObjectRef("v1", "Pod", command[3], command[2]))
-    await scene.world.clock.sleep(60)
-    assert ended(await scene.deploy())[0] == 0
-    assert {block for _, block in blocks(scene, "east", "west").values()} == {first}
+    await testbed.world.clock.sleep(60)
+    assert read_outcome(await testbed.deploy())[0] == 0
+    assert {block for _, block in read_blocks(testbed, "east", "west").values()} == {first}
 
 
 @pytest.mark.repeated
 @with_deployed_copy("besu-two-clusters")
-async def test_a_new_ledger_begins_if_the_user_allows_it(deployed: Deployed) -> None:
-    scene = Scene(deployed.network, deployed.sandbox)
-    ((_, first),) = blocks(scene, "west").values()
-    await restore_east_without_volumes(scene, new_address=True)
-    await isolate_member(scene)
-    events = await scene.deploy(allow_destructive=("genesis",), check=False)
-    assert (ended(events)[0], list_awaited_validators(events)) == (0, set())
-    await scene.world.clock.sleep(30)
-    assert all(height > 0 and block != first for height, block in blocks(scene, "east").values())
-    assert {block for _, block in blocks(scene, "west").values()} == {first}
+async def test_a_new_ledger_begins_if_the_user_allows_it(deployed: DeployedNetwork) -> None:
+    testbed = FaultTestbed(deployed.network, deployed.sandbox)
+    ((_, first),) = read_blocks(testbed, "west").values()
+    await restore_east_without_volumes(testbed, new_address=True)
+    await isolate_member(testbed)
+    events = await testbed.deploy(allow_destructive=("genesis",), check=False)
+    assert (read_outcome(events)[0], list_awaited_validators(events)) == (0, set())
+    await testbed.world.clock.sleep(30)
+    assert all(height > 0 and block != first for height, block in read_blocks(testbed, "east").values())
+    assert {block for _, block in read_blocks(testbed, "west").values()} == {first}
 
 
 @with_deployed_copy(SMALL)
-async def test_a_single_validator_without_its_volume_is_refused(deployed: Deployed) -> None:
-    scene = Scene(deployed.network, deployed.sandbox)
-    await restore_east_without_volumes(scene)
-    before = scene.writes("east")
-    events = await scene.deploy()
-    code, reasons = ended(events)
+async def test_a_single_validator_without_its_volume_is_refused(deployed: DeployedNetwork) -> None:
+    testbed = FaultTestbed(deployed.network, deployed.sandbox)
+    await restore_east_without_volumes(testbed)
+    before = testbed.writes("east")
+    events = await testbed.deploy()
+    code, reasons = read_outcome(events)
     assert (code, events[-1].code) == (2, "destructive-change")
     assert "alpha/validator-1 would start the ledger from block 0" in reasons
-    assert scene.writes("east") == before
-    snapshot = await api.snapshot([scene.network], kubeconfig=scene.kubeconfig)
+    assert testbed.writes("east") == before
+    snapshot = await api.snapshot([testbed.network], kubeconfig=testbed.kubeconfig)
     (refusal,) = (result for result in snapshot.checks if result.id == "ledger-organizations")
     assert refusal.evidence[0] in reasons, "`status` and `diagnose` say the same"
     # The member keeps the old chain until its volume is replaced, so the final checks would report a fork.
-    assert ended(await scene.deploy(allow_destructive=("genesis",), check=False))[0] == 0
+    assert read_outcome(await testbed.deploy(allow_destructive=("genesis",), check=False))[0] == 0
 
-    (member,) = find_nodes(scene.world, "member")
-    await scale(scene.world, [member], 0)
+    (member,) = find_nodes(testbed.world, "member")
+    await scale(testbed.world, [member], 0)
     await member.site.client.delete(ObjectRef("v1", "PersistentVolumeClaim", f"data-{member.name}-0", member.namespace))
-    await scene.world.clock.sleep(30)
-    assert ended(await scene.deploy())[0] == 0
+    await testbed.world.clock.sleep(30)
+    assert read_outcome(await testbed.deploy())[0] == 0
 
 
 @pytest.mark.repeated
 @with_deployed_copy("besu-two-clusters")
-async def test_one_replaced_validator_waits_for_nobody(deployed: Deployed) -> None:
-    scene = Scene(deployed.network, deployed.sandbox)
-    async with await scene.client("east") as client:
+async def test_one_replaced_validator_waits_for_nobody(deployed: DeployedNetwork) -> None:
+    testbed = FaultTestbed(deployed.network, deployed.sandbox)
+    async with await testbed.client("east") as client:
         space = "supplychain-bes"
         node = "besu-node-validator-1"
         await client.delete(ObjectRef("apps/v1", "StatefulSet", node, space))
@@ -156,18 +156,18 @@ async def test_one_replaced_validator_waits_for_nobody(deployed: Deployed) -> No
         await client.delete(ObjectRef("v1", "Secret", "sh.helm.release.v1.validator-1.v1", space))
         while await client.get(ObjectRef("v1", "PersistentVolumeClaim", f"data-{node}-0", space)):
             await asyncio.sleep(0.1)
-    events = await scene.deploy()
-    assert (ended(events)[0], list_awaited_validators(events)) == (0, set())
+    events = await testbed.deploy()
+    assert (read_outcome(events)[0], list_awaited_validators(events)) == (0, set())
 
 
 @pytest.mark.repeated
 @with_deployed_copy("besu-two-clusters")
-async def test_a_holder_without_a_route_is_read_through_a_port_forward(deployed: Deployed) -> None:
-    scene = Scene(deployed.network, deployed.sandbox)
-    await restore_east_without_volumes(scene)
-    async with await scene.client("west") as client:
+async def test_a_holder_without_a_route_is_read_through_a_port_forward(deployed: DeployedNetwork) -> None:
+    testbed = FaultTestbed(deployed.network, deployed.sandbox)
+    await restore_east_without_volumes(testbed)
+    async with await testbed.client("west") as client:
         route = "besu-node-member-carrier-1-json-rpc"
         await client.delete(ObjectRef("getambassador.io/v3alpha1", "Mapping", route, "carrier-bes"))
-    ((_, first),) = blocks(scene, "west").values()
-    assert ended(await scene.deploy())[0] == 0
-    assert {block for _, block in blocks(scene, "east", "west").values()} == {first}
+    ((_, first),) = read_blocks(testbed, "west").values()
+    assert read_outcome(await testbed.deploy())[0] == 0
+    assert {block for _, block in read_blocks(testbed, "east", "west").values()} == {first}

@@ -17,7 +17,7 @@ from bevel_tui.sandbox.ledgers.fabric.blocks import PEER_PORT, running_nodes
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.ledgers.fabric.replication import read_copy
 from tests.deployed import with_deployed_copy
-from tests.faults.disaster import Disaster
+from tests.faults.disaster import DisasterTestbed
 from tests.sandbox.older_volumes import find_nodes, restart_from, scale, write_blocks
 
 pytestmark = pytest.mark.timeout(400)
@@ -26,7 +26,7 @@ PRESET = Path(__file__).with_name("private_data.yaml")
 REWRITE = "The transactions remain valid, but their private values must be written again."
 
 
-class PrivateScene(Disaster):
+class PrivateScene(DisasterTestbed):
     @property
     def channel(self):
         return self.world.ledger(Ledgers).channels["orders"]
@@ -71,40 +71,40 @@ def list_notices(events, *codes):
 
 @with_deployed_copy(str(PRESET))
 async def test_a_simulated_peer_waits_a_minute_for_data_that_nobody_has(deployed, tmp_path):
-    scene = PrivateScene(deployed, tmp_path)
-    peer = scene.find_volume()
+    testbed = PrivateScene(deployed, tmp_path)
+    peer = testbed.find_volume()
     archive = peer.save()
-    scene.write("prices", 5)
-    first_lost = scene.channel.height
-    scene.write("costs", 5)
-    await restart_from(scene.world, [peer], [archive])
-    before = scene.read_height()
-    await scene.world.clock.sleep(60)
-    assert first_lost <= before == scene.read_height() - 1 < scene.channel.height - 2
+    testbed.write("prices", 5)
+    first_lost = testbed.channel.height
+    testbed.write("costs", 5)
+    await restart_from(testbed.world, [peer], [archive])
+    before = testbed.read_height()
+    await testbed.world.clock.sleep(60)
+    assert first_lost <= before == testbed.read_height() - 1 < testbed.channel.height - 2
 
 
 @with_deployed_copy(str(PRESET))
 async def test_diagnose_names_a_peer_that_waits_for_private_data(deployed, tmp_path):
-    scene = PrivateScene(deployed, tmp_path)
-    peer = scene.find_volume()
+    testbed = PrivateScene(deployed, tmp_path)
+    peer = testbed.find_volume()
     archive = peer.save()
-    scene.write("costs", 30)
-    await restart_from(scene.world, [peer], [archive])
+    testbed.write("costs", 30)
+    await restart_from(testbed.world, [peer], [archive])
     # The sandbox's clock runs so fast that the peer would get past a block during the snapshot.
-    settings = scene.world.ledger(Ledgers).settings
-    uid = scene.find_peer("mill")[1]
+    settings = testbed.world.ledger(Ledgers).settings
+    uid = testbed.find_peer("mill")[1]
     settings[uid] = {**settings[uid], WAIT_VARIABLE: "1h"}
     message = "Failed fetching private data from remote peers for dig2src:[map[]], err: Empty membership channel=orders"
     line = format_fabric_line(1, "gossip.privdata", "populateFromRemotePeers", message).replace("INFO", "WARN")
-    scene.servers["east"].logs.append(peer.namespace, f"{peer.name}-0", "peer0", line)
+    testbed.servers["east"].logs.append(peer.namespace, f"{peer.name}-0", "peer0", line)
 
-    snapshot = await api.snapshot([scene.network], kubeconfig=scene.kubeconfig, probe=True)
+    snapshot = await api.snapshot([testbed.network], kubeconfig=testbed.kubeconfig, probe=True)
 
     assert (
         diagnose(snapshot)
         .roots[0]
         .cause.startswith(
-            f"Node mill/peer0 is at block {scene.read_height() - 1} of {scene.channel.height - 1} on channel orders, because "
+            f"Node mill/peer0 is at block {testbed.read_height() - 1} of {testbed.channel.height - 1} on channel orders, because "
             "it waits at each block for private data that it cannot get from any other peer."
         )
     )
@@ -112,17 +112,17 @@ async def test_diagnose_names_a_peer_that_waits_for_private_data(deployed, tmp_p
 
 @with_deployed_copy(str(PRESET))
 async def test_a_restored_peer_fetches_shared_data_from_behind_lost_data_and_names_the_loss(deployed, tmp_path):
-    scene = PrivateScene(deployed, tmp_path)
-    scene.write("costs", 3)
-    last_saved = scene.channel.height - 1
-    nightly = await scene.back_up("nightly", "east")
-    scene.write("prices", 5)
-    lost = scene.write("costs", 60)
-    survivor = scene.find_peer("bakery")
-    await scene.lose("east")
-    await scene.restore(*nightly["east"])
+    testbed = PrivateScene(deployed, tmp_path)
+    testbed.write("costs", 3)
+    last_saved = testbed.channel.height - 1
+    nightly = await testbed.back_up("nightly", "east")
+    testbed.write("prices", 5)
+    lost = testbed.write("costs", 60)
+    survivor = testbed.find_peer("bakery")
+    await testbed.lose("east")
+    await testbed.restore(*nightly["east"])
 
-    events = await scene.recover()
+    events = await testbed.recover()
 
     costs = "collection costs of chaincode bread on channel orders"
     assert list_notices(events, "private-data-at-stake")[0] == (
@@ -131,65 +131,65 @@ async def test_a_restored_peer_fetches_shared_data_from_behind_lost_data_and_nam
     assert list_notices(events, "private-data-lost", "private-data-pending", "catch-up-unfinished") == [
         f"No peer has the private data of {lost} in {costs}. {REWRITE}"
     ]
-    assert (scene.read_wait(), scene.read_height()) == (None, scene.channel.height)
-    peers = [scene.find_peer("mill"), survivor]
-    assert not [event for event in await scene.recover() if event.type == "notice" and event.level == "warning"]
-    assert [scene.find_peer("mill"), scene.find_peer("bakery")] == peers
+    assert (testbed.read_wait(), testbed.read_height()) == (None, testbed.channel.height)
+    peers = [testbed.find_peer("mill"), survivor]
+    assert not [event for event in await testbed.recover() if event.type == "notice" and event.level == "warning"]
+    assert [testbed.find_peer("mill"), testbed.find_peer("bakery")] == peers
 
 
 @with_deployed_copy(str(PRESET))
 async def test_the_next_deployment_finishes_an_interrupted_catch_up(deployed, tmp_path):
-    scene = PrivateScene(deployed, tmp_path)
-    scene.write("prices", 3)
-    lost = scene.write("_implicit_org_millMSP", 20)
-    await scene.lose_volume()
+    testbed = PrivateScene(deployed, tmp_path)
+    testbed.write("prices", 3)
+    lost = testbed.write("_implicit_org_millMSP", 20)
+    await testbed.lose_volume()
     cancel = Cancellation()
 
     def stop_after_the_join(event):
         if event.type == "step-finished" and event.step.endswith("mill-net/peer0-orders"):
             cancel.stopping.set()
 
-    assert (await scene.deploy(when=stop_after_the_join, cancel=cancel))[-1].exit_code != 0
-    assert scene.read_wait() == "0s"
-    events = await scene.recover()
+    assert (await testbed.deploy(when=stop_after_the_join, cancel=cancel))[-1].exit_code != 0
+    assert testbed.read_wait() == "0s"
+    events = await testbed.recover()
 
     assert list_notices(events, "private-data-lost", "manual-change-stays") == [
         f"No peer has the private data of {lost} in the implicit collection of mill on channel orders. {REWRITE}"
     ]
-    assert scene.read_wait() is None
+    assert testbed.read_wait() is None
 
 
 @pytest.mark.repeated
 @with_deployed_copy(str(PRESET))
 async def test_a_new_peer_gets_all_data_from_its_sibling(deployed, tmp_path):
-    scene = PrivateScene(deployed, tmp_path)
-    scene.write("costs", 20)
-    sibling = scene.find_peer("mill")
+    testbed = PrivateScene(deployed, tmp_path)
+    testbed.write("costs", 20)
+    sibling = testbed.find_peer("mill")
     document = yaml.safe_load(PRESET.read_text())
     document["organizations"][1]["fabric"]["peers"] = 2
-    scene.network = parse(yaml.safe_dump(document))
+    testbed.network = parse(yaml.safe_dump(document))
 
-    events = await scene.recover()
+    events = await testbed.recover()
 
     assert list_notices(events, "private-data-at-stake", "private-data-lost", "private-data-complete") == [
         "mill/peer1 has the private data of all blocks that were checked."
     ]
-    assert sibling[0] in running_nodes(scene.world, PEER_PORT)
-    assert running_nodes(scene.world, PEER_PORT)[sibling[0]].pod["metadata"]["uid"] == sibling[1]
+    assert sibling[0] in running_nodes(testbed.world, PEER_PORT)
+    assert running_nodes(testbed.world, PEER_PORT)[sibling[0]].pod["metadata"]["uid"] == sibling[1]
 
 
 @pytest.mark.repeated
 @with_deployed_copy(str(PRESET))
 async def test_the_presets_own_wait_is_kept_and_the_loss_is_still_named(deployed, tmp_path):
-    scene = PrivateScene(deployed, tmp_path)
+    testbed = PrivateScene(deployed, tmp_path)
     document = yaml.safe_load(PRESET.read_text()) | {"pods": {"roles": {"peer": {"env": {WAIT_VARIABLE: "1s"}}}}}
-    scene.network = parse(yaml.safe_dump(document))
-    await scene.recover()
-    scene.write("costs", 12)
-    await scene.lose_volume()
-    peer = scene.find_peer("mill")
+    testbed.network = parse(yaml.safe_dump(document))
+    await testbed.recover()
+    testbed.write("costs", 12)
+    await testbed.lose_volume()
+    peer = testbed.find_peer("mill")
 
-    events = await scene.recover()
+    events = await testbed.recover()
 
     assert len(list_notices(events, "private-data-lost")) == 1
-    assert (scene.read_wait(), scene.find_peer("mill")) == ("1s", peer)
+    assert (testbed.read_wait(), testbed.find_peer("mill")) == ("1s", peer)

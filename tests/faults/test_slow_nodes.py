@@ -14,8 +14,8 @@ from bevel_tui.sandbox.ledgers.common.download_speed import DownloadSpeed
 from bevel_tui.sandbox.ledgers.fabric.slow_nodes import IndexRebuilds
 from bevel_tui.tasks import run_tasks
 from tests.deployed import SPEED, with_deployed_copy
-from tests.faults.besu_scenarios import blocks
-from tests.faults.disaster import Disaster
+from tests.faults.besu_scenarios import read_blocks
+from tests.faults.disaster import DisasterTestbed
 from tests.sandbox.older_volumes import write_blocks
 
 pytestmark = pytest.mark.timeout(900)
@@ -26,12 +26,12 @@ THREE = str(Path(__file__).with_name("three_organizations.yaml"))
 SHORT_LIMITS = {"timeout": IdleTimeout(80.0), "budgets": {"release": 60.0, "check": 60.0}}
 
 
-def limit_downloads(scene, blocks_per_second):
-    scene.world.ledger(DownloadSpeed).blocks_per_second = blocks_per_second / SPEED
+def limit_downloads(testbed, blocks_per_second):
+    testbed.world.ledger(DownloadSpeed).blocks_per_second = blocks_per_second / SPEED
 
 
-def slow_down_index(scene, seconds, *namespaces):
-    scene.world.ledgers[IndexRebuilds] = IndexRebuilds(set(namespaces), seconds=seconds * SPEED)
+def slow_down_index(testbed, seconds, *namespaces):
+    testbed.world.ledgers[IndexRebuilds] = IndexRebuilds(set(namespaces), seconds=seconds * SPEED)
 
 
 def list_progress(events, activity="catching-up"):
@@ -60,28 +60,28 @@ def render(events):
     return output.getvalue()
 
 
-async def keep_writing(scene, seconds):
+async def keep_writing(testbed, seconds):
     while True:
         await asyncio.sleep(seconds)
-        write_blocks(scene.world, 1)
+        write_blocks(testbed.world, 1)
 
 
-async def restore_old_backup(scene, count, *clusters):
+async def restore_old_backup(testbed, count, *clusters):
     """Restore the clusters from a backup that is `count` blocks old."""
-    nightly = await scene.back_up("nightly", *clusters)
-    write_blocks(scene.world, count)
-    await scene.lose(*clusters)
+    nightly = await testbed.back_up("nightly", *clusters)
+    write_blocks(testbed.world, count)
+    await testbed.lose(*clusters)
     for cluster in clusters:
-        await scene.restore(*nightly[cluster])
+        await testbed.restore(*nightly[cluster])
 
 
 @with_deployed_copy(SPREAD)
 async def test_recovery_outlasts_its_limits_while_nodes_progress(deployed, tmp_path):
-    scene = Disaster(deployed, tmp_path)
-    await restore_old_backup(scene, 50, "west")
-    slow_down_index(scene, 100, "bakery-net")
-    limit_downloads(scene, 0.25)
-    events = await scene.recover(**SHORT_LIMITS)
+    testbed = DisasterTestbed(deployed, tmp_path)
+    await restore_old_backup(testbed, 50, "west")
+    slow_down_index(testbed, 100, "bakery-net")
+    limit_downloads(testbed, 0.25)
+    events = await testbed.recover(**SHORT_LIMITS)
     assert (list_errors(events), list_stalls(events)) == ([], [])
     assert {node.target for node in list_progress(events, "rebuilding-index")} == {50_000}
     estimated = [node for node in list_progress(events) if node.seconds_left]
@@ -90,16 +90,16 @@ async def test_recovery_outlasts_its_limits_while_nodes_progress(deployed, tmp_p
     assert middle.seconds_left == pytest.approx((middle.target - middle.block) / 0.25, rel=0.3)
     lines = render(events).count(f"bakery/peer0 to catch up on {middle.channel}")
     assert 2 <= lines <= events[-1].duration / NODE_LINE_INTERVAL + 1
-    scene.read_channels()
+    testbed.read_channels()
 
 
 @pytest.mark.repeated
 @with_deployed_copy(SPREAD)
 async def test_timeout_of_the_user_ends_a_recovery_that_is_progressing(deployed, tmp_path):
-    scene = Disaster(deployed, tmp_path)
-    await restore_old_backup(scene, 50, "west")
-    limit_downloads(scene, 0.25)
-    events = await scene.deploy(timeout=90.0)
+    testbed = DisasterTestbed(deployed, tmp_path)
+    await restore_old_backup(testbed, 50, "west")
+    limit_downloads(testbed, 0.25)
+    events = await testbed.deploy(timeout=90.0)
     assert list_progress(events)
     assert (events[-1].outcome, round(events[-1].duration, -1)) == ("timed-out", 90)
 
@@ -107,11 +107,11 @@ async def test_timeout_of_the_user_ends_a_recovery_that_is_progressing(deployed,
 @pytest.mark.repeated
 @with_deployed_copy(SPREAD)
 async def test_peer_that_only_keeps_pace_is_named_and_not_awaited_forever(deployed, tmp_path):
-    scene = Disaster(deployed, tmp_path)
-    await restore_old_backup(scene, 20, "west")
-    limit_downloads(scene, 0.19)
-    async with run_tasks(keep_writing(scene, 4.0)):
-        events = await scene.deploy(timeout=DEFAULT_TIMEOUT)
+    testbed = DisasterTestbed(deployed, tmp_path)
+    await restore_old_backup(testbed, 20, "west")
+    limit_downloads(testbed, 0.19)
+    async with run_tasks(keep_writing(testbed, 4.0)):
+        events = await testbed.deploy(timeout=DEFAULT_TIMEOUT)
     assert events[-1].duration < 900
     assert any("bakery/peer0" in text and "is not gaining on the ledger" in text for text in list_stalls(events))
 
@@ -119,12 +119,12 @@ async def test_peer_that_only_keeps_pace_is_named_and_not_awaited_forever(deploy
 @pytest.mark.repeated
 @with_deployed_copy(THREE)
 async def test_two_of_three_clusters_recover_slowly_under_load(deployed, tmp_path):
-    scene = Disaster(deployed, tmp_path)
-    await restore_old_backup(scene, 280, "east", "north")
-    slow_down_index(scene, 200, "maker-net", "bank-net")
-    limit_downloads(scene, 0.3)
-    async with run_tasks(keep_writing(scene, 20.0)):
-        events = await scene.recover(timeout=DEFAULT_TIMEOUT)
+    testbed = DisasterTestbed(deployed, tmp_path)
+    await restore_old_backup(testbed, 280, "east", "north")
+    slow_down_index(testbed, 200, "maker-net", "bank-net")
+    limit_downloads(testbed, 0.3)
+    async with run_tasks(keep_writing(testbed, 20.0)):
+        events = await testbed.recover(timeout=DEFAULT_TIMEOUT)
     assert (list_errors(events), list_stalls(events)) == ([], [])
     assert {"maker/peer0", "bank/peer0"} <= {node.node for node in list_progress(events)}
     assert events[-1].duration > 1000
@@ -133,14 +133,14 @@ async def test_two_of_three_clusters_recover_slowly_under_load(deployed, tmp_pat
 @pytest.mark.repeated
 @with_deployed_copy(SMALL)
 async def test_besu_node_catches_up_for_longer_than_the_limits(deployed, tmp_path):
-    scene = Disaster(deployed, tmp_path)
-    nightly = await scene.back_up("nightly", "west")
+    testbed = DisasterTestbed(deployed, tmp_path)
+    nightly = await testbed.back_up("nightly", "west")
     await asyncio.sleep(300)
-    await scene.lose("west")
-    await scene.restore(*nightly["west"], volumes=False)
-    ((height, _),) = blocks(scene, "east").values()
-    limit_downloads(scene, 3 * height / 300)  # three times as fast as the chain grows
-    events = await scene.recover(**SHORT_LIMITS)
+    await testbed.lose("west")
+    await testbed.restore(*nightly["west"], volumes=False)
+    ((height, _),) = read_blocks(testbed, "east").values()
+    limit_downloads(testbed, 3 * height / 300)  # three times as fast as the chain grows
+    events = await testbed.recover(**SHORT_LIMITS)
     assert {node.node for node in list_progress(events) if node.seconds_left} == {"beta/member-beta-1"}
     assert not [event for event in events if event.type == "check-done" and event.result.code == "ledger-behind"]
     assert events[-1].duration > 100
@@ -149,8 +149,8 @@ async def test_besu_node_catches_up_for_longer_than_the_limits(deployed, tmp_pat
 @pytest.mark.repeated
 @with_deployed_copy(SPREAD)
 async def test_restart_waits_for_an_index_rebuild(deployed, tmp_path):
-    scene = Disaster(deployed, tmp_path)
-    slow_down_index(scene, 200, "bakery-net")
+    testbed = DisasterTestbed(deployed, tmp_path)
+    slow_down_index(testbed, 200, "bakery-net")
     started = asyncio.get_running_loop().time()
-    await scene.back_up("nightly", "west")
+    await testbed.back_up("nightly", "west")
     assert asyncio.get_running_loop().time() - started > 200

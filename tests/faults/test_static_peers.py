@@ -8,15 +8,15 @@ from typing import Any
 import pytest
 
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
-from tests.faults.scene import Scene, ended
+from tests.faults.scene import FaultTestbed, read_outcome
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 
 
 @pytest.mark.repeated
-@pytest.mark.parametrize("scene", ["besu-two-clusters"], indirect=True)
-async def test_peers_connect_though_records_come_late(scene: Scene) -> None:
-    troubles = scene.world.active_faults
+@pytest.mark.parametrize("testbed", ["besu-two-clusters"], indirect=True)
+async def test_peers_connect_though_records_come_late(testbed: FaultTestbed) -> None:
+    troubles = testbed.world.active_faults
     troubles.activate("late", FaultEffect("type"), "*")
 
     def create_records_late(event: Any) -> None:
@@ -24,8 +24,8 @@ async def test_peers_connect_though_records_come_late(scene: Scene) -> None:
         if event.type == "step-finished" and event.step.endswith("/genesis"):
             asyncio.get_running_loop().call_later(15, troubles.heal, "late")
 
-    events = await scene.deploy(when=create_records_late)
-    assert ended(events)[0] == 0, ended(events)
-    ledger = scene.ledger
+    events = await testbed.deploy(when=create_records_late)
+    assert read_outcome(events)[0] == 0, read_outcome(events)
+    ledger = testbed.ledger
     assert {len(ledger.peers(node)) for node in ledger.nodes()} == {5}
     assert not [e for e in events if e.type == "notice" and "could not check" in e.text.lower()]

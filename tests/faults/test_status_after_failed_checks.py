@@ -6,7 +6,7 @@ import pytest
 
 from tests.faults.first_runs import set_pod_faults, start_clusters
 from tests.sequences.shell import Shell
-from tests.virtual import play
+from tests.virtual import run_in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 
@@ -24,4 +24,4 @@ def test_status_mentions_failed_checks_until_they_pass(tmp_path):
                 results.append((run.code, status.code, advice in status.output, "No problems found." in status.output))
             return results
 
-    assert play(deploy_twice()) == [(5, 0, True, False), (0, 0, False, True)]
+    assert run_in_virtual_time(deploy_twice()) == [(5, 0, True, False), (0, 0, False, True)]

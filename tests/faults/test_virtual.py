@@ -12,7 +12,7 @@ import pytest
 from bevel_tui.network.load import load
 from tests.faults.catalogue import fault
 from tests.operations.deploy.conftest import MemoryCluster
-from tests.operations.deploy.recorded import PresetWorld, references, started, virtual
+from tests.operations.deploy.recorded import PresetHarness, make_secret_variables, rerun_deployment, run_in_loop_time
 
 #: seconds that each answer takes, and each Helm operation at such a server
 ANSWER, HELM = 2.0, 90.0
@@ -44,7 +44,7 @@ class Slow:
             yield change
 
 
-class SlowWorld(PresetWorld):
+class SlowWorld(PresetHarness):
     async def _connect(self, context: str, kubeconfig: str | None) -> Any:
         return self.slow.setdefault(context, Slow(self.clusters[context]))
 
@@ -63,12 +63,12 @@ class SlowWorld(PresetWorld):
 )
 def test_an_api_server_that_takes_two_seconds_per_request(preset: str, monkeypatch: pytest.MonkeyPatch) -> None:
     network = load(preset)
-    for name in references(network):
+    for name in make_secret_variables(network):
         monkeypatch.setenv(name, f"canary-{name}")
-    world = SlowWorld(network)
-    events = virtual(started(world))
+    harness = SlowWorld(network)
+    events = run_in_loop_time(rerun_deployment(harness))
     assert events[-1].exit_code == 0, events[-1].error  # type: ignore[union-attr]
-    assert all(slow.answers > 30 for slow in world.slow.values()), "nobody was asked"
-    quiet = len(world.writes())
-    assert virtual(started(world))[-1].exit_code == 0  # type: ignore[union-attr]
-    assert len(world.writes()) == quiet
+    assert all(slow.answers > 30 for slow in harness.slow.values()), "nobody was asked"
+    quiet = len(harness.writes())
+    assert run_in_loop_time(rerun_deployment(harness))[-1].exit_code == 0  # type: ignore[union-attr]
+    assert len(harness.writes()) == quiet

@@ -10,7 +10,7 @@ from bevel_tui.records.steps import Endpoint
 EAST: dict[str, Any] = {"name": "east", "context": "east", "domain": "east.example.com"}
 
 
-def network_of(name: str, cluster: dict[str, Any] | None = None, /, **more: Any) -> Network:
+def make_network(name: str, cluster: dict[str, Any] | None = None, /, **more: Any) -> Network:
     """A network of one cluster; `more` are further parts of the document."""
     document = {
         "apiVersion": "bevel-tui/v1",
@@ -24,6 +24,6 @@ def network_of(name: str, cluster: dict[str, Any] | None = None, /, **more: Any)
     return Network.model_validate(document | more)
 
 
-def endpoint(host: str, port: int, *, exposed: bool = True) -> Endpoint:
+def make_endpoint(host: str, port: int, *, exposed: bool = True) -> Endpoint:
     """An endpoint of which gateways read host and port only."""
     return Endpoint(f"{host}:{port}", "east", "supplychain", "r", host, port, "tcp", "tcp", "s.n:1", exposed=exposed)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.network.model import Network
-from tests.network.documents import change, network
+from tests.network.documents import build_network, with_values
 
 _NODES = {
     "besu": ({"validators": 1, "members": 0}, {"members": 1}),
@@ -28,4 +28,4 @@ def make_pair(ledger: str, gateway: str, *changes: tuple[str, object]) -> Networ
             for (cluster, name), nodes in zip(SITES.items(), _NODES[ledger], strict=True)
         ],
     }
-    return network(change(document, *changes))
+    return build_network(with_values(document, *changes))

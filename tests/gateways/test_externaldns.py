@@ -16,14 +16,14 @@ from bevel_tui.plan.chart_manifests import behaviours, manifests
 from bevel_tui.reachability.dns.external_dns import ExternalDnsFacts, evaluate, find_controllers
 from bevel_tui.records.steps import DnsStep, ReleaseStep
 from tests.gateways.external_dns import binary
-from tests.gateways.networks import endpoint, network_of
+from tests.gateways.networks import make_endpoint, make_network
 from tests.tools import binaries
 
-ENDPOINTS = [endpoint("a.east.example.com", 80)]
+ENDPOINTS = [make_endpoint("a.east.example.com", 80)]
 
 
 def network(**external_dns: Any) -> Network:
-    return network_of("ambassador", dns={"mode": "external-dns", "external_dns": {"provider": "aws", **external_dns}})
+    return make_network("ambassador", dns={"mode": "external-dns", "external_dns": {"provider": "aws", **external_dns}})
 
 
 def release(given: Network) -> ReleaseStep:
@@ -76,7 +76,7 @@ def test_plan_has_one_external_dns_per_cluster_in_its_mode() -> None:
 
 def test_a_gateway_that_was_there_is_annotated_by_the_gate() -> None:
     there = {"existing_gateway": {"namespace": "edge", "service": "gw"}}
-    given = network_of("ambassador", there, dns={"mode": "external-dns"})
+    given = make_network("ambassador", there, dns={"mode": "external-dns"})
     from bevel_tui.gateways.registry import gateway
 
     steps = gateway("ambassador").steps(given, given.clusters[0], ENDPOINTS)
@@ -97,7 +97,7 @@ def test_the_sketch_is_the_charts(tmp_path: Any) -> None:
     """Against the real chart, if `external_dns.binary` finds it."""
     folder = binary.chart()
     if folder is None:
-        pytest.skip(f"the chart external-dns 1.21.1 is not at hand: {binary.HOW}")
+        pytest.skip(f"the chart external-dns 1.21.1 is not at hand: {binary.INSTALL_HINT}")
     assert yaml.safe_load((folder / "Chart.yaml").read_text())["version"] == EXTERNAL_DNS_CHART.version
     try:
         helm = binaries.helm()

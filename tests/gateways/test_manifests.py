@@ -11,14 +11,14 @@ import pytest
 from bevel_tui.gateways.registry import gateway
 from bevel_tui.platforms.common.release_steps import CLUSTER_SCOPED
 from bevel_tui.records.steps import ReleaseStep
-from tests.gateways.networks import endpoint, network_of
+from tests.gateways.networks import make_endpoint, make_network
 
 GATEWAY_EDITIONS = [("haproxy", "emissary"), ("ambassador", "emissary"), ("ambassador", "edge-stack")]
 
 
 def plan_releases(name: str, edition: str) -> Iterator[tuple[ReleaseStep, tuple[Any, ...]]]:
-    network = network_of(name, gateway={"type": name, "edition": edition})
-    endpoints = [endpoint("a.east.example.com", 80), endpoint("b.east.example.com", 443)]
+    network = make_network(name, gateway={"type": name, "edition": edition})
+    endpoints = [make_endpoint("a.east.example.com", 80), make_endpoint("b.east.example.com", 443)]
     module = gateway(name)
     for step in module.steps(network, network.clusters[0], endpoints):
         if isinstance(step, ReleaseStep):

@@ -40,7 +40,7 @@ def make_network(gateway, cluster=None, /, **more):
     """A network in one cluster: Fabric behind HAProxy, or Besu behind Emissary."""
     document = documents.FABRIC if gateway == "haproxy" else documents.BESU
     single = {"name": "n", "clusters": [EAST | (cluster or {})], "organizations": document["organizations"][:1]}
-    return documents.network(document | single | more)
+    return documents.build_network(document | single | more)
 
 
 def plan_address(cluster, gateway="haproxy"):

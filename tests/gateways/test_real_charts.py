@@ -18,7 +18,7 @@ import yaml
 from bevel_tui.gateways.chart_versions import CURRENT_HAPROXY, HAPROXY
 from bevel_tui.gateways.registry import gateway
 from bevel_tui.records.steps import ReleaseStep
-from tests.gateways.networks import endpoint, network_of
+from tests.gateways.networks import make_endpoint, make_network
 from tests.tools import binaries
 
 pytestmark = pytest.mark.bevel_charts
@@ -75,9 +75,9 @@ def rendered(helm: Path, step: ReleaseStep, values: Path, chart: Path | None = N
 def test_the_sketch_is_what_the_chart_renders(
     name: str, edition: str, release: str, dns: str, helm: Path, tmp_path: Path
 ) -> None:
-    network = network_of(name, {"dns": dns}, gateway={"type": name, "edition": edition}, placement=PLACEMENT)
-    endpoints = [endpoint("a.east.example.com", 443 if name == "haproxy" else 15011)]
-    endpoints.append(endpoint("b.east.example.com", 80))
+    network = make_network(name, {"dns": dns}, gateway={"type": name, "edition": edition}, placement=PLACEMENT)
+    endpoints = [make_endpoint("a.east.example.com", 443 if name == "haproxy" else 15011)]
+    endpoints.append(make_endpoint("b.east.example.com", 80))
     module = gateway(name)
     steps = module.steps(network, network.clusters[0], endpoints)
     step = next(s for s in steps if isinstance(s, ReleaseStep) and s.release == release)
@@ -101,8 +101,8 @@ def test_the_current_haproxy_passes_restricted_as_sketched(helm: Path, tmp_path:
     chart = folder / f"{CURRENT_HAPROXY.name}-{CURRENT_HAPROXY.version}.tgz"
     if not chart.is_file():
         pytest.skip(f"BEVEL_TUI_GATEWAY_CHARTS does not contain {chart.name}")
-    network = network_of("haproxy", {"dns": "manual"}, defaults=2026)
-    steps = gateway("haproxy").steps(network, network.clusters[0], [endpoint("a.east.example.com", 443)])
+    network = make_network("haproxy", {"dns": "manual"}, defaults=2026)
+    steps = gateway("haproxy").steps(network, network.clusters[0], [make_endpoint("a.east.example.com", 443)])
     step = next(step for step in steps if isinstance(step, ReleaseStep))
     real = rendered(helm, step, tmp_path / "values.json", chart)
     ours = {(one["kind"], one["metadata"]["name"]): one for one in gateway("haproxy").manifests(step)}

@@ -11,7 +11,7 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.gateways import haproxy
 from bevel_tui.records.steps import ObjectRef
 from tests.sandbox.imitated_clusters import make_options, start, write_network
-from tests.virtual import play
+from tests.virtual import run_in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 
@@ -56,7 +56,7 @@ def test_the_next_deployment_fixes_a_gateway_that_is_stuck_on_k3s(tmp_path):
             assert await deploy(network, sandbox) == "ok"
             assert not await api.changes(network, make_options(sandbox))
 
-    play(run())
+    run_in_virtual_time(run())
 
 
 def test_a_working_gateway_keeps_its_pods_when_a_new_node_needs_a_port(tmp_path):
@@ -70,7 +70,7 @@ def test_a_working_gateway_keeps_its_pods_when_a_new_node_needs_a_port(tmp_path)
             assert await deploy(api.load(str(preset)), sandbox) == "ok"
             assert pods and list_gateway_pods(sandbox) == pods
 
-    play(run())
+    run_in_virtual_time(run())
 
 
 def test_removing_the_gateway_address_does_not_make_an_older_gateway_wait_for_one(tmp_path):
@@ -87,4 +87,4 @@ def test_removing_the_gateway_address_does_not_make_an_older_gateway_wait_for_on
             arguments = gateway["spec"]["template"]["spec"]["containers"][0]["args"]
             assert not [argument for argument in arguments if argument.startswith("--publish-")]
 
-    play(run())
+    run_in_virtual_time(run())

@@ -17,10 +17,10 @@ from bevel_tui.network.rules.load_balancers import AWS_INTERNAL, AWS_SCHEME
 from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
 from bevel_tui.records.steps import AddressStep, DnsStep, Endpoint, NamespaceStep, ObjectRef, ReleaseStep, Step
-from tests.gateways.networks import endpoint, network_of
+from tests.gateways.networks import make_endpoint, make_network
 
-NODE = [endpoint("v1rpc.east.example.com", 80), endpoint("v1.east.example.com", 15011)]
-PEER = [endpoint("peer0.org-net.east.example.com", 443), endpoint("peer0-ops.org-net.east.example.com", 80)]
+NODE = [make_endpoint("v1rpc.east.example.com", 80), make_endpoint("v1.east.example.com", 15011)]
+PEER = [make_endpoint("peer0.org-net.east.example.com", 443), make_endpoint("peer0-ops.org-net.east.example.com", 80)]
 
 
 def planned(network: Network, endpoints: Sequence[Endpoint]) -> tuple[Step, ...]:
@@ -52,7 +52,7 @@ def service_of(step: ReleaseStep) -> dict[str, Any]:
 
 
 def test_haproxy_is_installed_as_bevel_does_it() -> None:
-    steps = planned(network_of("haproxy"), PEER)
+    steps = planned(make_network("haproxy"), PEER)
     assert [s.id for s in steps] == ["east/ingress-controller", "east/gateway", "east/address", "east/dns"]
     step = release(steps, "haproxy")
     assert (step.chart, step.chart_version, step.namespace, step.origin) == (
@@ -69,7 +69,7 @@ def test_haproxy_is_installed_as_bevel_does_it() -> None:
 
 @pytest.mark.parametrize(("ports", "expected"), [((443,), [443]), ((80,), [80]), ((80, 443), [80, 443])])
 def test_haproxy_opens_only_what_is_used(ports: tuple[int, ...], expected: list[int]) -> None:
-    steps = planned(network_of("haproxy"), [endpoint(f"h{p}.east.example.com", p) for p in ports])
+    steps = planned(make_network("haproxy"), [make_endpoint(f"h{p}.east.example.com", p) for p in ports])
     service = service_of(release(steps, "haproxy"))
     assert [p["port"] for p in service["spec"]["ports"]] == expected
     assert only(steps, AddressStep).ports == tuple(expected)
@@ -77,13 +77,13 @@ def test_haproxy_opens_only_what_is_used(ports: tuple[int, ...], expected: list[
 
 def test_haproxy_tells_the_address_of_its_service() -> None:
     """Otherwise every Ingress would name the nodes, and an external-dns of the user's would make records of them."""
-    haproxy = release(planned(network_of("haproxy"), [endpoint("h.east.example.com", 443)]), "haproxy")
+    haproxy = release(planned(make_network("haproxy"), [make_endpoint("h.east.example.com", 443)]), "haproxy")
     assert haproxy.values["controller"]["publishService"] == {"enabled": False}
     assert haproxy.values["controller"]["extraArgs"]["update-status"] == "false"
 
 
 def test_haproxy_takes_no_snippets_from_annotations() -> None:
-    haproxy = release(planned(network_of("haproxy"), [endpoint("h.east.example.com", 443)]), "haproxy")
+    haproxy = release(planned(make_network("haproxy"), [make_endpoint("h.east.example.com", 443)]), "haproxy")
     assert haproxy.values["controller"]["extraArgs"]["disable-config-keywords"] == "*"
     previous, before = haproxy.earlier
     assert "image" not in previous.values["controller"] and not previous.correction, "a running gateway stays as it is"
@@ -99,10 +99,10 @@ def test_haproxy_takes_no_snippets_from_annotations() -> None:
     ],
 )
 def test_aws_load_balancers_are_public_by_default(given: dict[str, str], scheme: str | None) -> None:
-    network = network_of("haproxy")
+    network = make_network("haproxy")
     cluster = network.clusters[0].model_copy(update={"provider": "aws", "gateway_annotations": given})
     network = network.model_copy(update={"clusters": (cluster, *network.clusters[1:])})
-    service = service_of(release(planned(network, [endpoint("h.east.example.com", 443)]), "haproxy"))
+    service = service_of(release(planned(network, [make_endpoint("h.east.example.com", 443)]), "haproxy"))
     assert service["metadata"]["annotations"].get("service.beta.kubernetes.io/aws-load-balancer-scheme") == scheme
     assert (service["metadata"]["annotations"].get(AWS_INTERNAL) == "true") == bool(given)
 
@@ -110,12 +110,12 @@ def test_aws_load_balancers_are_public_by_default(given: dict[str, str], scheme:
 @pytest.mark.parametrize("name", ["haproxy", "ambassador"])
 def test_an_installed_load_balancer_keeps_its_scheme(name: str) -> None:
     def plan(annotations: dict[str, str]) -> ReleaseStep:
-        network = network_of(name)
+        network = make_network(name)
         cluster = network.clusters[0].model_copy(update={"gateway_annotations": annotations})
         network = network.model_copy(update={"clusters": (cluster, *network.clusters[1:])})
         steps = [
             keep_installed_load_balancer(network, step)
-            for step in planned(network, [endpoint("h.east.example.com", 443)])
+            for step in planned(network, [make_endpoint("h.east.example.com", 443)])
         ]
         return next(step for step in steps if isinstance(step, ReleaseStep) and AWS_SCHEME in str(step.values))
 
@@ -131,7 +131,7 @@ def test_an_installed_load_balancer_keeps_its_scheme(name: str) -> None:
 
 
 def test_emissary_definitions_are_a_release_of_their_own() -> None:
-    steps = planned(network_of("ambassador"), NODE)
+    steps = planned(make_network("ambassador"), NODE)
     assert [s.id for s in steps] == [
         "east/emissary-system",
         "east/ambassador",
@@ -155,9 +155,9 @@ def test_emissary_definitions_are_a_release_of_their_own() -> None:
 
 
 def test_ambassador_opens_exactly_the_ports_of_the_endpoints() -> None:
-    many = [endpoint(f"v{p}.east.example.com", p) for p in (15013, 15011, 15011, 80)]
-    many.append(endpoint("inside", 30303, exposed=False))
-    steps = planned(network_of("ambassador"), many)
+    many = [make_endpoint(f"v{p}.east.example.com", p) for p in (15013, 15011, 15011, 80)]
+    many.append(make_endpoint("inside", 30303, exposed=False))
+    steps = planned(make_network("ambassador"), many)
     service = service_of(release(steps, "emissary-ingress"))
     assert [(p["name"], p["port"], p["targetPort"]) for p in service["spec"]["ports"]] == [
         ("http", 80, 8080),
@@ -168,13 +168,13 @@ def test_ambassador_opens_exactly_the_ports_of_the_endpoints() -> None:
 
 
 def test_tls_is_opened_where_a_component_has_it() -> None:
-    steps = planned(network_of("ambassador"), [*NODE, endpoint("m1.east.example.com", 443)])
+    steps = planned(make_network("ambassador"), [*NODE, make_endpoint("m1.east.example.com", 443)])
     service = service_of(release(steps, "emissary-ingress"))
     assert ("https", 443, 8443) in [(p["name"], p["port"], p["targetPort"]) for p in service["spec"]["ports"]]
 
 
 def test_default_host_allows_http_and_has_no_key() -> None:
-    step = release(planned(network_of("ambassador"), NODE), "bevel-gateway-defaults")
+    step = release(planned(make_network("ambassador"), NODE), "bevel-gateway-defaults")
     (host,) = gateway("ambassador").manifests(step)
     assert host["kind"] == "Host"
     assert host["metadata"]["namespace"] == "ambassador"
@@ -186,7 +186,7 @@ def test_default_host_allows_http_and_has_no_key() -> None:
 
 
 def test_edge_stack_is_what_bevel_pins() -> None:
-    network = network_of("ambassador", gateway={"type": "ambassador", "edition": "edge-stack"})
+    network = make_network("ambassador", gateway={"type": "ambassador", "edition": "edge-stack"})
     steps = planned(network, NODE)
     crds, edge = release(steps, "edge-stack-crds"), release(steps, "edge-stack")
     assert (edge.chart, edge.chart_version, edge.namespace) == ("edge-stack", "8.7.2", "ambassador")
@@ -201,7 +201,7 @@ def test_edge_stack_is_what_bevel_pins() -> None:
 
 @pytest.mark.parametrize("edition", ["emissary", "edge-stack"])
 def test_manifests_contain_no_licence_or_private_keys(edition: str) -> None:
-    steps = planned(network_of("ambassador", gateway={"type": "ambassador", "edition": edition}), NODE)
+    steps = planned(make_network("ambassador", gateway={"type": "ambassador", "edition": edition}), NODE)
     for step in (s for s in steps if isinstance(s, ReleaseStep)):
         for manifest in gateway("ambassador").manifests(step):
             if manifest["kind"] == "Secret":
@@ -214,7 +214,7 @@ def test_manifests_contain_no_licence_or_private_keys(edition: str) -> None:
 @pytest.mark.parametrize("name", ["haproxy", "ambassador"])
 def test_an_existing_gateway_is_only_asked_for_its_address(name: str) -> None:
     there = {"existing_gateway": {"namespace": "edge", "service": "lb"}}
-    steps = planned(network_of(name, there), PEER if name == "haproxy" else NODE)
+    steps = planned(make_network(name, there), PEER if name == "haproxy" else NODE)
     assert [s.kind for s in steps] == ["address", "dns"]
     address = only(steps, AddressStep)
     assert address.service == ObjectRef("v1", "Service", "lb", "edge")
@@ -224,18 +224,18 @@ def test_an_existing_gateway_is_only_asked_for_its_address(name: str) -> None:
 
 @pytest.mark.parametrize("name", ["haproxy", "ambassador", "none"])
 def test_nothing_is_installed_where_nothing_is_reached_from_outside(name: str) -> None:
-    assert planned(network_of(name), []) == ()
-    assert planned(network_of(name), [endpoint("inside", 80, exposed=False)]) == ()
+    assert planned(make_network(name), []) == ()
+    assert planned(make_network(name), [make_endpoint("inside", 80, exposed=False)]) == ()
 
 
 def test_none_plans_nothing_whatever_is_exposed() -> None:
-    assert planned(network_of("none"), PEER) == ()
+    assert planned(make_network("none"), PEER) == ()
 
 
 @pytest.mark.parametrize(("name", "endpoints"), [("haproxy", PEER), ("ambassador", NODE)])
 @pytest.mark.parametrize("mode", ["manual", "external-dns", "skip"])
 def test_the_dns_gate_knows_domain_hosts_and_mode(name: str, endpoints: list[Endpoint], mode: str) -> None:
-    steps = planned(network_of(name, {"dns": mode}), endpoints)
+    steps = planned(make_network(name, {"dns": mode}), endpoints)
     dns = only(steps, DnsStep)
     assert dns.domain == "east.example.com"
     assert dns.hosts == tuple(sorted(e.host for e in endpoints))
@@ -246,8 +246,8 @@ def test_the_dns_gate_knows_domain_hosts_and_mode(name: str, endpoints: list[End
 
 @pytest.mark.parametrize(("name", "endpoints"), [("haproxy", PEER), ("ambassador", NODE)])
 def test_external_dns_finds_every_name_in_one_annotation(name: str, endpoints: list[Endpoint]) -> None:
-    elsewhere = endpoint("v1.other.example.org", 80)
-    steps = planned(network_of(name, {"dns": "external-dns"}), [*endpoints, elsewhere])
+    elsewhere = make_endpoint("v1.other.example.org", 80)
+    steps = planned(make_network(name, {"dns": "external-dns"}), [*endpoints, elsewhere])
     step = next(s for s in steps if s.id == "east/gateway")
     assert isinstance(step, ReleaseStep)
     assert service_of(step)["metadata"]["annotations"] == dict.fromkeys(
@@ -257,21 +257,21 @@ def test_external_dns_finds_every_name_in_one_annotation(name: str, endpoints: l
 
 @pytest.mark.parametrize(("name", "endpoints"), [("haproxy", PEER), ("ambassador", NODE)])
 def test_without_external_dns_there_is_no_annotation(name: str, endpoints: list[Endpoint]) -> None:
-    steps = planned(network_of(name), endpoints)
+    steps = planned(make_network(name), endpoints)
     step = next(s for s in steps if s.id == "east/gateway")
     assert isinstance(step, ReleaseStep)
     assert "annotations" not in service_of(step)["metadata"]
 
 
 def test_an_address_needs_no_name() -> None:
-    bare = network_of("ambassador", {"domain": None})
-    assert [s.kind for s in planned(bare, [endpoint("203.0.113.7", 15011)])][-1] == "address"
+    bare = make_network("ambassador", {"domain": None})
+    assert [s.kind for s in planned(bare, [make_endpoint("203.0.113.7", 15011)])][-1] == "address"
 
 
 def test_placement_reaches_the_pods() -> None:
     placement = {"node_selector": {"pool": "edge"}, "tolerations": [{"key": "edge", "operator": "Exists"}]}
     for name, endpoints in (("haproxy", PEER), ("ambassador", NODE)):
-        steps = planned(network_of(name, placement=placement), endpoints)
+        steps = planned(make_network(name, placement=placement), endpoints)
         step = next(s for s in steps if s.id == "east/gateway")
         assert isinstance(step, ReleaseStep)
         (pod,) = [
@@ -286,8 +286,8 @@ def test_placement_reaches_the_pods() -> None:
 @pytest.mark.parametrize(("name", "endpoints"), [("haproxy", PEER), ("ambassador", NODE)])
 def test_a_cluster_that_others_own_is_theirs_to_set_up(name: str, endpoints: list[Endpoint]) -> None:
     theirs = [{"name": "supplychain", "cluster": "east", "managed": False}]
-    assert not any(s.managed for s in planned(network_of(name, organizations=theirs), endpoints))
-    assert all(s.managed for s in planned(network_of(name), endpoints))
+    assert not any(s.managed for s in planned(make_network(name, organizations=theirs), endpoints))
+    assert all(s.managed for s in planned(make_network(name), endpoints))
 
 
 # ---------------------------------------------------------------- the table of gateways
@@ -295,7 +295,7 @@ def test_a_cluster_that_others_own_is_theirs_to_set_up(name: str, endpoints: lis
 
 @pytest.mark.parametrize("name", MODULES)
 def test_every_gateway_explains_itself(name: str) -> None:
-    about = gateway(name).about(network_of(name))
+    about = gateway(name).about(make_network(name))
     assert about.title
     assert about.what.endswith(".")
     assert about.ports
@@ -303,12 +303,12 @@ def test_every_gateway_explains_itself(name: str) -> None:
 
 def test_edge_stacks_licence_is_explained() -> None:
     about = gateway("ambassador").about(
-        network_of("ambassador", gateway={"type": "ambassador", "edition": "edge-stack"})
+        make_network("ambassador", gateway={"type": "ambassador", "edition": "edge-stack"})
     )
     assert "licence key" in about.licence
     assert about.notice is not None
     assert "--gateway-charts" in about.notice and "emissary" in about.notice
-    assert gateway("ambassador").about(network_of("ambassador")).licence == "Apache-2.0"
+    assert gateway("ambassador").about(make_network("ambassador")).licence == "Apache-2.0"
 
 
 def test_an_unknown_gateway_is_a_key_error() -> None:

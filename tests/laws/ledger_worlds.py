@@ -8,7 +8,7 @@ from random import Random
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.records.client_trials import ClientTrial
 from bevel_tui.records.snapshot import NetworkFacts
-from tests.diagnosis.ledger_snapshots import NOW, describe, take
+from tests.diagnosis.ledger_snapshots import NOW, describe_network, take_snapshot
 
 CLUSTERS = {"maker": "east", "carrier": "west", "bank": "north"}
 #: each organization's voters and other nodes
@@ -48,11 +48,11 @@ class LedgerWorld:
         return voters if self.quorum.is_met(voters) else []
 
 
-def generate_world(ledger, seed):
+def generate_ledger(ledger, seed):
     chance = Random(seed)
     layout = chance.choice(LAYOUTS[ledger])
     members = [(*place, *counts) for place, counts in zip(CLUSTERS.items(), layout, strict=True)]
-    network = describe(ledger, *members, chaincodes=False)
+    network = describe_network(ledger, *members, chaincodes=False)
     shape = read_shape(network.document)
     faults = {}
     for node in chance.sample(shape.nodes, chance.choice([0, 1, 1, 2, 3])):
@@ -66,11 +66,11 @@ def generate_world(ledger, seed):
     return LedgerWorld(network, faults, frozenset(cut), frozenset(unseen))
 
 
-def observe_world(world):
+def observe_ledger(world):
     """Return the snapshot that `status` would take."""
     write_page = write_fabric_page if world.network.platform == "fabric" else write_besu_page
     hung = [str(node) for node, fault in world.faults.items() if fault == "hung"]
-    snapshot = take(world.network, lambda node: write_page(world, node), hidden=world.unseen, hung=hung)
+    snapshot = take_snapshot(world.network, lambda node: write_page(world, node), hidden=world.unseen, hung=hung)
     faults = {(node.organization, node.release): fault for node, fault in world.faults.items()}
     answers = []
     for answer in snapshot.answers:

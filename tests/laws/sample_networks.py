@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
-from tests.laws.world import World
+from tests.laws.world import ClusterModel
 
 SITES = ("east", "west", "south")
 #: the nodes of the founder and of the two other organizations
@@ -23,7 +23,7 @@ NODES = {
 ORGANIZATIONS = ("alpha", "beta", "gamma")
 
 
-class Edge(NamedTuple):
+class GatewayNeeds(NamedTuple):
     """What a network wants of the gateways."""
 
     gateway: str
@@ -42,7 +42,7 @@ def list_gateways(ledger):
 
 @functools.cache
 def make_network(ledger, edge=None, name="trade", members=ORGANIZATIONS, contexts=SITES, prefix=""):
-    edge = edge or Edge(list_gateways(ledger)[0])
+    edge = edge or GatewayNeeds(list_gateways(ledger)[0])
     chosen = [
         (member, site, context, nodes)
         for member, site, context, nodes in zip(ORGANIZATIONS, SITES, contexts, NODES[ledger], strict=True)
@@ -72,9 +72,9 @@ def make_network(ledger, edge=None, name="trade", members=ORGANIZATIONS, context
 
 @functools.cache
 def _deploy_in_turn(*arguments):
-    world = deploy_in_turn(*arguments[:-1]) if len(arguments) > 1 else World()
-    assert world.deploy(make_network(*arguments[-1])).error is None
-    return world
+    model = deploy_in_turn(*arguments[:-1]) if len(arguments) > 1 else ClusterModel()
+    assert model.deploy(make_network(*arguments[-1])).error is None
+    return model
 
 
 def deploy_in_turn(*arguments):

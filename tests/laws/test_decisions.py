@@ -20,7 +20,7 @@ from tests.laws.sample_networks import (
     NODES,
     ORGANIZATIONS,
     SITES,
-    Edge,
+    GatewayNeeds,
     deploy_in_turn,
     list_gateways,
     make_network,
@@ -56,7 +56,7 @@ def reach_first(ledger, wanted, neighbour):
 
 def reach_by_change(ledger, wanted, neighbour, gateway=None):
     world = deploy_in_turn(describe_neighbour(neighbour))
-    world.deploy(make_network(ledger, Edge(gateway or wanted.gateway)))
+    world.deploy(make_network(ledger, GatewayNeeds(gateway or wanted.gateway)))
     return world, world.deploy(make_network(ledger, wanted), allowed=("genesis", *ORGANIZATIONS))
 
 
@@ -127,10 +127,10 @@ ranges = st.sampled_from([(), WIDE, NARROW])
 @example("restore", 0, True, (), (), "ports")
 def test_the_way_to_a_state_does_not_matter(ledger, way, index, shares_gateway, own_ranges, other_ranges, shares):
     gateway = list_gateways(ledger)[index % len(list_gateways(ledger))]
-    wanted = Edge(gateway, own_ranges, "other" if shares == "domain" else "trade")
+    wanted = GatewayNeeds(gateway, own_ranges, "other" if shares == "domain" else "trade")
     if shares == "ports":
         wanted = wanted._replace(ports=NEIGHBOUR_PORTS)
-    neighbour = Edge(
+    neighbour = GatewayNeeds(
         gateway if shares_gateway else ({"haproxy", "ambassador"} - {gateway}).pop(), other_ranges, "other"
     )
     first, later = (reach(ledger, wanted, neighbour)[1] for reach in (reach_first, WAYS[way]))
@@ -145,9 +145,11 @@ def test_the_way_to_a_state_does_not_matter(ledger, way, index, shares_gateway, 
 
 
 def test_the_gateway_s_owner_cannot_open_it_for_another_network():
-    world = deploy_in_turn(("besu", Edge("haproxy", WIDE)), describe_neighbour(Edge("haproxy", WIDE, "other")))
-    assert world.propose(make_network("besu", Edge("haproxy"))).error.code is Code.GATEWAY_SHARED
-    assert world.propose(make_network("besu", Edge("haproxy", NARROW))).error is None
+    world = deploy_in_turn(
+        ("besu", GatewayNeeds("haproxy", WIDE)), describe_neighbour(GatewayNeeds("haproxy", WIDE, "other"))
+    )
+    assert world.propose(make_network("besu", GatewayNeeds("haproxy"))).error.code is Code.GATEWAY_SHARED
+    assert world.propose(make_network("besu", GatewayNeeds("haproxy", NARROW))).error is None
 
 
 # ---------------------------------------------------------------- only recorded clusters, and a quorum
@@ -300,7 +302,7 @@ def test_silence_is_never_taken_for_absence(kind, failure):
 
 
 def test_a_stop_deletes_no_data_and_keeps_a_shared_gateway():
-    world = deploy_in_turn(("besu",), describe_neighbour(Edge("haproxy", (), "other")))
+    world = deploy_in_turn(("besu",), describe_neighbour(GatewayNeeds("haproxy", (), "other")))
     permit = world.propose(make_network("besu"), "destroy").permit
     uninstalled = {step for verb, step in permit.grants if verb == "uninstall"}
     assert "south/gateway" in uninstalled and "east/gateway" not in uninstalled
@@ -322,8 +324,8 @@ def test_a_lost_validator_begins_no_second_ledger():
 @pytest.mark.parametrize("gateway", list_gateways("besu"))
 def test_annotations_that_a_shared_gateway_ignores_are_reported(gateway):
     world, network = (
-        deploy_in_turn(describe_neighbour(Edge(gateway, domain="other"))),
-        make_network("besu", Edge(gateway)),
+        deploy_in_turn(describe_neighbour(GatewayNeeds(gateway, domain="other"))),
+        make_network("besu", GatewayNeeds(gateway)),
     )
     assert not world.propose(network).notices
     internal = network.clusters[0].model_copy(update={"gateway_annotations": {"example.test/internal": "true"}})

@@ -16,9 +16,9 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.laws.cases import BASES, CASES, REFUSED_BY_CLUSTER, Seen
+from tests.laws.cases import BASES, CASES, REFUSED_BY_CLUSTER, TakesEffect
 from tests.marks import repeat_except
-from tests.network.documents import change, network
+from tests.network.documents import build_network, with_values
 
 pytestmark = pytest.mark.sandbox
 
@@ -37,7 +37,7 @@ class Site:
         self.options = RunOptions(kubeconfig=kubeconfig, journal=False, check=False)
 
     async def run(self, command, document):
-        return [event async for event in command(network(document), self.options)][-1]
+        return [event async for event in command(build_network(document), self.options)][-1]
 
     async def deploy(self, document):
         finished = await self.run(api.deploy, document)
@@ -45,7 +45,7 @@ class Site:
 
     async def list_refusals(self, document):
         try:
-            changes = await api.changes(network(document), self.options)
+            changes = await api.changes(build_network(document), self.options)
         except BevelError as error:
             return [error.code]
         return [each.cause for each in changes if each.group in ("refuse", "destroy")]
@@ -65,10 +65,10 @@ class Site:
 async def test_changes_reach_the_cluster_and_are_taken_back(ledger, tmp_path, monkeypatch):
     monkeypatch.setenv("A", "first")
     monkeypatch.setenv("B", "second")
-    base = change(BASES[ledger], *ONE_CLUSTER, PASSWORDS[ledger])
-    batch = [case for case in CASES[ledger] if isinstance(case.fate, Seen) and case.fate.kind in KINDS]
+    base = with_values(BASES[ledger], *ONE_CLUSTER, PASSWORDS[ledger])
+    batch = [case for case in CASES[ledger] if isinstance(case.fate, TakesEffect) and case.fate.kind in KINDS]
     batch = [case for case in batch if not (case.given or case.along or case.apart)]
-    changed = change(base, *((case.path, case.value) for case in batch))
+    changed = with_values(base, *((case.path, case.value) for case in batch))
     async with (
         serve([ClusterSpec("c-east")], speed=50, state_dir=tmp_path, domains=["east.example.test"]) as running,
         await KubeClient.connect("c-east", str(running.kubeconfig)) as client,
@@ -85,14 +85,16 @@ async def test_changes_reach_the_cluster_and_are_taken_back(ledger, tmp_path, mo
         assert await site.list_seen(batch) == set()
 
         if ledger == "fabric":
-            await replace_ca_password(site, change(base, (PASSWORDS[ledger][0], {"env": "B"})))
-            finished = await site.run(api.deploy, change(base, ("organizations.1.fabric.users", [])))
+            await replace_ca_password(site, with_values(base, (PASSWORDS[ledger][0], {"env": "B"})))
+            finished = await site.run(api.deploy, with_values(base, ("organizations.1.fabric.users", [])))
             assert (finished.exit_code, "alice" in finished.error) == (2, True)
             return
         with monkeypatch.context() as environment:
             environment.setenv("A", "another")
             assert await site.list_refusals(base)
-        refused = [change(base, (case.path, case.value)) for case in CASES[ledger] if case.fate == REFUSED_BY_CLUSTER]
+        refused = [
+            with_values(base, (case.path, case.value)) for case in CASES[ledger] if case.fate == REFUSED_BY_CLUSTER
+        ]
         verdicts = [bool(await site.list_refusals(document)) for document in refused]
         assert (await site.run(api.destroy, base)).exit_code == 0
         assert verdicts == [bool(await site.list_refusals(document)) for document in refused] == [True] * len(refused)
@@ -103,7 +105,7 @@ async def test_changes_reach_the_cluster_and_are_taken_back(ledger, tmp_path, mo
 @pytest.mark.repeated
 async def test_only_a_version_that_ran_forbids_the_way_back(tmp_path):
     old, mistyped, new = (
-        change(BASES["besu"], *ONE_CLUSTER, ("platform.version", version))
+        with_values(BASES["besu"], *ONE_CLUSTER, ("platform.version", version))
         for version in ("23.10.2", "26.10.99", "26.10.2")
     )
     faults = ["image-missing:*:26.10.99"]

@@ -19,121 +19,121 @@ from bevel_tui.platforms.ethereum.members import derive_address
 from bevel_tui.records.errors import Code
 from bevel_tui.records.labels import UNFINISHED
 from bevel_tui.records.objects import KubeObject
-from tests.plan.decide.moving_world import CLAIM, deployed, find_refusal
+from tests.plan.decide.moving_world import CLAIM, deploy_layout, find_refusal
 
 ERRORS = (Forbidden(Code.ACCESS_DENIED, "Denied."), NoAnswer(Code.CLUSTER_UNREACHABLE, "Timed out."))
 RANDOM_SETS = 30
 
 
-def restore_beside_running_nodes(world):
-    return partial(world.restore_backups, world.back_up())
+def restore_beside_running_nodes(model):
+    return partial(model.restore_backups, model.back_up())
 
 
-def restore_beside_a_stuck_pod(world):
-    world.scale("old", 0)
-    world.leave_pod("old")
-    return partial(world.restore_backups, world.back_up())
+def restore_beside_a_stuck_pod(model):
+    model.scale("old", 0)
+    model.leave_pod("old")
+    return partial(model.restore_backups, model.back_up())
 
 
-def restore_over_a_rehearsal(world):
-    world.rehearse(world.back_up())
-    world.scale("old", 0)
-    return partial(world.restore_backups, world.back_up())
+def restore_over_a_rehearsal(model):
+    model.run_restore_drill(model.back_up())
+    model.scale("old", 0)
+    return partial(model.restore_backups, model.back_up())
 
 
-def restore_over_the_stale_original(world):
-    world.move()
-    world.scale("new", 0)
-    return partial(world.restore_backups, world.back_up("new"), "old")
+def restore_over_the_stale_original(model):
+    model.move()
+    model.scale("new", 0)
+    return partial(model.restore_backups, model.back_up("new"), "old")
 
 
-def deploy_beside_running_nodes(world):
-    world.rehearse(world.back_up())
-    return partial(world.deploy_to, allowed=("older-volume",))
+def deploy_beside_running_nodes(model):
+    model.run_restore_drill(model.back_up())
+    return partial(model.deploy_to, allowed=("older-volume",))
 
 
-def deploy_an_older_copy(world):
-    world.rehearse(world.back_up())
-    world.scale("old", 0)
-    return world.deploy_to
+def deploy_an_older_copy(model):
+    model.run_restore_drill(model.back_up())
+    model.scale("old", 0)
+    return model.deploy_to
 
 
-def deploy_the_old_cluster_beside_the_new_one(world):
-    backups = world.back_up()
-    world.move()
-    world.restore_backups(backups, "old")
-    return partial(world.deploy_to, "old", allowed=("older-volume",))
+def deploy_the_old_cluster_beside_the_new_one(model):
+    backups = model.back_up()
+    model.move()
+    model.restore_backups(backups, "old")
+    return partial(model.deploy_to, "old", allowed=("older-volume",))
 
 
-def resume_a_move_after_the_old_nodes_restarted(world):
-    world.move()
-    world.forget("new", lambda ref: ref.kind in {"StatefulSet", CLAIM})
-    world.scale("old", 1)
-    return partial(world.deploy_to, allowed=("older-volume",))
+def resume_a_move_after_the_old_nodes_restarted(model):
+    model.move()
+    model.forget("new", lambda ref: ref.kind in {"StatefulSet", CLAIM})
+    model.scale("old", 1)
+    return partial(model.deploy_to, allowed=("older-volume",))
 
 
-def deploy_the_retired_cluster(world):
-    world.move()
-    return partial(world.deploy_to, "old", preset=seen_by(world.network, ["mint"]))
+def deploy_the_retired_cluster(model):
+    model.move()
+    return partial(model.deploy_to, "old", preset=seen_by(model.network, ["mint"]))
 
 
-def deploy_an_interrupted_restore(world):
-    world.put("old", world.select("old", CLAIM)[0], labels={UNFINISHED: "unfinished"})
-    return partial(world.deploy_to, "old")
+def deploy_an_interrupted_restore(model):
+    model.put("old", model.select("old", CLAIM)[0], labels={UNFINISHED: "unfinished"})
+    return partial(model.deploy_to, "old")
 
 
-def deploy_over_another_networks_volumes(world):
-    for context in world.responding:
-        world.forget_records(context)
-    for claim in world.select("old", CLAIM):
-        world.put("old", claim, annotations={fingerprints.ANNOTATION: fingerprints.format_mark("other", {})})
-    return partial(world.deploy_to, "old")
+def deploy_over_another_networks_volumes(model):
+    for context in model.responding:
+        model.forget_records(context)
+    for claim in model.select("old", CLAIM):
+        model.put("old", claim, annotations={fingerprints.ANNOTATION: fingerprints.format_mark("other", {})})
+    return partial(model.deploy_to, "old")
 
 
-def purge_the_retired_cluster(world):
-    world.move()
-    return lambda: world.propose(world.network, "destroy", purge=True).enforce()
+def purge_the_retired_cluster(model):
+    model.move()
+    return lambda: model.propose(model.network, "destroy", purge=True).enforce()
 
 
-def clean_up_the_live_cluster(world):
-    world.scale("old", 0)
-    return world.clean_up
+def clean_up_the_live_cluster(model):
+    model.scale("old", 0)
+    return model.clean_up
 
 
-def clean_up_a_cluster_that_was_restored_in_place(world):
-    backups = world.back_up()
-    world.forget("old", lambda ref: True)
-    world.restore_backups(backups, "old")
-    world.ways["third"] = "old"
-    return partial(world.clean_up, "third")
+def clean_up_a_cluster_that_was_restored_in_place(model):
+    backups = model.back_up()
+    model.forget("old", lambda ref: True)
+    model.restore_backups(backups, "old")
+    model.ways["third"] = "old"
+    return partial(model.clean_up, "third")
 
 
-def clean_up_running_nodes(world):
-    world.move()
-    world.scale("old", 1)
-    return partial(world.clean_up, allowed=("mint", "bank"))
+def clean_up_running_nodes(model):
+    model.move()
+    model.scale("old", 1)
+    return partial(model.clean_up, allowed=("mint", "bank"))
 
 
-def clean_up_newer_volumes(world):
-    world.move()
-    world.scale("old", 1)
-    world.scale("old", 0)
-    return world.clean_up
+def clean_up_newer_volumes(model):
+    model.move()
+    model.scale("old", 1)
+    model.scale("old", 0)
+    return model.clean_up
 
 
-def clean_up_the_only_keys(world):
-    world.move()
-    world.forget("new", lambda ref: ref.kind == "Secret")
-    return world.clean_up
+def clean_up_the_only_keys(model):
+    model.move()
+    model.forget("new", lambda ref: ref.kind == "Secret")
+    return model.clean_up
 
 
-def clean_up_beside_external_dns(world):
-    world.move()
+def clean_up_beside_external_dns(model):
+    model.move()
     container = {"name": "dns", "image": "external-dns:v0.21.0", "args": ["--source=ingress"]}
     spec = {"template": {"spec": {"containers": [container]}}}
     metadata = {"name": "dns", "namespace": "dns"}
-    world.put("old", {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": spec})
-    return world.clean_up
+    model.put("old", {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": spec})
+    return model.clean_up
 
 
 @pytest.mark.parametrize("layout", ["whole-besu", "all-orderers"])
@@ -161,61 +161,61 @@ def clean_up_beside_external_dns(world):
     ],
 )
 def test_a_failed_read_never_lifts_a_refusal(prepare, layout):
-    world = deployed(layout)
-    assert_refused_despite_failures(world, prepare(world), prepare.__name__)
+    model = deploy_layout(layout)
+    assert_refused_despite_failures(model, prepare(model), prepare.__name__)
 
 
-def remove_bank(world, allowed=()):
-    remaining = world.network.model_copy(update={"organizations": world.network.organizations[:1]})
-    return world.propose(remaining, allowed=("bank", *allowed))
+def remove_bank(model, allowed=()):
+    remaining = model.network.model_copy(update={"organizations": model.network.organizations[:1]})
+    return model.propose(remaining, allowed=("bank", *allowed))
 
 
-def purge_bank(world, allowed=()):
-    return world.propose(seen_by(world.network, ["bank"]), "destroy", purge=True, allowed=allowed)
+def purge_bank(model, allowed=()):
+    return model.propose(seen_by(model.network, ["bank"]), "destroy", purge=True, allowed=allowed)
 
 
 def vote_in_bank():
     """A running chain that needs bank's member node, which only the ledger knows to be a validator."""
-    world = deployed("member")
+    model = deploy_layout("member")
     addresses = []
     for context, public in (("east", b"a" * 64), ("old", b"b" * 64)):
-        world.leave_pod(context)
-        (node,) = world.select(context, "StatefulSet")
+        model.leave_pod(context)
+        (node,) = model.select(context, "StatefulSet")
         secret = {
             "apiVersion": "v1",
             "kind": "Secret",
             "metadata": {"namespace": node.namespace, "name": f"{node.name}-keys"},
         }
-        secret = world.reach(context).get(KubeObject(secret).ref, secret)
+        secret = model.reach(context).get(KubeObject(secret).ref, secret)
         data = {**secret.get("data", {}), "nodekey.pub": b64encode(public.hex().encode()).decode()}
-        world.put(context, {**secret, "data": data})
+        model.put(context, {**secret, "data": data})
         addresses.append(derive_address(public))
-    world.ledger_lists = {"validators": dict.fromkeys(addresses, "")}
-    return world
+    model.ledger_lists = {"validators": dict.fromkeys(addresses, "")}
+    return model
 
 
 @pytest.mark.parametrize("propose", [remove_bank, purge_bank])
 @pytest.mark.parametrize("code", ["quorum-lost", "unknown-voters"])
 def test_a_failed_read_never_permits_deleting_a_voters_keys(propose, code):
-    world = vote_in_bank()
+    model = vote_in_bank()
     if code == "unknown-voters":
-        world.ledger_lists = None
-    assert code in [refusal.effect.code for refusal in propose(world).refusals]
-    assert propose(world, ("quorum", "validators")).error is None
-    assert_refused_despite_failures(world, lambda: propose(world).enforce(), code)
+        model.ledger_lists = None
+    assert code in [refusal.effect.code for refusal in propose(model).refusals]
+    assert propose(model, ("quorum", "validators")).error is None
+    assert_refused_despite_failures(model, lambda: propose(model).enforce(), code)
 
 
 def test_an_unreadable_member_list_blocks_neither_a_stop_nor_a_whole_purge():
-    world = vote_in_bank()
-    world.ledger_lists = None
-    assert world.propose(world.network).error is None
-    assert world.propose(seen_by(world.network, ["bank"]), "destroy").error is None
-    assert world.propose(world.network, "destroy", purge=True).error is None
+    model = vote_in_bank()
+    model.ledger_lists = None
+    assert model.propose(model.network).error is None
+    assert model.propose(seen_by(model.network, ["bank"]), "destroy").error is None
+    assert model.propose(model.network, "destroy", purge=True).error is None
 
 
-def assert_refused_despite_failures(world, command, seed):
+def assert_refused_despite_failures(model, command, seed):
     seen = {}
-    world.find_failure = lambda *read: seen.setdefault(read)
+    model.find_failure = lambda *read: seen.setdefault(read)
     assert find_refusal(command).code in {Code.DESTRUCTIVE, Code.STEP_FAILED}
     reads = sorted(seen, key=repr)
     chance = Random(seed)
@@ -224,7 +224,7 @@ def assert_refused_despite_failures(world, command, seed):
         failing = chance.sample(reads, min(chance.randint(2, 4), len(reads)))
         trials.append({read: chance.choice(ERRORS) for read in failing})
     # a user who has lost access to a whole cluster
-    trials += [{read: ERRORS[0] for read in reads if read[0] == context} for context in world.responding]
+    trials += [{read: ERRORS[0] for read in reads if read[0] == context} for context in model.responding]
     for failures in trials:
-        world.find_failure = lambda *read, failures=failures: failures.get(read)
+        model.find_failure = lambda *read, failures=failures: failures.get(read)
         assert find_refusal(command) is not None, failures

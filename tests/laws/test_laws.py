@@ -26,9 +26,19 @@ from bevel_tui.platforms.common.permanent_facts import Installed
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ReleaseStep
-from tests.laws.cases import ADOPTED, BASES, CASES, REFUSED, REFUSED_BY_CLUSTER, RUN_ONLY, SURROUNDINGS, Announced, Seen
+from tests.laws.cases import (
+    ADOPTED,
+    BASES,
+    CASES,
+    REFUSED,
+    REFUSED_BY_CLUSTER,
+    RUN_ONLY,
+    SURROUNDINGS,
+    Announced,
+    TakesEffect,
+)
 from tests.laws.fields import list_fields, name_fields
-from tests.network.documents import change, network
+from tests.network.documents import build_network, with_values
 
 WORKLOADS = ("StatefulSet", "Deployment", "DaemonSet")
 
@@ -96,7 +106,7 @@ def is_seen(seen, steps, kept=()):
 def list_faults(case, base):
     before, after = case.make_documents(base)
     recorded_state, former_steps = found_network(json.dumps(before))
-    former, wanted = network(before), network(after)
+    former, wanted = build_network(before), build_network(after)
     effects = list_all_effects(recorded_state, wanted)
     refusals, steps = evaluate(recorded_state, former_steps, wanted, effects)
 
@@ -106,7 +116,7 @@ def list_faults(case, base):
         yield "law 1: it changes releases"
     elif isinstance(case.fate, Announced) and case.fate.code not in {effect.code for effect in effects}:
         yield "law 1: it is not announced"
-    elif isinstance(case.fate, Seen):
+    elif isinstance(case.fate, TakesEffect):
         kept = {step.id for step in former_steps if isinstance(step, ReleaseStep) and step.once}
         shown = (is_seen(case.fate, former_steps, kept), is_seen(case.fate, steps, kept))
         if shown != (case.fate.is_gone, not case.fate.is_gone):
@@ -162,21 +172,21 @@ def test_every_field_has_a_case(ledger):
 
 
 def list_unapplied(recorded_state, document):
-    return [(effect.kind, effect.name) for effect in list_unapplied_changes(recorded_state, network(document))]
+    return [(effect.kind, effect.name) for effect in list_unapplied_changes(recorded_state, build_network(document))]
 
 
 def test_a_value_that_was_never_applied_locks_nobody_out():
     base = BASES["fabric"]
-    renamed = change(base, ("organizations.1.subject", "O=Other,L=Paris,C=FR"))
+    renamed = with_values(base, ("organizations.1.subject", "O=Other,L=Paris,C=FR"))
     recorded_state, _ = found_network(json.dumps(base))
     assert list_unapplied(recorded_state, renamed) == [("risk", "organizations.carrier.subject")]
-    recorded_state = recorded_state.after(network(renamed))
-    assert list_unapplied(recorded_state, change(renamed, ("pods.labels", {"a": "b"}))) == []
+    recorded_state = recorded_state.after(build_network(renamed))
+    assert list_unapplied(recorded_state, with_values(renamed, ("pods.labels", {"a": "b"}))) == []
     assert list_unapplied(recorded_state, base) == []
 
 
 def test_settings_for_later_nodes_of_adopted_organizations_are_announced():
-    adopted = change(BASES["besu"], *ADOPTED)
+    adopted = with_values(BASES["besu"], *ADOPTED)
     recorded_state, _ = found_network(json.dumps(adopted))
-    (effect,) = list_unapplied_changes(recorded_state, network(adopted, ("clusters.1.provider", "gcp")))
+    (effect,) = list_unapplied_changes(recorded_state, build_network(adopted, ("clusters.1.provider", "gcp")))
     assert (effect.kind, effect.code, effect.path) == ("warning", UNAPPLIED, "clusters[1].provider")

@@ -12,8 +12,8 @@ from bevel_tui.plan.build import build
 from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.records.effects import GENESIS
 from tests.laws.histories import list_codes, record_deployment
-from tests.laws.world import World
-from tests.network.documents import BASES, FABRIC, change, network
+from tests.laws.world import ClusterModel
+from tests.network.documents import BASES, FABRIC, build_network, with_values
 
 CODE = {"name": "assets", "external": {"image": "example.test/assets:1"}}
 
@@ -43,7 +43,7 @@ def reverse_lists(node):
 
 
 def plan(recorded_state, document):
-    wanted = network(document)
+    wanted = build_network(document)
     return {step.id: step for step in build(wanted, recorded_state.after(wanted)).steps}
 
 
@@ -71,22 +71,24 @@ def test_an_inserted_organization_is_planned_like_an_appended_one(ledger):
 @pytest.mark.parametrize("ledger", BASES)
 def test_another_first_organization_needs_a_new_ledger(ledger):
     document = enlarge(ledger)
-    effects = list_effects(record_deployment(document), network(reverse_lists(document)))
+    effects = list_effects(record_deployment(document), build_network(reverse_lists(document)))
     assert ("organizations[0].name", GENESIS) in [(effect.path, effect.name) for effect in effects]
 
 
 def test_a_refusal_numbers_the_entries_as_the_file_does():
     document = enlarge("fabric")
-    world = World()
-    world.deploy(network(document))
+    model = ClusterModel()
+    model.deploy(build_network(document))
     founder, second, third = document["organizations"]
     renamed = {**third, "fabric": {**third["fabric"], "msp_id": "Other"}}
-    proposal = world.propose(network({**document, "organizations": [founder, renamed, second]}))
+    proposal = model.propose(build_network({**document, "organizations": [founder, renamed, second]}))
     assert [refusal.effect.path for refusal in proposal.refusals] == ["organizations[1].fabric.msp_id"]
 
 
 def with_channels(names, *codes):
-    return change(FABRIC, ("platform.channels", [{"name": name} for name in names]), ("platform.chaincodes", [*codes]))
+    return with_values(
+        FABRIC, ("platform.channels", [{"name": name} for name in names]), ("platform.chaincodes", [*codes])
+    )
 
 
 @pytest.mark.parametrize(
@@ -111,5 +113,5 @@ def test_a_running_chaincode_keeps_its_channel(before, after, expected):
 
 def test_a_network_that_was_deployed_in_another_order_keeps_that_one():
     founded = record_deployment(with_channels("ab", CODE))
-    recorded_state = of_data(to_data(founded), network(with_channels("ba", CODE)))
+    recorded_state = of_data(to_data(founded), build_network(with_channels("ba", CODE)))
     assert chaincodes(recorded_state.applied)[0].channels == ("b",)

@@ -28,7 +28,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.records.measurements import Measurements
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from tests.diagnosis.ledger_snapshots import NOW
-from tests.laws.ledger_worlds import LAYOUTS, generate_world, observe_world
+from tests.laws.ledger_worlds import LAYOUTS, generate_ledger, observe_ledger
 from tests.marks import repeated
 
 
@@ -87,7 +87,7 @@ async def ask_check_and_stop_rule(world, clusters):
 
 
 def check_agreement(world, folder, monkeypatch):
-    snapshot = observe_world(world)
+    snapshot = observe_ledger(world)
     line, may_stop = asyncio.run(ask_check_and_stop_rule(world, connect_clusters(snapshot, monkeypatch)))
     path = folder / "snapshot.json"
     api.save_snapshot(snapshot, path)
@@ -129,7 +129,7 @@ def check_stop(world, meter, node, is_permitted):
 @pytest.mark.parametrize("ledger", LAYOUTS)
 def test_every_command_gives_the_same_verdict(ledger, seeds, tmp_path, monkeypatch):
     for seed in seeds:
-        world = generate_world(ledger, seed)
+        world = generate_ledger(ledger, seed)
         try:
             check_agreement(world, tmp_path, monkeypatch)
         except AssertionError as error:
@@ -138,7 +138,7 @@ def test_every_command_gives_the_same_verdict(ledger, seeds, tmp_path, monkeypat
 
 
 def test_a_stop_rule_that_counts_cut_off_voters_is_noticed(tmp_path, monkeypatch):
-    worlds = (generate_world("fabric", seed) for seed in range(100))
+    worlds = (generate_ledger("fabric", seed) for seed in range(100))
     world = next(
         one for one in worlds if len(one.cut) == 1 and not one.faults and not one.unseen and len(one.quorum.parts) == 3
     )

@@ -24,10 +24,10 @@ from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.laws import cases
 from tests.laws.histories import record_deployment
-from tests.laws.world import World
+from tests.laws.world import ClusterModel
 from tests.marks import repeat_except
-from tests.network.documents import BASES, change, network
-from tests.virtual import play
+from tests.network.documents import BASES, build_network, with_values
+from tests.virtual import run_in_virtual_time
 
 FIRST_PRESETS = BASES | cases.BASES
 OUTSIDE = ("existing", "external_organizations", "external_nodes", "genesis", "managed")
@@ -52,7 +52,7 @@ def list_edits(ledger):
 
 def is_accepted(recorded_state, document):
     """Return whether the network takes a preset, with any consent that keeps the ledger and overrides no chaincode rule."""
-    wanted = network(document)
+    wanted = build_network(document)
     if any(map(rules.is_refusal, rules.problems(wanted))):
         return False
     effects = list_effects(recorded_state, wanted)
@@ -67,8 +67,8 @@ def draw_last_preset(ledger, seed, edits, length=10):
     recorded_state = record_deployment(document)
     for edit in random.choices(edits, k=length):
         try:
-            edited = change(document, *edit)
-            network(edited)
+            edited = with_values(document, *edit)
+            build_network(edited)
         except (LookupError, TypeError, ValidationError):  # an earlier edit has removed what this one changes
             continue
         if is_accepted(recorded_state, edited):
@@ -86,54 +86,54 @@ DRAWS = [(ledger, seed) for ledger in FIRST_PRESETS for seed in range(60 if ledg
 )
 def test_the_last_preset_is_accepted_for_empty_clusters(ledger, seed):
     document = draw_last_preset(ledger, seed, list_edits(ledger))
-    assert World().propose(network(document)).error is None, json.dumps(document)
+    assert ClusterModel().propose(build_network(document)).error is None, json.dumps(document)
 
 
 def deploy_in_turn(*documents):
     """Deploy the presets to empty simulated clusters, and return Fabric's channels."""
 
     async def deploy():
-        clusters = network(documents[0]).clusters
+        clusters = build_network(documents[0]).clusters
         specs = [ClusterSpec(cluster.context) for cluster in clusters]
         domains = [cluster.domain for cluster in clusters if cluster.domain]
         with tempfile.TemporaryDirectory() as folder:
             async with serve(specs, speed=30, state_dir=Path(folder), domains=domains) as sandbox:
                 options = RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False)
                 for document in documents:
-                    events = [event async for event in api.deploy(network(document), options)]
+                    events = [event async for event in api.deploy(build_network(document), options)]
                     assert events[-1].outcome == "ok", (events[-1].error, json.dumps(document))
                 return sandbox.runtime.world.ledger(Ledgers).channels
 
-    return play(deploy())
+    return run_in_virtual_time(deploy())
 
 
 @pytest.mark.sandbox
 def test_a_preset_fits_a_new_network_and_one_that_is_several_versions_behind():
-    alone = change(
+    alone = with_values(
         FIRST_PRESETS["fabric"],
         ("organizations.1", ...),
         ("clusters.1", ...),
         ("gateway.type", "none"),
         (f"{CODE}.sequence", 2),
     )
-    channels = deploy_in_turn(alone, change(alone, (f"{CODE}.version", "5"), (f"{CODE}.sequence", 5)))
+    channels = deploy_in_turn(alone, with_values(alone, (f"{CODE}.version", "5"), (f"{CODE}.sequence", 5)))
     definition = channels["trade"].committed["assets"]
     assert (definition.version, definition.sequence) == ("5", 2)
 
 
 def test_a_channel_that_has_outgrown_a_chaincode_is_accepted_for_empty_and_for_older_clusters():
-    first = change(FIRST_PRESETS["fabric"], *RESTRICTION)
+    first = with_values(FIRST_PRESETS["fabric"], *RESTRICTION)
     member = first["organizations"][1]
-    upgraded = change(first, (f"{CODE}.version", "2"))
-    grown = change(upgraded, *((f"organizations.{i}", {**member, "name": f"org{i}"}) for i in (2, 3)))
+    upgraded = with_values(first, (f"{CODE}.version", "2"))
+    grown = with_values(upgraded, *((f"organizations.{i}", {**member, "name": f"org{i}"}) for i in (2, 3)))
     assert is_accepted(record_deployment(upgraded), grown)
     assert is_accepted(record_deployment(first), grown)
-    assert World().propose(network(grown)).error is None
+    assert ClusterModel().propose(build_network(grown)).error is None
 
 
 @pytest.mark.sandbox
 def test_a_minority_s_chaincode_is_committed_with_further_approvals():
-    minority = change(
+    minority = with_values(
         FIRST_PRESETS["fabric"],
         ("organizations.1.cluster", "east"),
         ("organizations.1.fabric", {}),

@@ -26,8 +26,8 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.views.review.effects import format_effect
 from tests.laws import cases
 from tests.laws.fields import list_fields
-from tests.laws.world import World
-from tests.network.documents import BASES, change, network
+from tests.laws.world import ClusterModel
+from tests.network.documents import BASES, build_network, with_values
 
 #: fields that give the same kinds of objects on every ledger, so CI tries most of them on one
 SURROUNDINGS = ("pods", "placement", "dns", "clusters", "registry", "monitoring", "vault", "exposure", "gateway")
@@ -39,7 +39,7 @@ def suggest_edits(ledger):
     own = PLATFORMS[ledger]
     others = {model.__name__ for record in PLATFORMS.values() for model in (record.settings, record.roles)}
     others -= {own.settings.__name__, own.roles.__name__}
-    base = resolve_defaults(network(BASES[ledger]))
+    base = resolve_defaults(build_network(BASES[ledger]))
     for field in list_fields(others.__contains__):
         model, _, key = field.name.partition(".")
         holders = {}
@@ -72,19 +72,19 @@ def list_edits():
             is_repeated = is_alike or case.fate in (cases.REFUSED, cases.REFUSED_BY_CLUSTER, cases.RUN_ONLY)
             documents = case.make_documents(cases.BASES[ledger])
             yield pytest.param(*documents, id=f"{ledger}-{case.path}", marks=[pytest.mark.repeated] * is_repeated)
-    shanghai = change(cases.BASES["besu"], ("platform.evm_version", "shanghai"))
-    yield pytest.param(shanghai, change(shanghai, ("platform.evm_version", "cancun")), id="besu-fork")
+    shanghai = with_values(cases.BASES["besu"], ("platform.evm_version", "shanghai"))
+    yield pytest.param(shanghai, with_values(shanghai, ("platform.evm_version", "cancun")), id="besu-fork")
     for ledger, base in BASES.items():
         for path, value in suggest_edits(ledger):
             marks = [pytest.mark.repeated] * (ledger in cases.CASES)
-            yield pytest.param(base, change(base, (path, value)), id=f"{ledger}-{path}={value}", marks=marks)
+            yield pytest.param(base, with_values(base, (path, value)), id=f"{ledger}-{path}={value}", marks=marks)
 
 
-def deploy(world, preset, **options):
+def deploy(model, preset, **options):
     """Deploy the preset, and give the claims and StatefulSets their planned sizes."""
-    proposal = world.deploy(preset, **options)
+    proposal = model.deploy(preset, **options)
     for step in list_stateful(proposal):
-        objects = world.reach(proposal.running.clusters[step.cluster].context)
+        objects = model.reach(proposal.running.clusters[step.cluster].context)
         claims = list_planned_claims(step, lambda _: None)
         for planned in claims:
             templates = [each.template for each in claims if each.stateful_set == planned.stateful_set]
@@ -121,27 +121,27 @@ def list_image_effects(proposal):
 
 @functools.cache
 def found_world(text):
-    world = World()
-    assert deploy(world, network(json.loads(text))).error is None
-    return world
+    model = ClusterModel()
+    assert deploy(model, build_network(json.loads(text))).error is None
+    return model
 
 
-def propose_with_consent(world, preset):
+def propose_with_consent(model, preset):
     """Return the proposal for an edit that keeps the ledger, with the consent that it needs, or None if it is refused."""
     if any(map(rules.is_refusal, rules.problems(preset))):
         return None
-    proposal = world.propose(preset)
+    proposal = model.propose(preset)
     names = {refusal.effect.name for refusal in proposal.refusals} - {"", "genesis"}
     if names:
-        proposal = world.propose(preset, allowed=tuple(names))
+        proposal = model.propose(preset, allowed=tuple(names))
     return None if proposal.error else proposal
 
 
 def travel(before, after):
     """Return the permanent effects of the way there and the obstacles on the way back, or None if there is no way."""
     try:
-        world = found_world(json.dumps(before)).copy()
-        there = propose_with_consent(world, network(after))
+        model = found_world(json.dumps(before)).copy()
+        there = propose_with_consent(model, build_network(after))
     except (BevelError, ValidationError):
         return None
     if there is None or list_volume_obstacles(there):
@@ -152,9 +152,9 @@ def travel(before, after):
     ]
     changed = [step for _, step in list_changed(there)]
     effects = (*announced.effects, *announce_grown_volumes(there.running, changed), *list_image_effects(there))
-    deploy(world, network(after), allowed=there.command.allowed)
+    deploy(model, build_network(after), allowed=there.command.allowed)
 
-    back = world.propose(network(before))
+    back = model.propose(build_network(before))
     obstacles = [back.error.details or back.error.message] if back.error else []
     obstacles += [str(each) for each in list_image_effects(back) if each.is_guarded]
     obstacles += [str(each) for each in back.effects if "-stays" in each.code or each.code.endswith("-unmanaged")]
@@ -198,5 +198,5 @@ def test_the_way_there_announces_an_obstacle_on_the_way_back(before, after):
     ],
 )
 def test_an_edit_gets_one_line_if_it_is_permanent_and_none_otherwise(ledger, edit, sentences):
-    permanent, _ = travel(cases.BASES[ledger], change(cases.BASES[ledger], edit))
+    permanent, _ = travel(cases.BASES[ledger], with_values(cases.BASES[ledger], edit))
     assert list(map(str, permanent)) == sentences

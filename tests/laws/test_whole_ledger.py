@@ -40,7 +40,7 @@ from bevel_tui.records.problem import ProblemError
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from tests.laws import sample_networks
-from tests.laws.world import World
+from tests.laws.world import ClusterModel
 from tests.platforms.networks import besu
 
 LONDON = {"evm_version": "london", "block_period": 6}
@@ -55,7 +55,7 @@ def chain(validators=(1, 1), rpc="public", **settings):
     return besu(platform=settings, organizations=organizations, exposure={"rpc": rpc})
 
 
-class Chain(World):
+class Chain(ClusterModel):
     """A world whose nodes have their start scripts, and whose genesis has its rules."""
 
     def __init__(self, *networks):
@@ -131,111 +131,111 @@ HISTORIES = {
 @pytest.mark.parametrize("lost", ["all", "founding", "later"])
 @pytest.mark.parametrize("edits", HISTORIES.values(), ids=HISTORIES)
 def test_nodes_keep_their_rules_without_the_record(edits, lost):
-    world = Chain(chain(**LONDON))
-    first_records = {uid: {r: o for r, o in each.items() if r.namespace == HOME} for uid, each in world.objects.items()}
+    model = Chain(chain(**LONDON))
+    first_records = {uid: {r: o for r, o in each.items() if r.namespace == HOME} for uid, each in model.objects.items()}
     for edit in edits:
-        last = world.deploy(chain(**edit))
+        last = model.deploy(chain(**edit))
     if lost == "later":
         for uid, records in first_records.items():
-            world.objects[uid] |= records
+            model.objects[uid] |= records
     else:
-        world.forget_everywhere(lambda ref: ref.namespace == HOME and (lost == "all" or "founding" in ref.name))
-    recovered = world.deploy(chain())
+        model.forget_everywhere(lambda ref: ref.namespace == HOME and (lost == "all" or "founding" in ref.name))
+    recovered = model.deploy(chain())
     assert recovered.error is None and list_node_values(recovered) == list_node_values(last)
     assert recovered.network.platform.model_dump() == last.network.platform.model_dump()
-    assert list_node_values(world.propose(chain())) == list_node_values(last)
+    assert list_node_values(model.propose(chain())) == list_node_values(last)
 
 
 def test_lost_records_allow_no_other_genesis():
-    world = Chain(chain(**LONDON), chain(evm_version="cancun"))
-    world.forget_everywhere(lambda ref: ref.namespace == HOME)
-    assert list_refused(world.propose(chain(**LONDON))) == ["rule-is-fixed"]
-    assert list_refused(world.propose(chain(chain_id=99))) == ["set-field"]
+    model = Chain(chain(**LONDON), chain(evm_version="cancun"))
+    model.forget_everywhere(lambda ref: ref.namespace == HOME)
+    assert list_refused(model.propose(chain(**LONDON))) == ["rule-is-fixed"]
+    assert list_refused(model.propose(chain(chain_id=99))) == ["set-field"]
 
 
 @pytest.mark.parametrize(
     ("closed", "code"), [({"rpc": "token"}, "rpc-opens"), ({"node_allowlist": True}, "allowlist-ends")]
 )
 def test_lost_records_open_nothing_silently(closed, code):
-    world = Chain(chain(**closed))
-    world.forget_everywhere(lambda ref: ref.namespace == HOME)
-    assert code in [effect.code for effect in world.propose(chain()).effects]
-    assert code not in [effect.code for effect in world.propose(chain(**closed)).effects]
+    model = Chain(chain(**closed))
+    model.forget_everywhere(lambda ref: ref.namespace == HOME)
+    assert code in [effect.code for effect in model.propose(chain()).effects]
+    assert code not in [effect.code for effect in model.propose(chain(**closed)).effects]
 
 
 def test_lost_records_let_no_node_be_forgotten():
-    world = Chain(chain((1, 1, 1)))
-    world.forget_everywhere(lambda ref: ref.namespace == HOME)
-    for objects in world.objects.values():
+    model = Chain(chain((1, 1, 1)))
+    model.forget_everywhere(lambda ref: ref.namespace == HOME)
+    for objects in model.objects.values():
         for ref in objects:
             if ref.kind == "PersistentVolumeClaim":
                 objects[ref]["metadata"]["annotations"] = {fingerprints.ANNOTATION: fingerprints.format_mark("net", {})}
-    assert world.propose(chain((1, 1, 1))).error is None
-    assert list_refused(world.propose(chain((1, 1)))) == ["forget-nodes"]
-    assert world.propose(chain((1, 1)), allowed=("quorum",)).error is None
+    assert model.propose(chain((1, 1, 1))).error is None
+    assert list_refused(model.propose(chain((1, 1)))) == ["forget-nodes"]
+    assert model.propose(chain((1, 1)), allowed=("quorum",)).error is None
     founder_alone = chain((1,)).model_copy(update={"clusters": chain().clusters[:1]})
-    world.ledger_lists = None
-    assert world.propose(founder_alone).error is None  # no node answers
-    world.ledger_lists = {"validators": dict.fromkeys(("0x1", "0x2", "0x3"), "")}
-    assert list_refused(world.propose(founder_alone)) == ["forget-nodes"]
-    assert world.propose(chain((1, 1, 1))).error is None
+    model.ledger_lists = None
+    assert model.propose(founder_alone).error is None  # no node answers
+    model.ledger_lists = {"validators": dict.fromkeys(("0x1", "0x2", "0x3"), "")}
+    assert list_refused(model.propose(founder_alone)) == ["forget-nodes"]
+    assert model.propose(chain((1, 1, 1))).error is None
 
 
 def test_an_export_names_what_it_lacks_or_is_refused():
-    world = Chain(chain(**LONDON))
-    assert list_differing_releases(world.propose(chain(), "read")) == []
-    world.deploy(chain((1, 1, 0), block_period=2))
+    model = Chain(chain(**LONDON))
+    assert list_differing_releases(model.propose(chain(), "read")) == []
+    model.deploy(chain((1, 1, 0), block_period=2))
     with pytest.raises(BevelError) as raised:
-        list_differing_releases(world.propose(chain((1, 1, 0)), "read"))
+        list_differing_releases(model.propose(chain((1, 1, 0)), "read"))
     assert raised.value.code is Code.DESTRUCTIVE
     grown = Chain(chain((1, 0)), chain((2, 0)))
     assert "east/mint-bes/genesis" in list_differing_releases(grown.propose(chain((2, 0)), "read"))
 
 
 def test_a_stopped_chain_does_not_start_without_its_rules():
-    world = Chain(chain(**LONDON), chain(evm_version="cancun"))
-    stop = world.propose(chain(), "destroy")
+    model = Chain(chain(**LONDON), chain(evm_version="cancun"))
+    stop = model.propose(chain(), "destroy")
     assert not [step for step in stop.removed if step.kind == "secret" and "rules" in step.name]
-    world.stop(chain())
-    assert world.propose(chain()).error is None
-    world.forget_everywhere(lambda ref: ref.namespace == HOME)
-    assert list_refused(world.propose(chain(evm_version="cancun"))) == ["rules-are-lost"]
-    assert world.propose(chain(), "destroy", purge=True).error is None
+    model.stop(chain())
+    assert model.propose(chain()).error is None
+    model.forget_everywhere(lambda ref: ref.namespace == HOME)
+    assert list_refused(model.propose(chain(evm_version="cancun"))) == ["rules-are-lost"]
+    assert model.propose(chain(), "destroy", purge=True).error is None
 
 
 def test_a_genesis_binds_keys_before_the_records_do():
-    world, network = Chain(), chain(chain_id=41)
-    begun = world.begin(network)
+    model, network = Chain(), chain(chain_id=41)
+    begun = model.begin(network)
     for step in begun.plan.steps:
         if step.kind != "release" or step.id == "east/mint-bes/genesis":
-            world._install(begun, step)
-    assert world.propose(network).error is None
-    world.forget_everywhere(lambda ref: "buyer-bes" in (ref.namespace, ref.name))
-    assert [(each.effect.action, each.effect.name) for each in world.propose(network).refusals] == [
+            model._install(begun, step)
+    assert model.propose(network).error is None
+    model.forget_everywhere(lambda ref: "buyer-bes" in (ref.namespace, ref.name))
+    assert [(each.effect.action, each.effect.name) for each in model.propose(network).refusals] == [
         ("create-keys", "genesis")
     ]
-    assert world.propose(network, allowed=("genesis",)).error is None
+    assert model.propose(network, allowed=("genesis",)).error is None
 
 
 def test_a_sole_validator_with_a_restored_volume_needs_consent():
-    world = Chain(chain((1, 0)))
-    world.forget_everywhere(lambda ref: "v1.validator" in ref.name)
-    world.forget_everywhere(lambda ref: ref.kind == "StatefulSet" and "validator" in ref.name)
-    assert world.propose(chain((1, 0))).error is None
-    for objects in world.objects.values():
+    model = Chain(chain((1, 0)))
+    model.forget_everywhere(lambda ref: "v1.validator" in ref.name)
+    model.forget_everywhere(lambda ref: ref.kind == "StatefulSet" and "validator" in ref.name)
+    assert model.propose(chain((1, 0))).error is None
+    for objects in model.objects.values():
         for ref in objects:
             if ref.kind == "PersistentVolumeClaim" and "validator" in ref.name:
                 objects[ref]["metadata"]["annotations"] = {RESTORED: "2026-03-01T00:00:00Z"}
-    assert [each.effect.name for each in world.propose(chain((1, 0))).refusals] == ["older-volume"]
-    assert world.propose(chain((1, 0)), allowed=("older-volume",)).error is None
+    assert [each.effect.name for each in model.propose(chain((1, 0))).refusals] == ["older-volume"]
+    assert model.propose(chain((1, 0)), allowed=("older-volume",)).error is None
 
 
 def test_an_omitted_setting_that_stays_is_named():
-    world = Chain(chain())
-    assert not world.propose(chain()).notices
-    world.deploy(chain(gas_limit=7_000_000))
-    assert [(each.code, "7000000" in each.text) for each in world.propose(chain()).notices] == [("setting-kept", True)]
-    assert not world.propose(chain(gas_limit=7_000_000)).notices
+    model = Chain(chain())
+    assert not model.propose(chain()).notices
+    model.deploy(chain(gas_limit=7_000_000))
+    assert [(each.code, "7000000" in each.text) for each in model.propose(chain()).notices] == [("setting-kept", True)]
+    assert not model.propose(chain(gas_limit=7_000_000)).notices
 
 
 # ---------------------------------------------------------------- a part of the network
@@ -247,23 +247,23 @@ def test_an_omitted_setting_that_stays_is_named():
     ids=["rules", "removal"],
 )
 def test_one_organization_cannot_finish_a_joint_change(edit, code):
-    world, allowed = Chain(chain(**LONDON)), ("validator-buyer-1",)
-    assert set(list_refused(world.propose(edit, allowed=allowed, left_alone=("buyer",)))) == {code}
-    assert world.propose(edit, allowed=allowed).error is None
+    model, allowed = Chain(chain(**LONDON)), ("validator-buyer-1",)
+    assert set(list_refused(model.propose(edit, allowed=allowed, left_alone=("buyer",)))) == {code}
+    assert model.propose(edit, allowed=allowed).error is None
 
 
-def purge(world, network, name, **options):
-    return world.propose(seen_by(network, [name]), "destroy", purge=True, **options)
+def purge(model, network, name, **options):
+    return model.propose(seen_by(network, [name]), "destroy", purge=True, **options)
 
 
 def test_a_purge_needs_consent_only_for_the_others_quorum():
     network = chain((1, 1, 1, 1))
-    world = Chain(network)
-    assert world.propose(network, "destroy", purge=True).error is None
+    model = Chain(network)
+    assert model.propose(network, "destroy", purge=True).error is None
     for name, expected in (("carrier", []), ("seller", ["quorum-lost"]), ("buyer", []), ("mint", [])):
-        assert list_refused(purge(world, network, name)) == expected
-        assert purge(world, network, name, allowed=("quorum",)).error is None
-        world.forget_everywhere(lambda ref, name=name: f"{name}-bes" in (ref.namespace, ref.name))
+        assert list_refused(purge(model, network, name)) == expected
+        assert purge(model, network, name, allowed=("quorum",)).error is None
+        model.forget_everywhere(lambda ref, name=name: f"{name}-bes" in (ref.namespace, ref.name))
 
 
 @pytest.mark.parametrize(
@@ -271,9 +271,9 @@ def test_a_purge_needs_consent_only_for_the_others_quorum():
     [("fabric", "beta", "gamma"), ("quorum", "alpha", "beta"), ("indy", "beta", "gamma"), ("corda", "alpha", "beta")],
 )
 def test_every_ledger_keeps_its_quorum_in_a_purge(ledger, needed, spare):
-    world, network = sample_networks.deploy_in_turn((ledger,)), sample_networks.make_network(ledger)
-    assert list_refused(purge(world, network, needed)) == ["quorum-lost"]
-    assert purge(world, network, spare).error is None
+    model, network = sample_networks.deploy_in_turn((ledger,)), sample_networks.make_network(ledger)
+    assert list_refused(purge(model, network, needed)) == ["quorum-lost"]
+    assert purge(model, network, spare).error is None
 
 
 @pytest.mark.parametrize(("validators", "expected"), [((1, 1), ["ledger-stops"]), ((1, 0), [])])
@@ -284,30 +284,30 @@ def test_a_stop_that_halts_the_others_is_announced(validators, expected):
 
 @pytest.mark.parametrize("ledger", ["besu", "fabric"])
 def test_lost_records_do_not_hide_a_lost_quorum(ledger):
-    world, network = sample_networks.deploy_in_turn((ledger,)), sample_networks.make_network(ledger)
+    model, network = sample_networks.deploy_in_turn((ledger,)), sample_networks.make_network(ledger)
     for site in sample_networks.SITES:
-        world.forget_records(site)
-    assert list_refused(purge(world, network, "alpha" if ledger == "besu" else "beta")) == ["quorum-lost"]
+        model.forget_records(site)
+    assert list_refused(purge(model, network, "alpha" if ledger == "besu" else "beta")) == ["quorum-lost"]
 
 
 @pytest.mark.parametrize(("validators", "expected"), [((1, 1), ["ledger-stops"]), ((1, 0), [])])
 def test_a_resumption_without_a_quorum_is_announced(validators, expected):
-    world = Chain(chain(validators))
-    assert not world.propose(chain(validators), left_alone=("buyer",)).effects
-    world.stop(chain(validators))
-    assert [effect.code for effect in world.propose(chain(validators), left_alone=("buyer",)).effects] == expected
+    model = Chain(chain(validators))
+    assert not model.propose(chain(validators), left_alone=("buyer",)).effects
+    model.stop(chain(validators))
+    assert [effect.code for effect in model.propose(chain(validators), left_alone=("buyer",)).effects] == expected
 
 
 def test_a_chain_with_an_open_change_has_a_removal_order():
-    world = Chain(chain(**LONDON))
-    world.begin(chain(evm_version="cancun"))
-    steps = world.propose(chain(), "destroy").all_steps
+    model = Chain(chain(**LONDON))
+    model.begin(chain(evm_version="cancun"))
+    steps = model.propose(chain(), "destroy").all_steps
     assert len(put_needs_first(removal_needs(steps))) == len(removal_order(steps))
 
 
 def test_a_forgotten_cluster_does_not_remain():
-    world = Chain(chain())
-    assert world.propose(chain(), "destroy", purge=True, forgotten=("west",)).error is None
+    model = Chain(chain())
+    assert model.propose(chain(), "destroy", purge=True, forgotten=("west",)).error is None
 
 
 def test_a_node_of_unknown_state_does_not_permit_a_removal():
@@ -324,10 +324,10 @@ def test_a_node_of_unknown_state_does_not_permit_a_removal():
 
 @pytest.mark.parametrize("is_purge", [False, True])
 def test_a_file_of_another_ledger_removes_nothing(is_purge):
-    world = Chain(chain(chain_id=5))
-    proposal = world.propose(chain(chain_id=6), "destroy", purge=is_purge)
+    model = Chain(chain(chain_id=5))
+    proposal = model.propose(chain(chain_id=6), "destroy", purge=is_purge)
     assert list_refused(proposal) == ["use-ledger"] and not proposal.permit.grants
-    edited = world.propose(chain((1, 0), chain_id=5, block_period=3), "destroy", purge=is_purge)
+    edited = model.propose(chain((1, 0), chain_id=5, block_period=3), "destroy", purge=is_purge)
     assert edited.error is None
 
 
@@ -342,12 +342,12 @@ class WithoutIdentity(dict):
         return self.failure if getattr(question, "ref", None) == SYSTEM else self.answers[question]
 
 
-def propose_without_identity(world, failure, name):
-    evaluate = type(world).evaluate
-    world.evaluate = lambda rule, network: evaluate(
-        world, lambda running: rule(replace(running, answers=WithoutIdentity(running.answers, failure))), network
+def propose_without_identity(model, failure, name):
+    evaluate = type(model).evaluate
+    model.evaluate = lambda rule, network: evaluate(
+        model, lambda running: rule(replace(running, answers=WithoutIdentity(running.answers, failure))), network
     )
-    return world.propose(chain(), name, purge=name == "destroy")
+    return model.propose(chain(), name, purge=name == "destroy")
 
 
 def test_a_guard_without_an_answer_deletes_nothing():
@@ -356,11 +356,11 @@ def test_a_guard_without_an_answer_deletes_nothing():
 
 
 def test_few_rights_allow_a_backup_but_no_swapped_contexts():
-    world, forbidden = Chain(chain()), Forbidden(Code.ACCESS_DENIED, "403")
-    assert propose_without_identity(world, forbidden, "operate").error is None
+    model, forbidden = Chain(chain()), Forbidden(Code.ACCESS_DENIED, "403")
+    assert propose_without_identity(model, forbidden, "operate").error is None
     east, west = (cluster.context for cluster in chain().clusters)
-    world.ways = {east: west, west: east}
-    assert set(list_refused(propose_without_identity(world, forbidden, "destroy"))) == {"use-cluster"}
+    model.ways = {east: west, west: east}
+    assert set(list_refused(propose_without_identity(model, forbidden, "destroy"))) == {"use-cluster"}
 
 
 # ---------------------------------------------------------------- a yes
@@ -368,43 +368,43 @@ def test_few_rights_allow_a_backup_but_no_swapped_contexts():
 
 @pytest.mark.parametrize("colleague", [chain(rpc="token"), chain(node_allowlist=True), chain((1, 1, 0))])
 def test_a_yes_holds_only_while_nothing_is_new(colleague):
-    world, mine = Chain(chain()), chain((1, 1, 0, 0))
-    shown = describe_shown(world.propose(mine))
-    require_consent(world.propose(mine, shown=shown))
-    world.deploy(colleague).enforce()
+    model, mine = Chain(chain()), chain((1, 1, 0, 0))
+    shown = describe_shown(model.propose(mine))
+    require_consent(model.propose(mine, shown=shown))
+    model.deploy(colleague).enforce()
     with pytest.raises(BevelError) as raised:
-        require_consent(world.propose(mine, shown=shown))
+        require_consent(model.propose(mine, shown=shown))
     assert raised.value.code is Code.CONFIRMATION
 
 
 @pytest.mark.parametrize("typed", [(), ("quorum",), ("genesis",), ("mint",)])
 def test_an_effect_that_was_not_shown_needs_a_new_yes(typed):
-    world = Chain(chain(rpc="token"))
-    shown = replace(describe_shown(world.propose(chain())), effects=frozenset())
+    model = Chain(chain(rpc="token"))
+    shown = replace(describe_shown(model.propose(chain())), effects=frozenset())
     with pytest.raises(BevelError, match="has changed"):
-        require_consent(world.propose(chain(), shown=shown, allowed=typed))
+        require_consent(model.propose(chain(), shown=shown, allowed=typed))
 
 
 def test_a_refusal_under_the_lease_stops_the_run():
-    world = Chain(chain())
-    first = world.propose(chain())
-    assert merge_decisions(first, world.propose(chain()), ["east", "west"]).permit.grants
-    world.forget_everywhere(lambda ref: "buyer-bes" in (ref.namespace, ref.name))
+    model = Chain(chain())
+    first = model.propose(chain())
+    assert merge_decisions(first, model.propose(chain()), ["east", "west"]).permit.grants
+    model.forget_everywhere(lambda ref: "buyer-bes" in (ref.namespace, ref.name))
     with pytest.raises(BevelError) as raised:
-        merge_decisions(first, world.propose(chain()), ["east", "west"])
+        merge_decisions(first, model.propose(chain()), ["east", "west"])
     assert raised.value.code is Code.DESTRUCTIVE
 
 
 def test_another_stored_preset_under_the_lease_stops_the_run():
-    world = Chain(chain())
-    first, ref = world.propose(chain()), stored_records.inventory_ref(chain().name)
-    objects = world.reach(chain().cluster("east").context)
+    model = Chain(chain())
+    first, ref = model.propose(chain()), stored_records.inventory_ref(chain().name)
+    objects = model.reach(chain().cluster("east").context)
     objects[ref] = {
         **objects[ref],
         "data": {**objects[ref]["data"], "network.yaml": objects[ref]["data"]["network.yaml"] + "\n"},
     }
     with pytest.raises(BevelError) as raised:
-        merge_decisions(first, world.propose(chain()), ["east"])
+        merge_decisions(first, model.propose(chain()), ["east"])
     assert raised.value.code is Code.LEASE_HELD
 
 
@@ -413,8 +413,8 @@ def test_another_stored_preset_under_the_lease_stops_the_run():
 
 def roll_back(edit, status, *, is_confirmed):
     """Decide the rollback of a validator from the revision with `edit`, which has this status, to the one before."""
-    world, name = Chain(), "east/mint-bes/validator-1"
-    steps = [world.deploy(network).plan.step(name) for network in (chain(**LONDON), chain(**edit))]
+    model, name = Chain(), "east/mint-bes/validator-1"
+    steps = [model.deploy(network).plan.step(name) for network in (chain(**LONDON), chain(**edit))]
     records = (Record(1, "superseded" if status == "deployed" else "deployed", "v1"), Record(2, status, "v2"))
     secret = steps[1].values.get("chainRules", {}).get("secret")
     secrets = ({"kind": "Secret", "metadata": {"name": secret}},) if is_confirmed else ()

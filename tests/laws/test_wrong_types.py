@@ -13,7 +13,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import format_path
 from bevel_tui.strict_yaml_parser import read
 from tests.laws.fields import list_fields
-from tests.network.documents import BESU, FABRIC, change
+from tests.network.documents import BESU, FABRIC, with_values
 
 #: YAML text -> the types of a JSON schema that it has, and how a message names it
 VALUES = {
@@ -41,7 +41,7 @@ MARK = "MARK"
 
 def write_preset(path, platform=None, document=BESU):
     """A preset with `MARK` at a path. The parents may lack other fields."""
-    tree = node = change(document, ("platform", {"type": platform})) if platform else change(document)
+    tree = node = with_values(document, ("platform", {"type": platform})) if platform else with_values(document)
     for key, below in itertools.pairwise(path):
         empty = [None] if isinstance(below, int) else {}
         node[key] = (node[key] if isinstance(key, int) else node.get(key)) or empty

@@ -66,7 +66,7 @@ def _record_of(step):
     return ObjectRef("v1", "Secret", f"sh.helm.release.v1.{step.release}.v1", step.namespace)
 
 
-class World:
+class ClusterModel:
     """`objects` are those of each cluster by its identity. A context leads to the cluster of its name, unless `ways` has it."""
 
     def __init__(self):
@@ -229,8 +229,8 @@ class World:
 class _Answers(dict):
     """Answers that are looked up on first use, which spares the rounds of a real observation."""
 
-    def __init__(self, world, clusters):
-        self.world, self.clusters = world, clusters
+    def __init__(self, model, clusters):
+        self.world, self.clusters = model, clusters
 
     def __contains__(self, question):
         return not isinstance(question, FormerCluster)

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from tests.network.documents import BESU, FABRIC, change
+from tests.network.documents import BESU, FABRIC, with_values
 
 
 def besu(validators, consensus="qbft"):
-    return change(BESU, ("organizations.0.besu.validators", validators), ("platform.consensus", consensus))
+    return with_values(BESU, ("organizations.0.besu.validators", validators), ("platform.consensus", consensus))
 
 
 def fabric(*peers, orderers=3, policy=None):
@@ -15,4 +15,4 @@ def fabric(*peers, orderers=3, policy=None):
         for position, (name, count) in enumerate(zip("abc", peers, strict=False))
     ]
     chaincode = {"name": "assets", "external": {"image": "assets:1"}, "endorsement": policy}
-    return change(FABRIC, ("organizations", organizations), ("platform.chaincodes", [chaincode]))
+    return with_values(FABRIC, ("organizations", organizations), ("platform.chaincodes", [chaincode]))

@@ -80,7 +80,7 @@ INDY: Json = {
 }
 
 
-def change(document: Json, *changes: tuple[str, Any]) -> Json:
+def with_values(document: Json, *changes: tuple[str, Any]) -> Json:
     """Return a copy with values set by dotted path, such as ``organizations.0.besu.members``. `...` removes a key."""
     changed = copy.deepcopy(document)
     for path, value in changes:
@@ -97,14 +97,14 @@ def change(document: Json, *changes: tuple[str, Any]) -> Json:
     return changed
 
 
-def network(document: Json, *changes: tuple[str, Any]) -> Network:
+def build_network(document: Json, *changes: tuple[str, Any]) -> Network:
     """Build the Network of a document, after applying the changes."""
-    return Network.model_validate(change(document, *changes))
+    return Network.model_validate(with_values(document, *changes))
 
 
-def found(document: Json, *changes: tuple[str, Any]) -> set[tuple[str, str, str]]:
+def list_rule_problems(document: Json, *changes: tuple[str, Any]) -> set[tuple[str, str, str]]:
     """The problems that the rules find in a document, as (severity, code, path)."""
-    return {(p.severity, p.code, format_path(p.path)) for p in problems(network(document, *changes))}
+    return {(p.severity, p.code, format_path(p.path)) for p in problems(build_network(document, *changes))}
 
 
 def organization(name: str, cluster: str = "east", **more: Any) -> Json:

@@ -11,7 +11,7 @@ from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.network.save import dump, dump_record
 from bevel_tui.plan.build import build
 from bevel_tui.records.steps import ReleaseStep
-from tests.network.documents import BESU, FABRIC, change, network
+from tests.network.documents import BESU, FABRIC, build_network, with_values
 
 both = pytest.mark.parametrize(
     ("document", "old_version"), [(BESU, "23.10.2"), (FABRIC, "2.5.4")], ids=["besu", "fabric"]
@@ -33,13 +33,13 @@ def list_releases(plan):
 
 @both
 def test_new_networks_get_newer_versions(document, old_version):
-    new = resolve_defaults(network(without_version(document)))
+    new = resolve_defaults(build_network(without_version(document)))
     assert new.has_current_defaults and new.platform.version != old_version
 
 
 @both
 def test_unchanged_presets_keep_the_releases_of_earlier_versions(document, old_version):
-    preset = network(without_version(document))
+    preset = build_network(without_version(document))
     earlier = assume_running(preset)
     assert "defaults" not in dump_record(earlier)  # earlier versions refuse a field that they do not know
     recorded_state = recall(earlier).after(preset)
@@ -49,15 +49,17 @@ def test_unchanged_presets_keep_the_releases_of_earlier_versions(document, old_v
 
 @both
 def test_a_stated_old_version_survives_saving_and_recording(document, old_version):
-    stated = network(change(document, ("platform.version", old_version)))
+    stated = build_network(with_values(document, ("platform.version", old_version)))
     assert resolve_defaults(parse(dump(stated))).platform.version == old_version
-    running = resolve_network(network(without_version(document)), recall(stated))
+    running = resolve_network(build_network(without_version(document)), recall(stated))
     assert (running.has_current_defaults, running.platform.version) == (True, old_version)
 
 
 @both
 def test_hardening_keeps_the_version_and_the_founding(document, old_version):
-    recorded_state = recall(assume_running(network(without_version(document))))
-    hardened = resolve_network(network(change(without_version(document), ("defaults", 2026))), recorded_state)
+    recorded_state = recall(assume_running(build_network(without_version(document))))
+    hardened = resolve_network(
+        build_network(with_values(without_version(document), ("defaults", 2026))), recorded_state
+    )
     assert hardened.has_current_defaults and not hardened.founded_with_current_defaults
     assert hardened.platform.version == old_version

@@ -11,7 +11,7 @@ from bevel_tui.network.permanent_facts import resolve_exposure
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.records.steps import ReleaseStep
-from tests.network.documents import BESU, FABRIC, change, organization
+from tests.network.documents import BESU, FABRIC, organization, with_values
 
 NETWORK = Network.model_validate(BESU)
 NAMES = {each.name for each in NETWORK.organizations}
@@ -44,25 +44,25 @@ def test_a_network_of_an_earlier_version_stays_open():
 
 def test_an_organization_joins_an_open_network_closed():
     grown = Network.model_validate(
-        change(BESU, ("organizations.2", organization("insurer", "west", besu={"members": 1})))
+        with_values(BESU, ("organizations.2", organization("insurer", "west", besu={"members": 1})))
     )
     assert list_closed(grown, read_earlier_record()) == {"insurer"}
 
 
 def test_the_preset_closes_one_running_organization():
-    network = Network.model_validate(change(BESU, ("organizations.1.exposure", "closed")))
+    network = Network.model_validate(with_values(BESU, ("organizations.1.exposure", "closed")))
     assert list_closed(network, read_earlier_record()) == {network.organizations[1].name}
 
 
 def test_a_closed_organization_cannot_be_opened():
-    network = Network.model_validate(change(BESU, ("organizations.1.exposure", "open")))
+    network = Network.model_validate(with_values(BESU, ("organizations.1.exposure", "open")))
     assert list_closed(network, read_earlier_record().with_exposure(NAMES, "closed")) == NAMES
 
 
 @pytest.mark.parametrize("base", [BESU, FABRIC])
 def test_source_ranges_reach_every_load_balancer(base):
     ranges = ["203.0.113.0/24", "2001:db8::/32"]
-    plan = build(Network.model_validate(change(base, ("exposure", {"source_ranges": ranges}))))
+    plan = build(Network.model_validate(with_values(base, ("exposure", {"source_ranges": ranges}))))
     objects = [obj for step in plan.steps if isinstance(step, ReleaseStep) for obj in manifests(step)]
     balancers = [obj for obj in objects if obj["kind"] == "Service" and obj["spec"].get("type") == "LoadBalancer"]
     assert [balancer["spec"]["loadBalancerSourceRanges"] for balancer in balancers] == [ranges, ranges]
@@ -71,4 +71,4 @@ def test_source_ranges_reach_every_load_balancer(base):
 @pytest.mark.parametrize("text", ["everyone", "203.0.113.7", "203.0.113.7/24", "203.0.113.0/33"])
 def test_a_source_range_must_be_exact_cidr(text):
     with pytest.raises(ValidationError):
-        Network.model_validate(change(BESU, ("exposure", {"source_ranges": [text]})))
+        Network.model_validate(with_values(BESU, ("exposure", {"source_ranges": [text]})))

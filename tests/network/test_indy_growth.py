@@ -10,14 +10,16 @@ from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.plan.build import build
 from bevel_tui.records.steps import HandoffStep, ReleaseStep
-from tests.network.documents import INDY, change, network
+from tests.network.documents import INDY, build_network, with_values
 
 BROKER = ("organizations.2", {"name": "broker", "cluster": "east", "indy": {"stewards": 1, "endorser": True}})
 FOUNDER, OTHER = "east/authority-ns", "east/broker-ns"
 
 
 def refused(*changes: Any) -> list[str]:
-    return [c.path for c in list_effects(RecordedState.of(network(INDY)), network(change(INDY, *changes)))]
+    return [
+        c.path for c in list_effects(RecordedState.of(build_network(INDY)), build_network(with_values(INDY, *changes)))
+    ]
 
 
 def test_a_new_organization_brings_stewards_and_an_endorser() -> None:
@@ -35,16 +37,16 @@ def test_a_new_organization_brings_no_trustee() -> None:
 
 
 def test_an_organization_with_nodes_cannot_move() -> None:
-    joined = network(change(INDY, BROKER))
-    recorded_state = RecordedState.of(network(INDY)).after(joined)
-    moved = network(change(INDY, ("organizations.2", {**BROKER[1], "namespace": "elsewhere"})))
+    joined = build_network(with_values(INDY, BROKER))
+    recorded_state = RecordedState.of(build_network(INDY)).after(joined)
+    moved = build_network(with_values(INDY, ("organizations.2", {**BROKER[1], "namespace": "elsewhere"})))
     (move,) = list_effects(recorded_state, moved)
     assert (move.kind, move.path) == ("never", "organizations[2].namespace")
 
 
 def test_a_later_steward_is_registered_and_adds_its_own_node() -> None:
-    before = network(INDY)
-    steps = build(network(change(INDY, BROKER)), RecordedState.of(before)).steps
+    before = build_network(INDY)
+    steps = build(build_network(with_values(INDY, BROKER)), RecordedState.of(before)).steps
     found = {step.id: step for step in steps if isinstance(step, ReleaseStep)}
     registration, node = found[f"{FOUNDER}/broker-steward-1-id"], found[f"{OTHER}/broker-steward-1"]
     assert registration.values["newIdentity"] == {"name": "broker-steward-1", "role": "STEWARD"}
@@ -65,34 +67,34 @@ def client_ports(steps: Any) -> dict[str, int]:
 
 
 #: a genesis with stewards of two organizations in one cluster
-FOUNDED = change(INDY, BROKER, ("organizations.0.indy.stewards", 2))
+FOUNDED = with_values(INDY, BROKER, ("organizations.0.indy.stewards", 2))
 SMALLER = ("organizations.0.indy.stewards", 1)
 
 
 def test_nodes_keep_their_ports_when_others_leave() -> None:
     """The genesis and the pool's ledger name each port for good."""
-    recorded_state = RecordedState.of(network(FOUNDED))
-    before = client_ports(build(network(FOUNDED), recorded_state).steps)
-    smaller = network(change(FOUNDED, SMALLER))
+    recorded_state = RecordedState.of(build_network(FOUNDED))
+    before = client_ports(build(build_network(FOUNDED), recorded_state).steps)
+    smaller = build_network(with_values(FOUNDED, SMALLER))
     after = recorded_state.after(smaller)
     assert client_ports(build(smaller, after).steps) == {
         name: port for name, port in before.items() if name != "authority-steward-2"
     }
-    successor = network(change(FOUNDED, SMALLER, ("organizations.2.name", "agent")))
+    successor = build_network(with_values(FOUNDED, SMALLER, ("organizations.2.name", "agent")))
     stored = of_data(to_data(after), smaller)
     assert client_ports(build(successor, stored).steps)["agent-steward-1"] == before["broker-steward-1"] + 2
 
 
 def test_a_past_of_an_earlier_version_keeps_the_ports_of_the_genesis() -> None:
-    founded = network(FOUNDED)
+    founded = build_network(FOUNDED)
     data = {key: text for key, text in to_data(RecordedState.of(founded)).items() if key != "pool-ports.json"}
-    kept = client_ports(build(network(change(FOUNDED, SMALLER)), of_data(data, founded)).steps)
+    kept = client_ports(build(build_network(with_values(FOUNDED, SMALLER)), of_data(data, founded)).steps)
     assert kept.items() <= client_ports(build(founded).steps).items()
 
 
 def test_the_genesis_stays_as_it_was() -> None:
-    before = network(INDY)
-    grown = build(network(change(INDY, BROKER)), RecordedState.of(before)).steps
+    before = build_network(INDY)
+    grown = build(build_network(with_values(INDY, BROKER)), RecordedState.of(before)).steps
 
     def genesis(steps: Any) -> tuple[Any, set[str]]:
         (release,) = (s for s in steps if s.id == f"{FOUNDER}/genesis")

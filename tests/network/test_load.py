@@ -12,7 +12,7 @@ from bevel_tui.network import shipped
 from bevel_tui.network.load import MAX_SIZE, load, load_document, parse, parse_document, parse_stored
 from bevel_tui.plan.build import build, refuse_new_network
 from bevel_tui.records.errors import BevelError, Code, ExitCode
-from tests.network.documents import BESU, FABRIC, Json, change
+from tests.network.documents import BESU, FABRIC, Json, with_values
 
 
 def parse_invalid(text: str) -> BevelError:
@@ -183,18 +183,18 @@ def test_document_that_is_not_a_mapping_is_refused(text: str) -> None:
     ],
 )
 def test_invalid_field_is_reported_once_with_its_line(path: str, value: object, expected: str) -> None:
-    (line,) = [d for d in list_problems(change(BESU, (path, value))) if expected in d]
+    (line,) = [d for d in list_problems(with_values(BESU, (path, value))) if expected in d]
     assert " (line " in line
 
 
 def test_misspelled_required_key_is_not_also_reported_as_missing() -> None:
-    (line,) = list_problems(change(BESU, ("clusters.0.contxt", "x"), ("clusters.0.context", ...)))
+    (line,) = list_problems(with_values(BESU, ("clusters.0.contxt", "x"), ("clusters.0.context", ...)))
     assert line.startswith("clusters[0].contxt (line 11):") and "`context`" in line
 
 
 def test_validation_rule_does_not_report_a_misspelled_key_again() -> None:
     changes = [("gateway.type", "ambassador"), ("clusters.0.domain", ...), ("clusters.0.domian", "east.example.test")]
-    (line,) = [problem for problem in list_problems(change(BESU, *changes)) if "clusters[0]" in problem]
+    (line,) = [problem for problem in list_problems(with_values(BESU, *changes)) if "clusters[0]" in problem]
     assert line.startswith("clusters[0].domian (line ") and "`domain`" in line
 
 
@@ -204,7 +204,7 @@ def test_validation_rule_does_not_report_a_misspelled_key_again() -> None:
     ids=["string", "number", "unknown-key", "invalid-variable-name", "list"],
 )
 def test_inline_secret_is_refused_without_being_printed(value: object) -> None:
-    document = change(
+    document = with_values(
         BESU,
         ("platform.account_password", value),
         ("vault", {"address": "https://user:hunter2@vault.example.com", "token": value}),
@@ -260,24 +260,24 @@ organizations:
 
 
 def test_validation_rules_do_not_report_an_invalid_field_again() -> None:
-    lines = list_problems(change(BESU, ("gateway.type", "haproxi"), ("clusters.1.domain", "no domain")))
+    lines = list_problems(with_values(BESU, ("gateway.type", "haproxi"), ("clusters.1.domain", "no domain")))
     assert [line.split(" ")[0] for line in lines] == ["gateway.type", "clusters[1].domain"]
 
 
 def test_invalid_organization_name_does_not_hide_other_problems() -> None:
-    lines = list_problems(change(BESU, ("gateway.type", "istio"), ("organizations.1.name", "Carrier_Org")))
+    lines = list_problems(with_values(BESU, ("gateway.type", "istio"), ("organizations.1.name", "Carrier_Org")))
     assert [line.split(" ")[0] for line in lines] == ["gateway.type", "organizations[1].name"]
 
 
 def test_stored_preset_is_not_checked_against_the_validation_rules() -> None:
-    stored = yaml.safe_dump(change(BESU, ("gateway.type", "istio")))
+    stored = yaml.safe_dump(with_values(BESU, ("gateway.type", "istio")))
     parse_invalid(stored)
     assert parse_stored(stored, source="founding.yaml").gateway.type == "istio"
 
 
 def test_stored_preset_with_invalid_values_is_refused() -> None:
     with pytest.raises(BevelError) as caught:
-        parse_stored(yaml.safe_dump(change(BESU, ("gateway.type", "haproxi"))), source="founding.yaml")
+        parse_stored(yaml.safe_dump(with_values(BESU, ("gateway.type", "haproxi"))), source="founding.yaml")
     assert caught.value.code == Code.PRESET_INVALID
 
 
@@ -289,7 +289,7 @@ def test_long_list_of_problems_is_truncated_and_counted() -> None:
 
 
 def test_valid_preset_is_returned_with_its_warnings() -> None:
-    document = parse_document(yaml.safe_dump(change(FABRIC, ("organizations.0.fabric.orderers", 2))), source="x")
+    document = parse_document(yaml.safe_dump(with_values(FABRIC, ("organizations.0.fabric.orderers", 2))), source="x")
     (warning,) = document.warnings
     assert warning.startswith("organizations[0].fabric.orderers (line ")
     assert "odd" in warning
@@ -297,7 +297,7 @@ def test_valid_preset_is_returned_with_its_warnings() -> None:
 
 def test_secret_references_are_not_resolved(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("NOT_SET", raising=False)
-    document = change(BESU, ("platform.account_password", {"env": "NOT_SET"}))
+    document = with_values(BESU, ("platform.account_password", {"env": "NOT_SET"}))
     platform = parse(yaml.safe_dump(document)).platform
     assert platform.account_password.env == "NOT_SET"  # type: ignore[union-attr]
 
@@ -330,7 +330,7 @@ def test_bevel_network_yaml_is_refused_with_the_command_to_import_it(tmp_path: P
     assert caught.value.remedy.endswith(f"bevel-tui import '{path}' > preset.yaml")
 
 
-UNSUPPORTED_CLIQUE = change(BESU, ("platform.version", "26.8.0"), ("platform.consensus", "clique"))
+UNSUPPORTED_CLIQUE = with_values(BESU, ("platform.version", "26.8.0"), ("platform.consensus", "clique"))
 
 
 def test_unsupported_version_is_only_a_warning_for_a_running_network() -> None:
@@ -347,11 +347,11 @@ def test_unsupported_version_is_refused_for_a_new_network() -> None:
 
 
 def test_unsupported_version_is_listed_with_the_errors_of_an_invalid_preset() -> None:
-    assert len(list_problems(change(UNSUPPORTED_CLIQUE, ("organizations.1.cluster", "nowhere")))) > 1
+    assert len(list_problems(with_values(UNSUPPORTED_CLIQUE, ("organizations.1.cluster", "nowhere")))) > 1
 
 
 def test_domains_from_the_command_line_are_applied_before_validation() -> None:
-    preset = yaml.safe_dump(change(BESU, ("clusters.0.domain", ...), ("clusters.1.domain", ...)))
+    preset = yaml.safe_dump(with_values(BESU, ("clusters.0.domain", ...), ("clusters.1.domain", ...)))
     with pytest.raises(BevelError):
         parse_document(preset)
     assert all(cluster.domain for cluster in parse_document(preset, domains=["auto"]).network.clusters)

@@ -12,7 +12,7 @@ from bevel_tui.network.change_rules import MUST_REJOIN, allow_in_new_ledger, lis
 from bevel_tui.network.history import RecordedState
 from bevel_tui.plan.decide.gate.gate_table import Cost
 from bevel_tui.plan.decide.gate.loss_gate import evaluate
-from tests.network.documents import BESU, FABRIC, network
+from tests.network.documents import BESU, FABRIC, build_network
 
 #: a cluster for an organization that joins later
 NORTH = {"name": "north", "context": "north", "domain": "north.example.com"}
@@ -30,19 +30,19 @@ def grown(document: dict[str, Any], cluster: dict[str, str]) -> dict[str, Any]:
 
 @pytest.mark.parametrize(("document", "kind"), [(BESU, "move"), (FABRIC, "never")])
 def test_a_later_member_does_not_move_unnoticed_after_destroy(document: dict[str, Any], kind: str) -> None:
-    founding, deployed = network(document), network(grown(document, NORTH))
+    founding, deployed = build_network(document), build_network(grown(document, NORTH))
     recorded_state = RecordedState.of(founding).after(deployed)
     destroyed = replace(
         recorded_state, applied=recorded_state.founding
     )  # `destroy` removes the inventory and keeps the founding record
     assert list_effects(destroyed, deployed) == ()
-    (move,) = list_effects(destroyed, network(grown(document, {**NORTH, "name": "south"})))
+    (move,) = list_effects(destroyed, build_network(grown(document, {**NORTH, "name": "south"})))
     assert (move.before, move.after, move.kind) == ("north", "south", kind)
 
 
 def test_a_founding_member_with_a_new_domain_is_told_to_rejoin() -> None:
-    wanted = network(FABRIC, ("organizations.1.domain", "new.example.test"))
-    (effect,) = list_effects(RecordedState.of(network(FABRIC)), wanted)
+    wanted = build_network(FABRIC, ("organizations.1.domain", "new.example.test"))
+    (effect,) = list_effects(RecordedState.of(build_network(FABRIC)), wanted)
     (refusal,) = evaluate([effect])
     assert (effect.path, effect.code) == ("organizations[1].domain", MUST_REJOIN)
     assert "add it again" not in effect.reason
@@ -51,8 +51,8 @@ def test_a_founding_member_with_a_new_domain_is_told_to_rejoin() -> None:
 
 
 def test_no_member_has_to_rejoin_if_the_founder_moves_too() -> None:
-    wanted = network(FABRIC, ("clusters.0.domain", "a.example.test"), ("clusters.1.domain", "b.example.test"))
-    effects = list_effects(RecordedState.of(network(FABRIC)), wanted)
+    wanted = build_network(FABRIC, ("clusters.0.domain", "a.example.test"), ("clusters.1.domain", "b.example.test"))
+    effects = list_effects(RecordedState.of(build_network(FABRIC)), wanted)
     assert {(effect.path, effect.kind) for effect in effects} == {
         ("clusters[0].domain", "found"),
         ("clusters[1].domain", "found"),

@@ -11,17 +11,17 @@ from bevel_tui.platforms.besu.rules import list_addresses
 from bevel_tui.platforms.common import organizations, shared_names
 from bevel_tui.platforms.corda import names as corda
 from bevel_tui.platforms.fabric import names as fabric
-from tests.network.documents import BESU, CORDA, ENTERPRISE, FABRIC, QUORUM, SUBSTRATE, Json, change, network
+from tests.network.documents import BESU, CORDA, ENTERPRISE, FABRIC, QUORUM, SUBSTRATE, Json, build_network, with_values
 
 
 def test_namespaces_follow_bevel_unless_chosen() -> None:
-    besu, fabric = network(BESU), network(FABRIC, ("organizations.1.namespace", "mine"))
+    besu, fabric = build_network(BESU), build_network(FABRIC, ("organizations.1.namespace", "mine"))
     assert [organizations.namespace_of(besu, o) for o in besu.organizations] == ["supplychain-bes", "carrier-bes"]
     assert [organizations.namespace_of(fabric, o) for o in fabric.organizations] == ["supplychain-net", "mine"]
 
 
 def test_besu_releases() -> None:
-    n = network(BESU)
+    n = build_network(BESU)
     first, second = n.organizations
     assert [r.name for r in names_and_ports.releases(n, first)] == [
         "genesis",
@@ -39,7 +39,7 @@ def test_besu_releases() -> None:
 
 def test_quorum_releases() -> None:
     """Validators count from 0: only there do they find the keys that the genesis made."""
-    n = network(QUORUM)
+    n = build_network(QUORUM)
     first, second = n.organizations
     assert [organizations.namespace_of(n, o) for o in n.organizations] == ["supplychain-quo", "carrier-quo"]
     assert [r.name for r in names_and_ports.releases(n, first)] == [
@@ -62,7 +62,7 @@ def test_quorum_releases() -> None:
 
 
 def test_fabric_releases() -> None:
-    n = network(
+    n = build_network(
         FABRIC,
         ("platform.channels", [{"name": "all"}, {"name": "own", "participants": ["supplychain"]}]),
         ("organizations.0.fabric.peers", 2),
@@ -80,14 +80,14 @@ def test_fabric_releases() -> None:
 
 
 def test_one_channel_of_all_is_the_default() -> None:
-    n = network(FABRIC, ("organizations.0.fabric.peers", 0))
+    n = build_network(FABRIC, ("organizations.0.fabric.peers", 0))
     assert [(c.name, c.participants) for c in fabric.channels(n)] == [("allchannel", ("carrier",))]
-    assert fabric.channels(network(BESU)) == ()
+    assert fabric.channels(build_network(BESU)) == ()
 
 
 def test_corda_releases_in_the_order_of_their_installation() -> None:
     def named(document: Json, *changes: tuple[str, Any]) -> list[list[str]]:
-        n = network(document, *changes)
+        n = build_network(document, *changes)
         return [[r.name for r in names_and_ports.releases(n, o)] for o in n.organizations]
 
     nodes = ("organizations.0.corda", {"notaries": 2, "nodes": 1})
@@ -102,7 +102,7 @@ def test_corda_releases_in_the_order_of_their_installation() -> None:
 
 
 def test_corda_nodes_have_legal_names_of_their_own() -> None:
-    n = network(
+    n = build_network(
         CORDA,
         ("organizations.0.corda", {"notaries": 2, "nodes": 2}),
         ("organizations.1.subject", "OU=Sales,O=Manufacturer,L=Zurich,C=CH"),
@@ -141,7 +141,7 @@ def test_corda_nodes_have_legal_names_of_their_own() -> None:
     ],
 )
 def test_corda_services_are_found(document: Json, gateway: str, doorman: str, network_map: str) -> None:
-    n = network(document, ("gateway.type", gateway))
+    n = build_network(document, ("gateway.type", gateway))
     assert (corda.doorman_url(n), corda.network_map_url(n)) == (doorman, network_map)
 
 
@@ -154,7 +154,7 @@ def test_full_names_as_the_charts_make_them() -> None:
 
 
 def test_p2p_ports_are_unique_within_each_cluster() -> None:
-    assert names_and_ports.p2p_ports(network(BESU)) == {
+    assert names_and_ports.p2p_ports(build_network(BESU)) == {
         **{("east", "supplychain-bes", f"validator-{i}"): 15009 + i for i in range(1, 5)},
         ("east", "supplychain-bes", "member-supplychain-1"): 15014,
         ("west", "carrier-bes", "member-carrier-1"): 15010,
@@ -162,7 +162,7 @@ def test_p2p_ports_are_unique_within_each_cluster() -> None:
 
 
 def test_besu_hosts() -> None:
-    n = network(BESU, ("platform.transaction_manager", "tessera"))
+    n = build_network(BESU, ("platform.transaction_manager", "tessera"))
     carrier = n.organizations[1]
     member = names_and_ports.releases(n, carrier)[1]
     assert [(h.host, h.port, h.purpose) for h in names_and_ports.hosts(n, carrier, member)] == [
@@ -176,7 +176,7 @@ def test_besu_hosts() -> None:
 
 
 def test_fabric_hosts() -> None:
-    n = network(FABRIC)
+    n = build_network(FABRIC)
     carrier = n.organizations[1]
     ca, peer, join = names_and_ports.releases(n, carrier)
     assert [(h.host, h.port) for h in names_and_ports.hosts(n, carrier, ca)] == [
@@ -192,14 +192,14 @@ def test_fabric_hosts() -> None:
 
 
 def test_without_a_gateway_there_are_no_hosts() -> None:
-    n = network(change(FABRIC, ("gateway.type", "none")))
+    n = build_network(with_values(FABRIC, ("gateway.type", "none")))
     assert [names_and_ports.hosts(n, o, r) for o, r in names_and_ports.nodes(n)] == [()] * len(
         list(names_and_ports.nodes(n))
     )
 
 
 def test_enode_addresses_inside_and_outside() -> None:
-    outside, inside = network(BESU), network(BESU, ("gateway.type", "none"))
+    outside, inside = build_network(BESU), build_network(BESU, ("gateway.type", "none"))
     first = outside.organizations[0]
     validator = names_and_ports.releases(outside, first)[1]
     assert list(list_addresses(outside, first, validator, names_and_ports.p2p_ports(outside))) == [
@@ -213,7 +213,7 @@ def test_enode_addresses_inside_and_outside() -> None:
 
 def test_substrate_releases() -> None:
     """Keys first, then the genesis in the first organization, then a node for each of the keys."""
-    n = network(SUBSTRATE)
+    n = build_network(SUBSTRATE)
     first, second = n.organizations
     assert [organizations.namespace_of(n, o) for o in n.organizations] == ["oem-subs", "tierone-subs"]
     assert [(r.name, r.role, r.index) for r in names_and_ports.releases(n, first)] == [
@@ -236,7 +236,7 @@ def test_substrate_releases() -> None:
 
 def test_substrate_hosts_and_ports() -> None:
     """Nodes advertise `<release>-substrate-node-0.<domain>`; IPFS nodes get their ports after all others."""
-    n = network(SUBSTRATE, ("organizations.1.cluster", "east"), ("clusters.1", ...))
+    n = build_network(SUBSTRATE, ("organizations.1.cluster", "east"), ("clusters.1", ...))
     hosts = {h.host: h.port for o, r in names_and_ports.nodes(n) for h in names_and_ports.hosts(n, o, r)}
     assert hosts == {
         "oem-validator-1-node-substrate-node-0.east.example.test": 15010,

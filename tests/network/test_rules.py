@@ -28,10 +28,10 @@ from tests.network.documents import (
     QUORUM,
     SUBSTRATE,
     Json,
-    change,
-    found,
-    network,
+    build_network,
+    list_rule_problems,
     organization,
+    with_values,
 )
 from tests.network.strategies import networks
 from tests.platforms.besu.partners import BANK, make_file, make_settings
@@ -39,17 +39,19 @@ from tests.platforms.fabric.partners import make_entry
 
 SERVER: Json = {"name": "asset", "external": {"address": "asset.example.test:7052"}, "version": "1"}
 MIRROR = ("pods", {"mirror": "registry.example.test"})
-ONE_BESU: Json = change(BESU, ("gateway.type", "none"), ("clusters.1", ...), ("organizations.1", ...))
+ONE_BESU: Json = with_values(BESU, ("gateway.type", "none"), ("clusters.1", ...), ("organizations.1", ...))
 
 
-HOST_TWICE: Json = change(QUORUM, ("clusters.1.domain", "east.example.test"), ("organizations.1.quorum.validators", 1))
-LATE_CLIQUE: Json = change(BESU, ("platform.consensus", "clique"), ("platform.version", "26.8.0"))
+HOST_TWICE: Json = with_values(
+    QUORUM, ("clusters.1.domain", "east.example.test"), ("organizations.1.quorum.validators", 1)
+)
+LATE_CLIQUE: Json = with_values(BESU, ("platform.consensus", "clique"), ("platform.version", "26.8.0"))
 ACCOUNT: Json = {"address": "0x" + "a1" * 20}
 
 
 @pytest.mark.parametrize("document", [BESU, QUORUM, FABRIC, INDY, SUBSTRATE, ONE_BESU])
 def test_the_documents_that_these_tests_spoil_have_no_problem(document: Json) -> None:
-    assert found(document) == set()
+    assert list_rule_problems(document) == set()
 
 
 # ---------------------------------------------------------------- platform x gateway x clusters
@@ -66,12 +68,12 @@ SERVES = {
 @pytest.mark.parametrize("gateway", ["haproxy", "ambassador", "istio", "none"])
 @pytest.mark.parametrize("platform", ALL)
 def test_matrix(platform: str, gateway: str, clusters: int) -> None:
-    document = change(BASES[platform], ("gateway.type", gateway))
+    document = with_values(BASES[platform], ("gateway.type", gateway))
     if platform == "indy" and gateway == "none":
-        document = change(document, ("gateway.p2p_ports", "30010-30050"))
+        document = with_values(document, ("gateway.p2p_ports", "30010-30050"))
     if clusters == 1:
-        document = change(document, ("organizations.1.cluster", "east"), ("clusters.1", ...))
-    codes = {code for severity, code, _ in found(document) if severity == "error"}
+        document = with_values(document, ("organizations.1.cluster", "east"), ("clusters.1", ...))
+    codes = {code for severity, code, _ in list_rule_problems(document) if severity == "error"}
     assert ("gateway-platform" in codes) == ((platform, gateway) not in SERVES)
     assert ("gateway-none-clusters" in codes) == (gateway == "none" and clusters == 2 and platform != "indy")
     assert codes <= {"gateway-platform", "gateway-none-clusters"}
@@ -88,7 +90,7 @@ def test_matrix(platform: str, gateway: str, clusters: int) -> None:
     ],
 )
 def test_matrix_gives_its_reason(document: Json, gateway: str, reason: str) -> None:
-    messages = [p.message for p in problems(network(document, ("gateway.type", gateway)))]
+    messages = [p.message for p in problems(build_network(document, ("gateway.type", gateway)))]
     assert any(reason in m for m in messages)
 
 
@@ -646,22 +648,22 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
 def test_an_organization_has_one_trustee_and_one_endorser_at_most(field: str, value: int) -> None:
     """The format leaves no room for more."""
     with pytest.raises(ValueError, match=field):
-        network(INDY, (f"organizations.1.indy.{field}", value))
+        build_network(INDY, (f"organizations.1.indy.{field}", value))
 
 
 def test_the_words_that_the_key_generator_refuses_are_named() -> None:
-    (problem,) = problems(network(INDY, ("organizations.1.name", "update")))
+    (problem,) = problems(build_network(INDY, ("organizations.1.name", "update")))
     assert "`update`" in problem.message
 
 
 @pytest.mark.parametrize(("document", "changes", "expected"), CASES)
 def test_rule(document: Json, changes: list[tuple[str, Any]], expected: set[tuple[str, str, str]]) -> None:
-    assert found(document, *changes) == expected
+    assert list_rule_problems(document, *changes) == expected
 
 
 def test_duplicate_organizations() -> None:
-    twice = change(BESU, ("organizations.2", organization("carrier", "east", besu={})))
-    assert (E, "organization-duplicate", "organizations[2].name") in found(twice)
+    twice = with_values(BESU, ("organizations.2", organization("carrier", "east", besu={})))
+    assert (E, "organization-duplicate", "organizations[2].name") in list_rule_problems(twice)
 
 
 @pytest.mark.parametrize(
@@ -702,22 +704,22 @@ def test_legal_names(subject: str, reason: str | None) -> None:
 
 def test_every_rule_is_seen_to_find_something() -> None:
     """A rule that no case above sets off would be untested."""
-    judged = [network(d, *c) for d, c, _ in CASES]
-    judged.append(network(change(CORDA, ("gateway.type", "istio"))))
-    judged.append(network(change(BESU, ("gateway.type", "none"))))
-    judged.append(network(change(BESU, ("organizations.2", organization("carrier", "west", besu={})))))
-    judged.append(network(HOST_TWICE))
+    judged = [build_network(d, *c) for d, c, _ in CASES]
+    judged.append(build_network(with_values(CORDA, ("gateway.type", "istio"))))
+    judged.append(build_network(with_values(BESU, ("gateway.type", "none"))))
+    judged.append(build_network(with_values(BESU, ("organizations.2", organization("carrier", "west", besu={})))))
+    judged.append(build_network(HOST_TWICE))
     judged.append(make_pair("fabric", "haproxy", ("organizations.1.fabric.msp_id", "northMSP")))
     judged.append(
         make_pair(
             "fabric", "gateway-api", ("organizations.1.fabric.console", True), ("organizations.0.state", "existing")
         )
     )
-    judged.append(network(ENTERPRISE))
+    judged.append(build_network(ENTERPRISE))
     stranger = {"endorsement": "OR('nobodyMSP.peer')", "collections": [{"name": "a", "organizations": ["nobody"]}]}
-    judged.append(network(change(FABRIC, ("platform.chaincodes", [{**SERVER, **stranger}]))))
+    judged.append(build_network(with_values(FABRIC, ("platform.chaincodes", [{**SERVER, **stranger}]))))
     partner = [("platform.external_organizations", [make_entry("carrierMSP")]), ("platform.version", "2.2.2")]
-    judged.append(network(FABRIC, *partner, ("platform.channels", [{"name": "a", "participants": ["bank"]}])))
+    judged.append(build_network(FABRIC, *partner, ("platform.channels", [{"name": "a", "participants": ["bank"]}])))
     silent = {rule for name in PLATFORMS for rule in list_rules(name)}
     for n in judged:
         silent -= {rule for rule in silent.intersection(list_rules(n.platform.type)) if list(rule(n))}
@@ -727,17 +729,17 @@ def test_every_rule_is_seen_to_find_something() -> None:
 @pytest.mark.parametrize("document", [CORDA, ENTERPRISE], ids=["corda", "corda-enterprise"])
 def test_a_private_ca_for_vault_is_refused_once(document: Json) -> None:
     vault = {"address": "https://vault.test:8200", "token": {"env": "T"}, "ca": {"file": "ca.pem"}}
-    refusals = [problem for problem in problems(network(document, ("vault", vault))) if problem.severity == E]
+    refusals = [problem for problem in problems(build_network(document, ("vault", vault))) if problem.severity == E]
     assert [(problem.code, problem.path) for problem in refusals] == [("vault-ca", ("vault", "ca"))]
 
 
 def test_host_collision() -> None:
     """Hosts lack the namespace, so twice the same validators under one domain are twice the same names."""
-    assert (E, "host-collision", "organizations[1].name") in found(HOST_TWICE)
+    assert (E, "host-collision", "organizations[1].name") in list_rule_problems(HOST_TWICE)
 
 
 def test_substring_trap_says_who_loses_whom() -> None:
-    two = network(change(BESU, ("organizations.2", organization("carrier-1", "west", besu={}))))
+    two = build_network(with_values(BESU, ("organizations.2", organization("carrier-1", "west", besu={}))))
     (problem,) = problems(two)
     assert (problem.code, problem.path) == ("substring-trap", ("organizations", 1, "name"))
     assert problem.message.startswith("the name of carrier/member-carrier-1 appears ")
@@ -745,15 +747,15 @@ def test_substring_trap_says_who_loses_whom() -> None:
 
 
 def test_default_nodes_are_judged_where_the_preset_says_nothing() -> None:
-    assert (E, "validators-missing", "organizations[0].besu.validators") in found(
-        change(BESU, ("organizations.0.besu", ...))
+    assert (E, "validators-missing", "organizations[0].besu.validators") in list_rule_problems(
+        with_values(BESU, ("organizations.0.besu", ...))
     )
 
 
 def test_errors_come_before_warnings() -> None:
     many = problems(
-        network(
-            change(
+        build_network(
+            with_values(
                 BESU,
                 ("organizations.0.besu.validators", 2),
                 ("vault", {"address": "http://localhost", "token": {"env": "T"}}),
@@ -793,12 +795,12 @@ def test_no_release_name_occurs_in_another_enode_unless_reported(network: Networ
 
 def test_a_network_of_the_largest_size_is_judged_quickly() -> None:
     """Quadratic rules must bear the most that the models accept; pytest's timeout is the limit."""
-    big = change(
+    big = with_values(
         BESU,
         ("gateway.p2p_ports", "10000-20000"),
         ("organizations", [organization(f"org{i}", "east", besu={"members": 9}) for i in range(100)]),
     )
-    codes = {p.code for p in problems(network(big))}
+    codes = {p.code for p in problems(build_network(big))}
     assert codes == {"validators-missing", "cluster-unused"}
 
 

@@ -10,7 +10,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.rules import problems
 from bevel_tui.network.save import dump
 from bevel_tui.strict_yaml_parser import read
-from tests.network.documents import BESU, FABRIC, change, network
+from tests.network.documents import BESU, FABRIC, build_network, with_values
 from tests.network.strategies import networks
 
 
@@ -30,7 +30,9 @@ def test_saved_network_loads_unchanged_in_every_reader(network: Network) -> None
 
 
 def test_the_text_is_stable_short_and_in_order() -> None:
-    assert dump(network(change(FABRIC, ("organizations.1.managed", False), ("gateway.p2p_ports", "15010-15050")))) == (
+    assert dump(
+        build_network(with_values(FABRIC, ("organizations.1.managed", False), ("gateway.p2p_ports", "15010-15050")))
+    ) == (
         """\
 # A network for bevel-tui. To validate this file in your editor, run: bevel-tui schema > preset.schema.json
 apiVersion: bevel-tui/v1
@@ -65,15 +67,15 @@ organizations:
 
 
 def test_the_order_of_a_document_does_not_matter() -> None:
-    assert dump(network(dict(reversed(BESU.items())))) == dump(network(BESU))
+    assert dump(build_network(dict(reversed(BESU.items())))) == dump(build_network(BESU))
 
 
 def test_the_schema_can_be_named_otherwise() -> None:
-    assert dump(network(BESU), schema="./s.json").startswith("# yaml-language-server: $schema=./s.json\n")
+    assert dump(build_network(BESU), schema="./s.json").startswith("# yaml-language-server: $schema=./s.json\n")
 
 
 def test_secrets_are_saved_as_references() -> None:
-    text = dump(network(BESU, ("platform.account_password", {"env": "PASSWORD"})))
+    text = dump(build_network(BESU, ("platform.account_password", {"env": "PASSWORD"})))
     assert "account_password:\n    env: PASSWORD\n" in text
 
 

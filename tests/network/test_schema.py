@@ -14,7 +14,7 @@ from bevel_tui.network import shipped
 from bevel_tui.network.schema import DIALECT, ID, at, render, schema
 from bevel_tui.network.validation_messages import PATTERNS
 from bevel_tui.strict_yaml_parser import read
-from tests.network.documents import BESU, Json, change
+from tests.network.documents import BESU, Json, with_values
 from tests.network.strategies import documents
 
 ROOT = Path(__file__).parents[2]
@@ -77,7 +77,7 @@ def test_every_field_is_described_and_nothing_quotes_our_own_notes() -> None:
 )
 def test_it_refuses_what_the_reader_refuses(path: str, value: object) -> None:
     assert valid(BESU)
-    assert not valid(change(BESU, (path, value)))
+    assert not valid(with_values(BESU, (path, value)))
 
 
 @given(documents())

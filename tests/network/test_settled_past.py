@@ -8,7 +8,7 @@ from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import STAGE_KEY, RecordedState, of_data, to_data
 from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.platforms.common.permanent_facts import Installed
-from tests.network.documents import BESU, change, network
+from tests.network.documents import BESU, build_network, with_values
 
 ALPHA = {"name": "alpha", "cluster": "east", "besu": {"validators": 1, "members": 0}}
 BETA = {"name": "beta", "cluster": "east", "besu": {"validators": 2, "members": 0}}
@@ -16,7 +16,7 @@ ANNOUNCEMENT = "east/beta-bes/announce-validators"
 
 
 def besu(*changes, organizations=(ALPHA,)):
-    return network(change(BESU, ("organizations", list(organizations)), *changes))
+    return build_network(with_values(BESU, ("organizations", list(organizations)), *changes))
 
 
 def fail(running: RecordedState, wanted, releases=None) -> RecordedState:
@@ -32,7 +32,7 @@ def list_codes(recorded_state, wanted):
 def test_an_omitted_version_is_that_of_the_last_complete_deployment():
     running = RecordedState.of(besu(("platform.version", "26.6.0")))
     failed = fail(fail(running, besu(("platform.version", "26.10.20"))), besu(("platform.version", "26.1O.2")))
-    omitted = network(change(BESU, ("organizations", [ALPHA]), ("platform", {"type": "besu"})))
+    omitted = build_network(with_values(BESU, ("organizations", [ALPHA]), ("platform", {"type": "besu"})))
     assert resolve_network(omitted, failed).platform.version == "26.6.0"
     assert resolve_network(omitted, failed.settle({}, "complete")).platform.version == "26.1O.2"
 

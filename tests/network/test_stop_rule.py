@@ -7,7 +7,7 @@ import pytest
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.network.stop_rule import find_quorum_shortfall, list_pauses, list_stoppable_nodes, plan_lanes, sort_lane
 from tests.network.consensus_documents import besu, fabric
-from tests.network.documents import BESU, CORDA, ENTERPRISE, FABRIC, INDY, QUORUM, SUBSTRATE, change, network
+from tests.network.documents import BESU, CORDA, ENTERPRISE, FABRIC, INDY, QUORUM, SUBSTRATE, build_network, with_values
 
 
 def find_node(nodes, name):
@@ -19,7 +19,7 @@ def find_blocking_service(document, name, **names_by_state):
 
     Keyword arguments list nodes by state, as in `down=["validator-4"]`. All other nodes are working.
     """
-    parsed_network = network(document)
+    parsed_network = build_network(document)
     nodes = list_ledger_nodes(parsed_network)
     states = dict.fromkeys(nodes, "working")
     for state, names in names_by_state.items():
@@ -43,15 +43,15 @@ def find_blocking_service(document, name, **names_by_state):
         pytest.param(fabric(1, orderers=4), 1, id="raft-4"),
         pytest.param(fabric(1, orderers=5), 2, id="raft-5"),
         pytest.param(INDY, 1, id="indy"),
-        pytest.param(change(INDY, ("organizations.1.indy.stewards", 6)), 1, id="indy-6"),
-        pytest.param(change(INDY, ("organizations.1.indy.stewards", 7)), 2, id="indy-7"),
+        pytest.param(with_values(INDY, ("organizations.1.indy.stewards", 6)), 1, id="indy-6"),
+        pytest.param(with_values(INDY, ("organizations.1.indy.stewards", 7)), 2, id="indy-7"),
         pytest.param(SUBSTRATE, 1, id="substrate"),
-        pytest.param(change(SUBSTRATE, ("organizations.0.substrate.validators", 4)), 1, id="substrate-4"),
+        pytest.param(with_values(SUBSTRATE, ("organizations.0.substrate.validators", 4)), 1, id="substrate-4"),
     ],
 )
 @pytest.mark.parametrize("state", ["down", "unknown", "cut_off", "missing_turns"])
 def test_voter_can_stop_only_if_a_quorum_remains(document, tolerated_failures, state):
-    first, *others = map(str, list_services(network(document))[0].quorum.parts)
+    first, *others = map(str, list_services(build_network(document))[0].quorum.parts)
     assert find_blocking_service(document, first, **{state: others[: tolerated_failures - 1]}) is None
     assert find_blocking_service(document, first, **{state: others[:tolerated_failures]}) == "consensus"
 
@@ -81,9 +81,9 @@ def test_stalled_voter_cannot_stop_while_too_many_others_are_unavailable(state):
 
 
 def test_shortfall_names_the_quorum_and_the_missing_nodes():
-    nodes = list_ledger_nodes(network(BESU))
+    nodes = list_ledger_nodes(build_network(BESU))
     states = {**dict.fromkeys(nodes, "working"), nodes[3]: "down"}
-    assert str(find_quorum_shortfall(list_services(network(BESU)), nodes[0], states)) == (
+    assert str(find_quorum_shortfall(list_services(build_network(BESU)), nodes[0], states)) == (
         "the ledger needs a quorum of 3 of 4 validators, and supplychain/validator-4 is down"
     )
 
@@ -131,14 +131,14 @@ def test_peer_can_stop_unless_endorsement_or_access_depends_on_it(document, stat
     ],
 )
 def test_restart_warns_about_services_that_have_no_spare_node(document, name, paused):
-    parsed_network = network(document)
+    parsed_network = build_network(document)
     effects = list_pauses(parsed_network, {find_node(list_ledger_nodes(parsed_network), name).id})
     assert [effect.subject for effect in effects if effect.kind == "warning"] == paused
 
 
 def list_lanes(document):
     """Return the node names by lane. The nodes of a lane restart one at a time, and lanes run in parallel."""
-    parsed_network = network(document)
+    parsed_network = build_network(document)
     return [
         list(map(str, lane)) for lane in plan_lanes(list_services(parsed_network), list_stoppable_nodes(parsed_network))
     ]
@@ -157,5 +157,5 @@ def test_nodes_of_the_same_quorum_restart_in_one_lane(document, last_lane):
 
 
 def test_down_nodes_restart_first_and_leaders_last():
-    leader, follower, down = list_ledger_nodes(network(FABRIC))[:3]
+    leader, follower, down = list_ledger_nodes(build_network(FABRIC))[:3]
     assert sort_lane([leader, follower, down], {down}, {leader: 1, down: 2}) == [down, follower, leader]

@@ -9,12 +9,14 @@ import pytest
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import RecordedState
 from bevel_tui.records.effects import GENESIS
-from tests.network.documents import SUBSTRATE, change, network
+from tests.network.documents import SUBSTRATE, build_network, with_values
 
 
 def found(*changes: tuple[str, Any]) -> list[tuple[str, str, str]]:
-    recorded_state = RecordedState.of(network(SUBSTRATE))
-    return [(c.path, c.kind, c.name) for c in list_effects(recorded_state, network(change(SUBSTRATE, *changes)))]
+    recorded_state = RecordedState.of(build_network(SUBSTRATE))
+    return [
+        (c.path, c.kind, c.name) for c in list_effects(recorded_state, build_network(with_values(SUBSTRATE, *changes)))
+    ]
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ import pytest
 
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import RecordedState
-from tests.network.documents import BESU, FABRIC, change, network
+from tests.network.documents import BESU, FABRIC, build_network, with_values
 
 VERSION, TESSERA = "platform.version", ("platform.transaction_manager", "tessera")
 CLIQUE = ("platform.consensus", "clique")
@@ -32,11 +32,11 @@ CLIQUE = ("platform.consensus", "clique")
 def test_besu_versions_that_would_not_start_are_refused(
     founded: str, applied: str, wanted: str, reason: str | None
 ) -> None:
-    old = change(BESU, ("defaults", 2024))
-    recorded_state = RecordedState.of(network(change(old, (VERSION, founded)))).after(
-        network(change(old, (VERSION, applied)))
+    old = with_values(BESU, ("defaults", 2024))
+    recorded_state = RecordedState.of(build_network(with_values(old, (VERSION, founded)))).after(
+        build_network(with_values(old, (VERSION, applied)))
     )
-    found = list_effects(recorded_state, network(change(BESU, (VERSION, wanted))))
+    found = list_effects(recorded_state, build_network(with_values(BESU, (VERSION, wanted))))
     refusals = [one for one in found if one.kind != "note"]
     assert [(one.path, one.kind) for one in refusals] == ([(VERSION, "never")] if reason else [])
     assert not reason or reason in refusals[0].reason
@@ -45,7 +45,8 @@ def test_besu_versions_that_would_not_start_are_refused(
 @pytest.mark.parametrize(("applied", "is_told"), [("26.8.0", True), ("26.8.1", False)])
 def test_upgrade_announces_the_limit_for_transactions(applied: str, is_told: bool) -> None:
     effects = list_effects(
-        RecordedState.of(network(change(BESU, (VERSION, applied)))), network(change(BESU, (VERSION, "26.11.2")))
+        RecordedState.of(build_network(with_values(BESU, (VERSION, applied)))),
+        build_network(with_values(BESU, (VERSION, "26.11.2"))),
     )
     assert ("transaction-size-limit" in [one.code for one in effects]) is is_told
 
@@ -55,17 +56,22 @@ def test_upgrade_announces_the_limit_for_transactions(applied: str, is_told: boo
     [(TESSERA, "25.5.0", False), (TESSERA, "25.6.0", True), (CLIQUE, "26.2.0", False), (CLIQUE, "26.4.0", True)],
 )
 def test_tessera_and_clique_end_with_their_last_version(choice: tuple[str, str], wanted: str, refused: bool) -> None:
-    recorded_state = RecordedState.of(network(change(BESU, choice, (VERSION, "23.10.2"))))
-    found = list_effects(recorded_state, network(change(BESU, choice, (VERSION, wanted))))
+    recorded_state = RecordedState.of(build_network(with_values(BESU, choice, (VERSION, "23.10.2"))))
+    found = list_effects(recorded_state, build_network(with_values(BESU, choice, (VERSION, wanted))))
     assert [one.path for one in found] == [VERSION] * refused
 
 
 def test_charts_of_the_user_may_start_any_version() -> None:
-    own_charts = change(BESU, ("charts", {"ledger": {"path": "my-charts"}}), TESSERA)
-    assert list_effects(RecordedState.of(network(own_charts)), network(change(own_charts, (VERSION, "25.8.0")))) == ()
+    own_charts = with_values(BESU, ("charts", {"ledger": {"path": "my-charts"}}), TESSERA)
+    assert (
+        list_effects(
+            RecordedState.of(build_network(own_charts)), build_network(with_values(own_charts, (VERSION, "25.8.0")))
+        )
+        == ()
+    )
 
 
 def test_fabric_stays_with_or_without_a_system_channel() -> None:
-    recorded_state = RecordedState.of(network(change(FABRIC, (VERSION, "2.2.2"))))
-    (found,) = list_effects(recorded_state, network(change(FABRIC, (VERSION, "2.5.4"))))
+    recorded_state = RecordedState.of(build_network(with_values(FABRIC, (VERSION, "2.2.2"))))
+    (found,) = list_effects(recorded_state, build_network(with_values(FABRIC, (VERSION, "2.5.4"))))
     assert (found.path, found.kind) == (VERSION, "never") and "system channel" in found.reason

@@ -26,7 +26,7 @@ from bevel_tui.records.steps import (
     ReleaseStep,
     Step,
 )
-from tests.network.documents import BESU, change
+from tests.network.documents import BESU, with_values
 
 
 def make_network(**more: Any) -> Network:
@@ -253,7 +253,7 @@ def test_plan_size_grows_linearly_with_the_number_of_organizations(platform: str
 
 
 def test_preset_fully_controls_only_the_monitoring_release_of_an_adopted_organization() -> None:
-    adopted = Network.model_validate(change(BESU, ("organizations.0.state", "existing"), ("monitoring", {})))
+    adopted = Network.model_validate(with_values(BESU, ("organizations.0.state", "existing"), ("monitoring", {})))
     steps = [
         step for step in build(adopted).steps if isinstance(step, ReleaseStep) and step.organization == "supplychain"
     ]

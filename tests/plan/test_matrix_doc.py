@@ -13,7 +13,7 @@ from bevel_tui.network.rules import problems
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import format_path
-from tests.network.documents import BASES, change, network
+from tests.network.documents import BASES, build_network, with_values
 
 PAGE = Path(__file__).parents[2] / "docs" / "reference" / "platforms.md"
 HEAD = """\
@@ -35,15 +35,15 @@ Without a gateway, the nodes of an Indy network use node ports.
 
 def document(platform: str, gateway: str, vault: bool, clusters: int) -> dict[str, Any]:
     """The network of that platform that the rules' tests start from, changed to a cell."""
-    wanted = change(BASES[platform], ("gateway.type", gateway))
+    wanted = with_values(BASES[platform], ("gateway.type", gateway))
     if platform == "indy" and gateway == "none":
-        wanted = change(wanted, ("gateway.p2p_ports", "30010-30050"))
+        wanted = with_values(wanted, ("gateway.p2p_ports", "30010-30050"))
     for index in range(2 if gateway == "gateway-api" else 0):
-        wanted = change(wanted, (f"clusters.{index}.existing_gateway", {"namespace": "edge", "name": "public"}))
+        wanted = with_values(wanted, (f"clusters.{index}.existing_gateway", {"namespace": "edge", "name": "public"}))
     if clusters == 1:
-        wanted = change(wanted, ("organizations.1.cluster", "east"), ("clusters.1", ...))
+        wanted = with_values(wanted, ("organizations.1.cluster", "east"), ("clusters.1", ...))
     if vault:
-        wanted = change(
+        wanted = with_values(
             wanted, ("vault", {"address": "https://vault.example.test:8200", "token": {"env": "VAULT_TOKEN"}})
         )
     return wanted
@@ -51,7 +51,7 @@ def document(platform: str, gateway: str, vault: bool, clusters: int) -> dict[st
 
 def cell(platform: str, gateway: str, vault: bool, clusters: int) -> str:
     """``ok``, or the reason of the refusal."""
-    wanted = network(document(platform, gateway, vault, clusters))
+    wanted = build_network(document(platform, gateway, vault, clusters))
     refused = [f"{format_path(p.path)}: {p.message}" for p in problems(wanted) if p.severity == "error"]
     if refused:
         return refused[0]

@@ -12,14 +12,14 @@ from bevel_tui.operations.deploy.handoff.bundle_export import make_bundle
 from bevel_tui.operations.deploy.handoff.bundle_import import check_against_plan
 from bevel_tui.plan.build import build
 from bevel_tui.records.errors import BevelError
-from tests.network.documents import FABRIC, network
+from tests.network.documents import FABRIC, build_network
 
 BROKER = {"name": "broker", "cluster": "east", "fabric": {"peers": 1}}
-GROWN = network({**FABRIC, "organizations": [*FABRIC["organizations"], BROKER]})
+GROWN = build_network({**FABRIC, "organizations": [*FABRIC["organizations"], BROKER]})
 
 
 def record_admission():
-    return RecordedState.of(network(FABRIC)).after(GROWN)
+    return RecordedState.of(build_network(FABRIC)).after(GROWN)
 
 
 def list_definitions(plan):

@@ -22,7 +22,7 @@ from bevel_tui.platforms.common.versions.node_options import find_option_rules
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.objects import Workload
 from tests.charts.rendering import from_bevels_charts
-from tests.laws.world import World
+from tests.laws.world import ClusterModel
 from tests.plan.planned_pods import list_releases, make_network
 from tests.tools import binaries
 
@@ -90,24 +90,24 @@ def list_breaking_kinds(proposal):
     ],
 )
 def test_a_new_network_may_choose_what_a_running_one_cannot_switch_to(kind, role, name, value, at_creation):
-    world = World()
+    model = ClusterModel()
     network = make_with_variable(kind, role, name, value)
-    assert list_breaking_kinds(world.propose(network)) == [at_creation]
-    world.deploy(make_network(kind))
-    assert list_breaking_kinds(world.propose(network)) == ["risk"]
+    assert list_breaking_kinds(model.propose(network)) == [at_creation]
+    model.deploy(make_network(kind))
+    assert list_breaking_kinds(model.propose(network)) == ["risk"]
 
 
 def test_a_running_setting_needs_no_consent_after_an_unfinished_run_or_without_records():
-    world = World()
-    plain = world.deploy(make_network("besu")).network
+    model = ClusterModel()
+    plain = model.deploy(make_network("besu")).network
     network = make_with_variable("besu", "member", "BESU_DATA_PATH", "/elsewhere")
-    world.deploy(network, allowed=frozenset({"BESU_DATA_PATH"}))
-    proposal = world.propose(network)
+    model.deploy(network, allowed=frozenset({"BESU_DATA_PATH"}))
+    proposal = model.propose(network)
     unfinished = replace(proposal.former_record, is_complete=False, completed=plain)
     assert list_breaking_kinds(add_option_effects(replace(proposal, former_record=unfinished))) == ["warning"]
     for cluster in network.clusters:
-        world.forget_records(cluster.context)
-    assert world.propose(network).error is None
+        model.forget_records(cluster.context)
+    assert model.propose(network).error is None
 
 
 @pytest.mark.parametrize(
@@ -119,10 +119,10 @@ def test_a_running_setting_needs_no_consent_after_an_unfinished_run_or_without_r
     ],
 )
 def test_removing_a_variable_needs_consent_only_if_it_locates_the_data(kind, role, name, expected):
-    world = World()
-    world.deploy(make_with_variable(kind, role, name, "/own"), allowed=frozenset({name}))
-    assert [refusal.effect.code for refusal in world.propose(make_network(kind)).refusals] == expected
-    assert world.propose(make_network(kind), allowed=frozenset({name})).error is None
+    model = ClusterModel()
+    model.deploy(make_with_variable(kind, role, name, "/own"), allowed=frozenset({name}))
+    assert [refusal.effect.code for refusal in model.propose(make_network(kind)).refusals] == expected
+    assert model.propose(make_network(kind), allowed=frozenset({name})).error is None
 
 
 def list_variables(objects, *, with_scripts):

@@ -8,28 +8,28 @@ from typing import Any
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.records.steps import ReleaseStep
-from tests.platforms.networks import document
+from tests.platforms.networks import make_document
 
 MONITORING = {"labels": {"release": "prometheus"}}
 
-BESU = document(
+BESU = make_document(
     {"type": "besu", "block_period": 5}, "ambassador",
     [{"name": "founder", "cluster": "east", "besu": {"validators": 4, "members": 0}},
      {"name": "joiner", "cluster": "west", "besu": {"members": 1}}],
     monitoring=MONITORING,
 )  # fmt: skip
-QUORUM = document(
+QUORUM = make_document(
     {"type": "quorum"}, "ambassador",
     [{"name": "founder", "cluster": "east", "quorum": {"validators": 4, "members": 1}}], monitoring=MONITORING,
 )  # fmt: skip
-FABRIC = document(
+FABRIC = make_document(
     {"type": "fabric", "channels": [{"name": "all"}]}, "haproxy",
     [{"name": "founder", "cluster": "east", "fabric": {"orderers": 3, "peers": 1}},
      {"name": "joiner", "cluster": "west", "fabric": {"peers": 1}}],
     monitoring=MONITORING,
 )  # fmt: skip
 
-SUBSTRATE = document(
+SUBSTRATE = make_document(
     {"type": "substrate"}, "ambassador",
     [{"name": "founder", "cluster": "east", "substrate": {"validators": 4, "members": 1}}], monitoring=MONITORING,
 )  # fmt: skip

@@ -36,7 +36,7 @@ CHAINCODES: list[dict[str, Any]] = [
 ]
 
 
-def document(
+def make_document(
     platform: dict[str, Any], gateway: str | dict[str, Any], organizations: list[dict[str, Any]], **more: Any
 ) -> dict[str, Any]:
     """A preset as plain data; two clusters unless told otherwise."""
@@ -52,16 +52,16 @@ def document(
     }
 
 
-def network(*args: Any, **more: Any) -> Network:
+def build_network(*args: Any, **more: Any) -> Network:
     """The Network of `document`."""
-    return Network.model_validate(document(*args, **more))
+    return Network.model_validate(make_document(*args, **more))
 
 
 def besu(gateway: str = "ambassador", **more: Any) -> Network:
     """The usual two organizations in two clusters (in one without a gateway)."""
     platform = {"type": "besu", **more.pop("platform", {})}
     other = "east" if gateway == "none" else "west"
-    return network(
+    return build_network(
         platform,
         gateway,
         more.pop(
@@ -79,7 +79,7 @@ def quorum(gateway: str = "ambassador", **more: Any) -> Network:
     """The usual two organizations in two clusters (in one without a gateway)."""
     platform = {"type": "quorum", **more.pop("platform", {})}
     other = "east" if gateway == "none" else "west"
-    return network(
+    return build_network(
         platform,
         gateway,
         more.pop(
@@ -97,7 +97,7 @@ def fabric(gateway: str = "haproxy", **more: Any) -> Network:
     """The usual two organizations in two clusters (in one without a gateway)."""
     platform = {"type": "fabric", **more.pop("platform", {})}
     other = "east" if gateway == "none" else "west"
-    return network(
+    return build_network(
         platform,
         gateway,
         more.pop(
@@ -127,7 +127,7 @@ def indy(gateway: str = "ambassador", **more: Any) -> Network:
         ],
     )
     chosen: str | dict[str, Any] = NODE_PORTS if gateway == "none" else gateway
-    return network(platform, chosen, organizations, **{"clusters": NAMELESS[:2], **more})
+    return build_network(platform, chosen, organizations, **{"clusters": NAMELESS[:2], **more})
 
 
 @st.composite
@@ -168,7 +168,7 @@ def substrate(gateway: str = "ambassador", **more: Any) -> Network:
             {"name": "tierone", "cluster": other, "substrate": {"validators": 2, "members": 1, "ipfs": 1}},
         ],
     )
-    return network(platform, gateway, organizations, **more)
+    return build_network(platform, gateway, organizations, **more)
 
 
 @st.composite
@@ -205,7 +205,7 @@ def corda(gateway: str = "ambassador", **more: Any) -> Network:
             {"name": "manufacturer", "cluster": other, "corda": {"nodes": 2}},
         ],
     )
-    return network(platform, gateway, organizations, **more)
+    return build_network(platform, gateway, organizations, **more)
 
 
 @st.composite
@@ -284,4 +284,4 @@ def networks(draw: st.DrawFn) -> Network:
         more["vault"] = VAULT if platform == "fabric" else NO_CA
     if draw(st.booleans()):
         more["registry"] = REGISTRY
-    return network(details, gateway, organizations, **more)
+    return build_network(details, gateway, organizations, **more)

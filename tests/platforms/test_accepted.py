@@ -17,7 +17,7 @@ from bevel_tui.charts.pod_behaviour import ChartFile
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.steps import ReleaseStep
-from tests.charts.topologies import MORE, TOPOLOGIES
+from tests.charts.topologies import EXTRA_TOPOLOGIES, TOPOLOGIES
 from tests.control_plane import binary, planes
 
 #: stands for a handed file; some charts put it where base64 must be
@@ -26,16 +26,16 @@ PLURALS = {"StorageClass": "storageclasses", "Ingress": "ingresses"}
 
 
 @pytest.fixture
-async def plane(tmp_path: Path) -> AsyncIterator[planes.Plane]:
+async def plane(tmp_path: Path) -> AsyncIterator[planes.ControlPlane]:
     program = binary.find()
     if program is None:
-        pytest.skip(binary.HOW)
+        pytest.skip(binary.INSTALL_HINT)
     (started,) = await asyncio.to_thread(planes.start, program, tmp_path, ["one"])
     yield started
     await asyncio.to_thread(started.stop)
 
 
-def post(plane: planes.Plane, path: str, body: dict[str, Any]) -> str | None:
+def post(plane: planes.ControlPlane, path: str, body: dict[str, Any]) -> str | None:
     """None, or the refusal's message."""
     request = urllib.request.Request(
         f"{plane.server}{path}",
@@ -58,10 +58,10 @@ def place(manifest: dict[str, Any]) -> str:
 
 
 @pytest.mark.repeated
-async def test_every_builtin_object_is_accepted(plane: planes.Plane) -> None:
+async def test_every_builtin_object_is_accepted(plane: planes.ControlPlane) -> None:
     refused: dict[str, str] = {}
     asked: set[str] = set()
-    for topology in (*TOPOLOGIES, *MORE):
+    for topology in (*TOPOLOGIES, *EXTRA_TOPOLOGIES):
         module = platform(topology.platform).planner()
         for step in module.steps(topology.network):
             if not isinstance(step, ReleaseStep):

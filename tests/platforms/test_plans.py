@@ -13,7 +13,7 @@ from bevel_tui.network.rules import problems
 from bevel_tui.platforms.common import step_ids as ids
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.steps import HandoffStep, KeysStep, ObjectRef, ReleaseStep, SecretStep, SecretValue, Step
-from tests.charts.summaries import workload
+from tests.charts.summaries import summarize_workload
 from tests.platforms.networks import networks
 
 WORKLOADS = ("Job", "StatefulSet", "Deployment")
@@ -99,7 +99,7 @@ def test_pods_find_what_they_mount(network: Network) -> None:
         for manifest in module.manifests(step):
             if manifest["kind"] not in WORKLOADS:
                 continue
-            pods = workload(manifest)
+            pods = summarize_workload(manifest)
             wanted = {tuple(need.split("/")) for need in pods["needs"]}
             if pods["account"] is not None:  # else the namespace's default one
                 wanted.add(("ServiceAccount", pods["account"]))

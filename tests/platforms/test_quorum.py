@@ -15,7 +15,7 @@ from bevel_tui.platforms.patch_catalogue import load_patches
 from bevel_tui.platforms.quorum.expected_objects import manifests
 from bevel_tui.platforms.quorum.planner import steps
 from bevel_tui.records.steps import HandoffStep, KeysStep, ObjectRef, ReleaseStep, SecretValue
-from tests.platforms.ethereum.networks import as_open
+from tests.platforms.ethereum.networks import with_open_defaults
 from tests.platforms.networks import VAULT, fabric, quorum
 
 FOUNDER = "east/supplychain-quo"
@@ -103,7 +103,9 @@ def test_keys_of_others_are_theirs_to_make() -> None:
 
 def test_the_account_password_is_one_word() -> None:
     """Q4: scripts pass it on by splitting at blanks, and put it on a command line without quotes."""
-    network = as_open(quorum("none", platform={"transaction_manager": "tessera", "account_password": {"env": "PW"}}))
+    network = with_open_defaults(
+        quorum("none", platform={"transaction_manager": "tessera", "account_password": {"env": "PW"}})
+    )
     found, wanted = releases(network), SecretValue(env="PW", word=True)
     assert found[f"{FOUNDER}/genesis"].values["rawGenesisConfig"]["blockchain"]["accountPassword"] == wanted
     assert found[f"{FOUNDER}/validator-0"].values["node"]["quorum"]["account"]["password"] == wanted
@@ -150,21 +152,21 @@ def test_settings_reach_genesis_and_nodes() -> None:
 def test_patches_of_a_node() -> None:
     """Each only where it is needed, and each one that helm knows."""
     tessera = {"transaction_manager": "tessera"}
-    plain = releases(as_open(quorum("none")))
+    plain = releases(with_open_defaults(quorum("none")))
     assert plain["east/carrier-quo/member-carrier-0"].patches == (
         "drop-ws-mapping",
         "quorum-data-volume",
         "ethereum-stop-signal",
         "ethereum-peers-at-once",
     )
-    assert releases(as_open(quorum()))[MEMBER].patches == (
+    assert releases(with_open_defaults(quorum()))[MEMBER].patches == (
         "quorum-ws-upgrade",
         "quorum-data-volume",
         "ethereum-stop-signal",
         "ethereum-peers-at-once",
         "ethereum-route-timeout",
     )
-    inside = releases(as_open(quorum("none", platform=tessera)))
+    inside = releases(with_open_defaults(quorum("none", platform=tessera)))
     assert inside[f"{FOUNDER}/validator-0"].patches == plain[MEMBER].patches
     assert inside[MEMBER].patches == (
         "drop-ws-mapping",
@@ -176,7 +178,7 @@ def test_patches_of_a_node() -> None:
         "quorum-tessera-tables",
         "quorum-tessera-mode",
     )
-    outside = releases(as_open(quorum(platform=tessera, vault=VAULT)))
+    outside = releases(with_open_defaults(quorum(platform=tessera, vault=VAULT)))
     assert outside[MEMBER].patches == (
         "quorum-ws-upgrade",
         "quorum-data-volume",
@@ -249,7 +251,7 @@ def test_p2p_ports_and_endpoints() -> None:
 
 def test_an_installed_node_is_upgraded_only_with_a_reason() -> None:
     plain, large, tessera = (
-        releases(as_open(quorum("none", platform=platform)))[MEMBER]
+        releases(with_open_defaults(quorum("none", platform=platform)))[MEMBER]
         for platform in ({}, {"network_id": 1_200_000}, {"transaction_manager": "tessera"})
     )
     assert "ethereum-stop-signal" in plain.patches

@@ -18,7 +18,7 @@ from bevel_tui.sandbox.ledger_certificates import (
     make_subject,
     self_signed,
 )
-from tests.vault_program import INSTALL, VAULT, VaultServer, vault_server
+from tests.vault_program import INSTALL, VAULT, VaultServer, run_vault_server
 
 pytestmark = pytest.mark.skipif(VAULT is None or not shutil.which("jq"), reason=f"no vault or jq; run: {INSTALL}")
 ROOT, ROOT_KEY = create_authority(make_subject("", "DLT Root CA"), ())
@@ -28,7 +28,7 @@ NEW, _ = self_signed("node.carrier.test.20290101", ["node.carrier.test"])
 
 @pytest.fixture(scope="module")
 def vault(tmp_path_factory: pytest.TempPathFactory) -> Iterator[VaultServer]:
-    with vault_server(tmp_path_factory.mktemp("vault")) as server:
+    with run_vault_server(tmp_path_factory.mktemp("vault")) as server:
         yield server
 
 

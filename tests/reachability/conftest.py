@@ -82,7 +82,7 @@ class NameServer:
     address: str = "127.0.0.1"
     port: int = 0
     asked: list[tuple[str, str, bool, str]] = field(default_factory=list)
-    misbehave: Misbehaviour | None = None
+    override_response: Misbehaviour | None = None
     resolve: NameServer | None = None
     truncate: bool = False
     recursive: bool = False
@@ -105,8 +105,8 @@ class NameServer:
         question = query.question[0]
         name = question.name.to_text().rstrip(".").lower()
         self.asked.append((name, dns.rdatatype.to_text(question.rdtype), bool(query.flags & dns.flags.RD), transport))
-        if self.misbehave is not None:
-            return self.misbehave(query)
+        if self.override_response is not None:
+            return self.override_response(query)
         response = dns.message.make_response(query, recursion_available=self.recursive)
         if self.truncate and transport == "udp":
             response.flags |= dns.flags.TC

@@ -9,7 +9,7 @@ from aiohttp import web
 FIRST, SECOND, NOTARY = "O=Carrier,L=Oslo,C=NO", "O=Carrier,OU=Node 2,L=Oslo,C=NO", "O=Supply,OU=Notary,L=Rome,C=IT"
 
 
-class Map:
+class NetworkMapServer:
     """A network map on loopback: `documents` are what it says of nodes, `parameters` of the network."""
 
     def __init__(self) -> None:

@@ -64,7 +64,7 @@ class Ledger:
         return web.json_response({"id": 1, "result": result})
 
 
-async def sent(ledger: Ledger, methods: Methods, wait_timeout: float = 5.0) -> CheckResult:
+async def send_private_transaction(ledger: Ledger, methods: Methods, wait_timeout: float = 5.0) -> CheckResult:
     app = web.Application()
     app.router.add_post("/", ledger.handle)
     runner = web.AppRunner(app)

@@ -26,7 +26,7 @@ import pytest
 _PLACES = "/usr/sbin:/usr/local/sbin:/sbin"
 
 
-def program(name: str) -> str:
+def require_program(name: str) -> str:
     """Return the path of a program, or skip the test if it is not installed."""
     found = shutil.which(name) or shutil.which(name, path=_PLACES)
     if found is None:
@@ -34,7 +34,7 @@ def program(name: str) -> str:
     return found
 
 
-def free_port() -> int:
+def find_free_port() -> int:
     """A port that is free on TCP and UDP."""
     while True:
         with socket.socket() as tcp, socket.socket(type=socket.SOCK_DGRAM) as udp:
@@ -87,7 +87,7 @@ class RealServer:
                 self.process.wait()
 
 
-def until(question: Callable[[], object], what: str, seconds: float = 20.0) -> None:
+def wait_until(question: Callable[[], object], what: str, seconds: float = 20.0) -> None:
     """Poll a server in another process until it gives the expected response."""
     ends = time.monotonic() + seconds
     while not question():
@@ -114,7 +114,7 @@ class RealDns:
         port: int | None = None,
     ) -> RealServer:
         """named, authoritative for `zones`. `more` is text of your own behind them."""
-        named, home, port = program("named"), self._home("bind"), port or free_port()
+        named, home, port = require_program("named"), self._home("bind"), port or find_free_port()
         for origin, text in zones.items():
             (home / f"{origin}.zone").write_text(text)
         declared = "\n".join(
@@ -139,7 +139,7 @@ class RealDns:
         port: int | None = None,
     ) -> RealServer:
         """knotd, authoritative for `zones`; the key `updater` may update them. `acls` and `more` are text before the zones."""
-        knotd, home, port = program("knotd"), self._home("knot"), port or free_port()
+        knotd, home, port = require_program("knotd"), self._home("knot"), port or find_free_port()
         for origin, text in zones.items():
             (home / f"{origin}.zone").write_text(text)
         declared = "".join(

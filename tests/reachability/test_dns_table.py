@@ -92,13 +92,13 @@ def only_for_host(server, answer: Callable[[dns.message.Message], bytes | None])
     def choose(query: dns.message.Message) -> bytes | None:
         if query.question[0].name.to_text().startswith(("rpc.", "bevel-tui")):
             return answer(query)
-        server.misbehave = None
+        server.override_response = None
         try:
             return server.answer(query.to_wire(), "udp")
         finally:
-            server.misbehave = choose
+            server.override_response = choose
 
-    server.misbehave = choose
+    server.override_response = choose
 
 
 # ---------------------------------------------------------------- one fault each
@@ -162,11 +162,11 @@ def tcp_blocked(w: World) -> None:
 
 
 def lame_refused(w: World) -> None:
-    w.two.misbehave = refuse(dns.rcode.REFUSED)
+    w.two.override_response = refuse(dns.rcode.REFUSED)
 
 
 def lame_servfail(w: World) -> None:
-    w.two.misbehave = refuse(dns.rcode.SERVFAIL)
+    w.two.override_response = refuse(dns.rcode.SERVFAIL)
 
 
 def lame_not_authoritative(w: World) -> None:
@@ -174,20 +174,20 @@ def lame_not_authoritative(w: World) -> None:
 
 
 def lame_upward_referral(w: World) -> None:
-    w.two.misbehave = refer("test.", "ns1.test.")
+    w.two.override_response = refer("test.", "ns1.test.")
 
 
 def lame_all(w: World) -> None:
     w.near.zones.pop("example.test")
-    w.one.misbehave = w.two.misbehave = refuse(dns.rcode.REFUSED)
+    w.one.override_response = w.two.override_response = refuse(dns.rcode.REFUSED)
 
 
 def silent_one(w: World) -> None:
-    w.two.misbehave = lambda _: None
+    w.two.override_response = lambda _: None
 
 
 def silent_all(w: World) -> None:
-    w.one.misbehave = w.two.misbehave = lambda _: None
+    w.one.override_response = w.two.override_response = lambda _: None
     w.near.zones.pop("example.test")
 
 
@@ -208,11 +208,11 @@ def delegation_differs(w: World) -> None:
 
 def delegation_sideways(w: World) -> None:
     w.near.zones.pop("example.test")
-    w.tld.misbehave = refer("elsewhere.test.", "ns1.elsewhere.test.")
+    w.tld.override_response = refer("elsewhere.test.", "ns1.elsewhere.test.")
 
 
 def no_resolver(w: World) -> None:
-    w.near.misbehave = lambda _: None
+    w.near.override_response = lambda _: None
 
 
 def zone_cannot_answer(w: World) -> None:
@@ -259,7 +259,7 @@ def bogus(w: World) -> None:
             response.use_edns(0, options=[why])
         return response.to_wire()
 
-    w.other.misbehave = validate
+    w.other.override_response = validate
 
 
 def rebind(w: World) -> None:
@@ -271,12 +271,12 @@ def rebind(w: World) -> None:
 
 def resolver_refuses(w: World) -> None:
     w.second = True
-    w.other.misbehave = refuse(dns.rcode.REFUSED)
+    w.other.override_response = refuse(dns.rcode.REFUSED)
 
 
 def resolver_silent(w: World) -> None:
     w.second = True
-    w.other.misbehave = lambda _: None
+    w.other.override_response = lambda _: None
 
 
 def wrong_address(w: World) -> None:

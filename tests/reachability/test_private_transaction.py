@@ -14,13 +14,13 @@ from bevel_tui.platforms.ethereum.private_transaction import (
 from bevel_tui.reachability.ledger_probes import NodeInterface
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
-from tests.reachability.private_ledger import ORGANIZATIONS, Ledger, key, sent
+from tests.reachability.private_ledger import ORGANIZATIONS, Ledger, key, send_private_transaction
 
 
 @pytest.mark.parametrize("methods", [QuorumMethods(), BesuMethods()])
 async def test_a_payload_that_only_two_read_is_a_proof(methods: Methods) -> None:
     ledger = Ledger()
-    found = await sent(ledger, methods)
+    found = await send_private_transaction(ledger, methods)
     assert found.status == "ok", found.summary
     assert found.summary.startswith("a private transaction from supplychain was read by carrier after ")
     assert found.summary.endswith(", and store cannot read it")
@@ -29,13 +29,13 @@ async def test_a_payload_that_only_two_read_is_a_proof(methods: Methods) -> None
 
 @pytest.mark.parametrize("methods", [QuorumMethods(), BesuMethods()])
 async def test_a_third_reader_is_a_failure(methods: Methods) -> None:
-    found = await sent(Ledger(readers=ORGANIZATIONS), methods)
+    found = await send_private_transaction(Ledger(readers=ORGANIZATIONS), methods)
     assert (found.status, found.code) == ("failed", "ledger-leaked-private")
     assert found.summary.endswith("can be read by store")
 
 
 async def test_a_recipient_without_the_payload_is_named() -> None:
-    found = await sent(Ledger(readers=("supplychain",)), QuorumMethods(), 0.1)
+    found = await send_private_transaction(Ledger(readers=("supplychain",)), QuorumMethods(), 0.1)
     assert (found.status, found.code) == ("failed", "ledger-lost-private")
     assert found.summary.endswith("by carrier")
 
@@ -54,7 +54,7 @@ async def test_a_recipient_without_the_payload_is_named() -> None:
     ],
 )
 async def test_a_refusal_names_the_manager(methods: Methods, refusal: str, cause: str) -> None:
-    found = await sent(Ledger(refusal=refusal), methods)
+    found = await send_private_transaction(Ledger(refusal=refusal), methods)
     assert (found.status, found.code) == ("failed", "ledger-refused-private")
     assert cause in found.summary
 

@@ -18,7 +18,7 @@ from bevel_tui.reachability.dns.zone_changes import read_changes
 from bevel_tui.reachability.dns_records import records
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.records.steps import Endpoint
-from tests.reachability.realdns import RealDns, RealServer, free_port
+from tests.reachability.realdns import RealDns, RealServer, find_free_port
 
 PUBLIC, NEAR, GATEWAY = "192.0.2.1", "192.0.2.250", "10.20.0.5"
 
@@ -51,7 +51,7 @@ class Cloud:
     key: str
 
     def resolver(self, *, is_port_open=True):
-        public = self.public.where if is_port_open else f"127.0.0.1:{free_port()}"
+        public = self.public.where if is_port_open else f"127.0.0.1:{find_free_port()}"
         return Resolver(
             Dialer({f"{PUBLIC}:53": public, f"{NEAR}:53": self.near.where}), recursive=(Server(NEAR),), timeout=10
         )
@@ -90,7 +90,7 @@ async def test_private_zone_that_hides_right_records_is_reported(cloud, domain, 
 
 async def check(resolver, domain, *, is_reachable=True):
     listener = await asyncio.start_server(lambda _, writer: writer.close(), "127.0.0.1", 0)
-    port = listener.sockets[0].getsockname()[1] if is_reachable else free_port()
+    port = listener.sockets[0].getsockname()[1] if is_reachable else find_free_port()
     endpoint = Endpoint(
         id="rpc",
         cluster="east",

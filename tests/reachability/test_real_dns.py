@@ -31,7 +31,7 @@ from bevel_tui.reachability.dns_records import records
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import Endpoint
-from tests.reachability.realdns import RealDns, RealServer, free_port, program, until
+from tests.reachability.realdns import RealDns, RealServer, find_free_port, require_program, wait_until
 
 pytestmark = pytest.mark.outside
 
@@ -101,7 +101,7 @@ class Internet:
 @pytest.fixture(scope="module")
 def net(tmp_path_factory) -> Iterator[Internet]:
     for name in ("named", "knotd", "dnssec-signzone"):
-        program(name)
+        require_program(name)
     servers = RealDns(tmp_path_factory.mktemp("dns"))
     try:
         yield _internet(servers)
@@ -114,7 +114,7 @@ def _internet(servers: RealDns) -> Internet:
     tool.mkdir()
     expired = _signed_by_hand(tool, "expired.test", ends="20200201000000")
     unsigned = _key(tool, "unsigned.test")
-    ports = {"bind": free_port(), "knot": free_port()}
+    ports = {"bind": find_free_port(), "knot": find_free_port()}
     bind = servers.bind(
         {**ALIKE, **{name: text for name, (text, _) in APART.items() if text}, "expired.test": expired,
          "unsigned.test": zone(GOOD), "from-bind.test": zone("")},
@@ -141,9 +141,9 @@ def _internet(servers: RealDns) -> Internet:
         "  - id: transfer\n    address: 127.0.0.1\n    action: transfer\n",
     )
     for secondary, name in ((bind, "from-knot.test"), (knot, "from-bind.test")):
-        until(lambda s=secondary, n=name: s.serial(n) is not None or s.notify(n), f"{name} was transferred")
+        wait_until(lambda s=secondary, n=name: s.serial(n) is not None or s.notify(n), f"{name} was transferred")
     for name in ("signed.test", "rolled.test"):
-        until(
+        wait_until(
             lambda n=name: any(r.rdtype == dns.rdatatype.RRSIG for r in knot.ask(n, "SOA").answer), f"{name} is signed"
         )
     signed = _trusted(knot, "signed.test")
@@ -182,7 +182,7 @@ def _write(path: Path, text: str) -> Path:
 
 def _key(folder: Path, name: str):
     """A key-signing key made by BIND's own tool."""
-    argv = [program("dnssec-keygen"), "-q", "-K", str(folder), "-a", "ECDSAP256SHA256", "-f", "KSK", name]
+    argv = [require_program("dnssec-keygen"), "-q", "-K", str(folder), "-a", "ECDSAP256SHA256", "-f", "KSK", name]
     made = subprocess.run(argv, check=True, capture_output=True, text=True).stdout.strip()
     return _ksk((folder / f"{made}.key").read_text())
 
@@ -190,10 +190,10 @@ def _key(folder: Path, name: str):
 def _signed_by_hand(folder: Path, name: str, *, ends: str) -> str:
     """A zone that BIND's signer signed once, and nobody since: its signatures have ended."""
     _key(folder, name)
-    keygen = [program("dnssec-keygen"), "-q", "-K", str(folder), "-a", "ECDSAP256SHA256", name]
+    keygen = [require_program("dnssec-keygen"), "-q", "-K", str(folder), "-a", "ECDSAP256SHA256", name]
     subprocess.run(keygen, check=True, capture_output=True)
     source = _write(folder / f"{name}.zone", zone(GOOD, servers="@ IN NS a.servers.test.\n"))
-    argv = [program("dnssec-signzone"), "-q", "-P", "-S", "-K", str(folder), "-o", name, "-s", "20200101000000",
+    argv = [require_program("dnssec-signzone"), "-q", "-P", "-S", "-K", str(folder), "-o", name, "-s", "20200101000000",
             "-e", ends, "-f", str(folder / "signed"), str(source)]  # fmt: skip
     subprocess.run(argv, check=True, capture_output=True, cwd=folder)
     return (folder / "signed").read_text()

@@ -26,7 +26,7 @@ from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import Endpoint, ObjectRef
 from tests.reachability.probes import PROBES
-from tests.tools.edges import INSTALL, Program, find, free_ports, running
+from tests.tools.edges import INSTALL, Program, find, find_free_ports, run_server
 
 GATEWAY = "192.0.2.10"
 TRUST = (ObjectRef("v1", "Secret", "ca", "net"), "cacert")
@@ -102,7 +102,7 @@ async def behind(organization_ca, gateway_ca, tmp_path: Path) -> AsyncIterator[B
             await serve(name, _http, context)
         await serve("ops", _http)
         await serve("p2p", _reject_handshake)
-        made.ports["closed"] = free_ports(1)[0]
+        made.ports["closed"] = find_free_ports(1)[0]
         default = gateway_ca.issue_cert("ingress.local", organization_name="Ingress Controller Fake Certificate")
         (tmp_path / "chain.pem").write_bytes(default.cert_chain_pems[0].bytes())
         (tmp_path / "key.pem").write_bytes(default.private_key_pem.bytes())
@@ -151,7 +151,7 @@ def said(found: dict[str, CheckResult]) -> dict[str, tuple[str, str | None]]:
 
 @needs("haproxy")
 async def test_haproxy(name_server, behind: Behind) -> None:
-    http, https, p2p, dead, inner = free_ports(5)
+    http, https, p2p, dead, inner = find_free_ports(5)
     config = behind.folder / "haproxy.cfg"
     config.write_text(f"""
 global
@@ -210,7 +210,7 @@ backend nobody
 """)
     program = find("haproxy")
     assert program is not None
-    async with running([program, "-db", "-f", config], http, https, p2p, dead, inner):
+    async with run_server([program, "-db", "-f", config], http, https, p2p, dead, inner):
         found = await ask(name_server, behind, {80: http, 443: https, 15010: p2p, 15011: dead}, *ALL)
     assert said(found) == WRONG
     assert found["peer"].status == "ok" and "gRPC" in found["peer"].summary
@@ -259,7 +259,7 @@ def _listener(name: str, port: int, chains: list[dict[str, Any]], *, sni: bool =
 
 @needs("envoy")
 async def test_envoy(name_server, behind: Behind) -> None:
-    http, https, p2p, dead = free_ports(4)
+    http, https, p2p, dead = find_free_ports(4)
 
     def by_sni(name: str, cluster: str) -> dict[str, Any]:
         return {"filter_chain_match": {"server_names": [f"{name}.east.test"]}, "filters": _tcp(cluster)}
@@ -304,7 +304,7 @@ async def test_envoy(name_server, behind: Behind) -> None:
     assert program is not None
     routes = {80: http, 443: https, 15010: p2p, 15011: dead}
     command = [program, "-c", path, "--use-dynamic-base-id", "--concurrency", "1", "-l", "warn"]
-    async with running(command, *routes.values()):
+    async with run_server(command, *routes.values()):
         found = await ask(name_server, behind, routes, *ALL, WS)
         refused = await ask(name_server, behind, routes, replace(WS, id="plain-ws", host=OPS.host))
     assert said(found) == WRONG
@@ -315,7 +315,7 @@ async def test_envoy(name_server, behind: Behind) -> None:
 
 @needs("traefik")
 async def test_traefiks_default_certificate_is_known(name_server, behind: Behind) -> None:
-    http, https = free_ports(2)
+    http, https = find_free_ports(2)
     program = find("traefik")
     assert program is not None
     dynamic = behind.folder / "dynamic.yaml"
@@ -334,7 +334,7 @@ async def test_traefiks_default_certificate_is_known(name_server, behind: Behind
         f"--providers.file.filename={dynamic}", "--global.checknewversion=false", "--global.sendanonymoususage=false",
         "--log.level=ERROR",
     ]  # fmt: skip
-    async with running(command, http, https):
+    async with run_server(command, http, https):
         # it listens before it has read its routes
         await ask(name_server, behind, {80: http, 443: https}, PEER, retry=30.0)
         found = await ask(name_server, behind, {80: http, 443: https}, PEER, UNKNOWN, LOST)
@@ -354,14 +354,14 @@ async def test_anvil(name_server, behind: Behind) -> None:
         "still": ("--no-mining",),
         "strange": ("--block-time", "1", "--chain-id", "7"),
     }
-    ports = dict(zip(nodes, free_ports(len(nodes)), strict=True))
+    ports = dict(zip(nodes, find_free_ports(len(nodes)), strict=True))
     answers: list[CheckResult] = []
     async with contextlib.AsyncExitStack() as stack:
         for name, arguments in nodes.items():
             stamp = "1700000009" if name == "odd" else "1700000000"
             command = [program, "--silent", "--host", "127.0.0.1", "--port", str(ports[name]), "--timestamp", stamp]
             # the hosts' names are not its own
-            await stack.enter_async_context(running([*command, *arguments, "--accounts", "1"], ports[name]))
+            await stack.enter_async_context(run_server([*command, *arguments, "--accounts", "1"], ports[name]))
         found = {}
         for name in nodes:
             rpc = endpoint(name, 80, "http", "json-rpc")

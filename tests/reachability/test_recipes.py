@@ -21,7 +21,7 @@ from bevel_tui.reachability.dns_records import records
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import DnsRecord, DnsWaiting
-from tests.reachability.realdns import RealDns, free_port, program, until
+from tests.reachability.realdns import RealDns, find_free_port, require_program, wait_until
 
 BALANCER = "a1b2.elb.eu-west-1.amazonaws.com"
 HEAD = "$TTL 77\n@ SOA ns admin 1 7200 900 1209600 60\n@ NS ns\nns A 192.0.2.1\n"
@@ -69,7 +69,7 @@ def test_the_command_line_offers_every_form():
 
 @pytest.mark.outside
 def test_the_aws_cli_applies_one_batch_for_two_clusters(tmp_path):
-    aws, moto, port = require("aws"), require("moto_server"), free_port()
+    aws, moto, port = require("aws"), require("moto_server"), find_free_port()
     variables = {
         **{
             name: value
@@ -104,7 +104,7 @@ def test_the_aws_cli_applies_one_batch_for_two_clusters(tmp_path):
     ]
     with subprocess.Popen([moto, "-H", "127.0.0.1", "-p", str(port)], env=variables, cwd=tmp_path) as server:
         try:
-            until(is_listening, "moto listens", 120)
+            wait_until(is_listening, "moto listens", 120)
             zone = route53("create-hosted-zone", "--name", "corp.test", "--caller-reference", "1")["HostedZone"]["Id"]
             for batch in (json.dumps({"Changes": owners}), render_changes(CHANGES, "route53")):
                 route53("change-resource-record-sets", "--hosted-zone-id", zone, "--change-batch", batch)
@@ -121,7 +121,7 @@ def test_the_aws_cli_applies_one_batch_for_two_clusters(tmp_path):
 
 @pytest.mark.outside
 def test_nsupdate_changes_each_zone_and_refuses_a_stale_update(tmp_path):
-    nsupdate, servers = program("nsupdate"), RealDns(tmp_path)
+    nsupdate, servers = require_program("nsupdate"), RealDns(tmp_path)
     present = "".join(f"{name}. A {value}\n" for name, values in PRESENT.items() for value in values)
     try:
         bind = servers.bind({"corp.test": HEAD + present, "partner.test": HEAD}, zone_options="allow-update { any; };")
@@ -140,7 +140,7 @@ def test_nsupdate_changes_each_zone_and_refuses_a_stale_update(tmp_path):
 def test_named_checkzone_accepts_an_alias_also_for_the_apex(tmp_path, domain):
     lines = render_changes([*make_state(domain, BALANCER).changes, *CHANGES], "zone")
     (tmp_path / "zone").write_text(f"{HEAD}{lines}\n")
-    subprocess.run([program("named-checkzone"), "corp.test", tmp_path / "zone"], check=True)
+    subprocess.run([require_program("named-checkzone"), "corp.test", tmp_path / "zone"], check=True)
     assert f"*.{domain}. 120 IN CNAME {BALANCER}." in lines
 
 

@@ -66,17 +66,17 @@ async def test_server_failure_is_servfail(east_server):
         response.set_rcode(dns.rcode.SERVFAIL)
         return response.to_wire()
 
-    east_server.misbehave = respond_with_servfail
+    east_server.override_response = respond_with_servfail
     assert (await make_resolver(east_server).lookup("a.east.test")).outcome == "servfail"
 
 
 async def test_server_that_does_not_respond_is_a_timeout(east_server):
-    east_server.misbehave = lambda query: None
+    east_server.override_response = lambda query: None
     assert (await make_resolver(east_server, timeout=0.5).lookup("b.east.test")).outcome == "timeout"
 
 
 async def test_malformed_response_is_invalid_or_a_timeout(east_server):
-    east_server.misbehave = lambda query: b"\x00\x01garbage"
+    east_server.override_response = lambda query: b"\x00\x01garbage"
     assert (await make_resolver(east_server, timeout=2.0).lookup("c.east.test")).outcome in {"invalid", "timeout"}
 
 
@@ -208,7 +208,7 @@ async def test_lookup_succeeds_if_one_of_two_authoritative_servers_times_out(nam
     async with start_dns_hierarchy(name_server) as (resolver, _, _, one, two):
         resolver.timeout = 2.0
         one.zone("example.test", "*.east 60 IN A 192.0.2.7\n")
-        two.misbehave = lambda query: None
+        two.override_response = lambda query: None
         lookup = await resolver.lookup("rpc.east.example.test")
         assert (lookup.outcome, lookup.addresses) == ("answer", ("192.0.2.7",))
         assert {answer.outcome for answer in lookup.answers} == {"answer", "timeout"}

@@ -8,7 +8,7 @@ import pytest
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.rlpx import probe_rlpx
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
-from tests.virtual import play
+from tests.virtual import run_in_virtual_time
 
 
 async def node(reader, writer):
@@ -48,4 +48,4 @@ def test_only_a_node_passes(behave, failure):
                 return error.kind
         return None
 
-    assert play(find_failure()) == failure
+    assert run_in_virtual_time(find_failure()) == failure

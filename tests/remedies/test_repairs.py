@@ -16,7 +16,7 @@ from bevel_tui.records.objects import Pod
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.views.snapshots.objects import ScreenSubject
 from tests.deployed import with_deployed_copy
-from tests.diagnosis.fixture_files import FIXTURES, read
+from tests.diagnosis.fixture_files import FIXTURES, read_fixture
 from tests.remedies.user import User
 
 PEER = "fabric-peernode-peer0"
@@ -105,7 +105,7 @@ async def test_undoing_a_changed_config_map_restarts_the_pod_that_reads_it(deplo
 
 
 def test_a_node_that_exits_with_0_gets_the_same_remedy_without_its_log():
-    snapshot = from_tree(read(FIXTURES / "pod-crash" / "must-ended-well.yaml")["snapshot"])
+    snapshot = from_tree(read_fixture(FIXTURES / "pod-crash" / "must-ended-well.yaml")["snapshot"])
     (cluster,) = snapshot.clusters
     assert cluster.logs
     (unread,) = api.diagnose(replace(snapshot, clusters=(replace(cluster, logs={}),))).roots

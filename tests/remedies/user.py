@@ -17,7 +17,7 @@ from bevel_tui.network.load import parse
 from bevel_tui.network.save import dump
 from bevel_tui.records.findings import Finding
 from bevel_tui.views.network_state import evaluate_networks
-from tests.deployed import Deployed
+from tests.deployed import DeployedNetwork
 from tests.tools import binaries
 
 #: seconds before each look at a recovering network. Each look costs CPU, while waiting is free.
@@ -27,7 +27,7 @@ _RECOVERY_PAUSES = (15, 45, 120)
 class User:
     """`snapshot`, `diagnosis` and `state` are what the user saw last. `cluster` and `namespace` are kubectl's defaults."""
 
-    def __init__(self, deployed: Deployed, cluster: str, namespace: str) -> None:
+    def __init__(self, deployed: DeployedNetwork, cluster: str, namespace: str) -> None:
         self.network = deployed.network
         self.options = deployed.options
         self.world = deployed.sandbox.runtime.world

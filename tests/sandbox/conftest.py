@@ -23,12 +23,12 @@ from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.service_backends import endpoint_pods
 from bevel_tui.sandbox.workloads.services import selected_pods
-from tests.parts import up_to
+from tests.parts import trim_plan_to
 
 SPEED = 50.0
 
 
-class Box:
+class SandboxClients:
     """A running sandbox with an administrator's client per cluster."""
 
     def __init__(
@@ -87,7 +87,7 @@ class Box:
 
 
 @contextlib.asynccontextmanager
-async def running(tmp_path: Path, *names: str, speed: float = SPEED) -> AsyncIterator[Box]:
+async def start_sandbox(tmp_path: Path, *names: str, speed: float = SPEED) -> AsyncIterator[SandboxClients]:
     """A sandbox of these clusters, each with namespace `test`."""
     async with contextlib.AsyncExitStack() as stack:
         run = await stack.enter_async_context(
@@ -98,7 +98,7 @@ async def running(tmp_path: Path, *names: str, speed: float = SPEED) -> AsyncIte
             clients[name] = await KubeClient.connect(name, str(run.kubeconfig))
             stack.push_async_callback(clients[name].close)
             await clients[name].create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "test"}})
-        yield Box(
+        yield SandboxClients(
             cast("SandboxRuntime", run.runtime),
             clients,
             cast("dict[str, SimulatedCluster]", run.clusters),
@@ -107,9 +107,9 @@ async def running(tmp_path: Path, *names: str, speed: float = SPEED) -> AsyncIte
 
 
 @pytest.fixture
-async def box(tmp_path: Path) -> AsyncIterator[Box]:
+async def box(tmp_path: Path) -> AsyncIterator[SandboxClients]:
     """One cluster, `east`."""
-    async with running(tmp_path, "east") as found:
+    async with start_sandbox(tmp_path, "east") as found:
         yield found
 
 
@@ -128,13 +128,13 @@ def release_record(step: Any, network: str, objects: list[dict[str, Any]]) -> di
     }
 
 
-class Rehearsal:
+class PlanRunner:
     """Executes a plan with plain API calls, in place of Helm and the engine.
 
     `spoil` may change an object before it is created, or return None to omit it.
     """
 
-    def __init__(self, box: Box, preset: str) -> None:
+    def __init__(self, box: SandboxClients, preset: str) -> None:
         from bevel_tui.network.load import load
         from bevel_tui.plan.build import build
 
@@ -145,7 +145,7 @@ class Rehearsal:
         self.files: dict[tuple[str, str], str] = {}
         self.values: dict[str, Any] = {}
         self.done: set[str] = set()
-        self.spoil: Callable[[dict[str, Any]], dict[str, Any] | None] = lambda obj: obj
+        self.intercept: Callable[[dict[str, Any]], dict[str, Any] | None] = lambda obj: obj
 
     def view(self, cluster: str) -> Any:
         return self.box.world.sites[self.contexts[cluster]].view
@@ -164,7 +164,7 @@ class Rehearsal:
     async def run(self, *, until: str | None = None, seconds: float = 60.0) -> None:
         """Carry out all steps (or those that `until` needs, and itself), as parallel as the plan allows."""
         steps = {step.id: step for step in self.plan.steps}
-        wanted = {step.id for step in (self.plan if until is None else up_to(self.plan, until)).steps}
+        wanted = {step.id for step in (self.plan if until is None else trim_plan_to(self.plan, until)).steps}
         finished = {name: asyncio.Event() for name in steps}
         # a network that has grown needs more passwords
         self.done -= {step.id for step in self.plan.steps if isinstance(step, PasswordsStep)}
@@ -184,9 +184,9 @@ class Rehearsal:
                     group.create_task(one(step), name=step.id)
         async with asyncio.timeout(seconds):
             for cluster in self.contexts:
-                await self.served(cluster)
+                await self.wait_for_endpoints(cluster)
 
-    async def served(self, cluster: str) -> None:
+    async def wait_for_endpoints(self, cluster: str) -> None:
         """Wait until every ready pod is an endpoint of its Services, which a controller updates asynchronously."""
         site = self.box.world.sites[self.contexts[cluster]]
 
@@ -219,13 +219,13 @@ class Rehearsal:
         elif step.kind == "secret":
             meta = {"name": step.name, "namespace": step.namespace}
             data = {key: value if isinstance(value, str) else "a-secret" for key, value in step.data}
-            secret = self.spoil({"apiVersion": "v1", "kind": "Secret", "metadata": meta, "stringData": data})
+            secret = self.intercept({"apiVersion": "v1", "kind": "Secret", "metadata": meta, "stringData": data})
             if secret is not None:
                 await self.create(context, secret)
         elif step.kind == "release":
             await self.release(step, context)
         elif step.kind == "handoff":
-            await self.hand(step)
+            await self.hand_over(step)
         elif step.kind == "address":
             service = step.service
             await self.view(step.cluster).until(
@@ -267,12 +267,12 @@ class Rehearsal:
             obj = filled(dict(manifest))
             if obj["kind"] not in CLUSTER_SCOPED:
                 obj["metadata"].setdefault("namespace", step.namespace)
-            kept = self.spoil(obj)
+            kept = self.intercept(obj)
             if kept is not None:
                 found.append(kept)
         return found
 
-    async def told(self, step: Any, context: str) -> Any:
+    async def resolve_values(self, step: Any, context: str) -> Any:
         """The values of a release, with the facts from its clusters filled in, except for those about StorageClasses."""
         from bevel_tui.clusters.cluster_values import fill_object_values
         from bevel_tui.operations.deploy.dns.addresses import find_address
@@ -289,7 +289,7 @@ class Rehearsal:
         return await fill_object_values(await put(step.values), cast("Any", self.box.clients[context]))
 
     async def release(self, step: Any, context: str) -> None:
-        self.values[step.id] = await self.told(step, context)
+        self.values[step.id] = await self.resolve_values(step, context)
         objects = self.objects(step)
         record = release_record(step, self.network.name, objects)
         await self.create(context, record)
@@ -358,7 +358,7 @@ class Rehearsal:
         except TimeoutError:
             raise AssertionError(f"{pod} wrote: {self.log(cluster, pod)}") from None
 
-    async def hand_object(self, step: Any) -> None:
+    async def hand_over_object(self, step: Any) -> None:
         """Copy the part of an object or log that a handoff allows to the cluster that needs it."""
         import re
 
@@ -376,13 +376,13 @@ class Rehearsal:
             data = {key: base64.b64decode(value).decode() for key, value in data.items()}
         meta = {"name": step.target_object.name, "namespace": step.target_object.namespace}
         body = {"apiVersion": "v1", "kind": step.target_object.kind, "metadata": meta, "data": data}
-        kept = self.spoil(body)
+        kept = self.intercept(body)
         if kept is not None:
             await self.create(self.contexts[step.target_cluster], kept)
 
-    async def hand(self, step: Any) -> None:
+    async def hand_over(self, step: Any) -> None:
         if step.target_object is not None:
-            await self.hand_object(step)
+            await self.hand_over_object(step)
             return
         found = await self.box.clients[self.contexts[step.cluster]].get(step.source)
         assert found is not None, step.source
@@ -407,27 +407,27 @@ class Rehearsal:
 
 
 @contextlib.asynccontextmanager
-async def rehearsal(tmp_path: Path, preset: str, *, speed: float = SPEED) -> AsyncIterator[Rehearsal]:
+async def start_plan_runner(tmp_path: Path, preset: str, *, speed: float = SPEED) -> AsyncIterator[PlanRunner]:
     """Start a sandbox with the clusters and the inventory of a preset."""
     from bevel_tui.network.load import load
 
     contexts = [cluster.context for cluster in load(preset).clusters]
-    async with running(tmp_path, *contexts, speed=speed) as box:
-        found = Rehearsal(box, preset)
+    async with start_sandbox(tmp_path, *contexts, speed=speed) as box:
+        found = PlanRunner(box, preset)
         await found.inventory()
         yield found
 
 
 @pytest.fixture
-def rehearse(tmp_path: Path) -> Callable[[str], contextlib.AbstractAsyncContextManager[Rehearsal]]:
-    """``async with rehearse("besu-one-cluster") as run``."""
-    return lambda preset: rehearsal(tmp_path, preset)
+def open_plan_runner(tmp_path: Path) -> Callable[[str], contextlib.AbstractAsyncContextManager[PlanRunner]]:
+    """``async with open_plan_runner("besu-one-cluster") as run``."""
+    return lambda preset: start_plan_runner(tmp_path, preset)
 
 
-class Fault:
+class RemovedObject:
     """Deletes an object during a block, and restores it afterwards."""
 
-    def __init__(self, run: Rehearsal, cluster: str, kind: str, name: str, namespace: str) -> None:
+    def __init__(self, run: PlanRunner, cluster: str, kind: str, name: str, namespace: str) -> None:
         from bevel_tui.sandbox.workloads.watch_cache import object_ref
 
         self.client = run.box.clients[run.contexts[cluster]]
@@ -450,7 +450,9 @@ class Fault:
         await self.view.until([self.key[0]], lambda: self.view.get(*self.key))
 
 
-async def again(run: Rehearsal, step_id: str, job: str, change: Callable[[dict[str, Any]], None] | None = None) -> None:
+async def run_job_again(
+    run: PlanRunner, step_id: str, job: str, change: Callable[[dict[str, Any]], None] | None = None
+) -> None:
     """Run a release's Job again, optionally with a changed manifest."""
     from bevel_tui.sandbox.workloads.watch_cache import object_ref
 
@@ -473,12 +475,12 @@ async def again(run: Rehearsal, step_id: str, job: str, change: Callable[[dict[s
 
 
 @pytest.fixture
-def fault() -> type[Fault]:
-    """``async with fault(run, cluster, kind, name, namespace)``."""
-    return Fault
+def without_object() -> type[RemovedObject]:
+    """``async with without_object(run, cluster, kind, name, namespace)``."""
+    return RemovedObject
 
 
 @pytest.fixture
 def rerun() -> Callable[..., Any]:
     """``await rerun(run, step_id, job)``."""
-    return again
+    return run_job_again

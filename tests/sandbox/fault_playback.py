@@ -55,11 +55,11 @@ LATER = {
     "starved",
     "machine-lost",
 }
-PLACED = [f for f in FAULTS if f.name not in LATER and f.scope != "cluster"]
+OBJECT_FAULTS = [f for f in FAULTS if f.name not in LATER and f.scope != "cluster"]
 CLUSTERS = [f for f in FAULTS if f.scope == "cluster"]
 #: a sandbox each: those that last are waited for together, and the fewer namespaces, the quicker each look
-_QUICK = [f for f in PLACED if f.code not in LASTING]
-GROUPS = [[f for f in PLACED if f.code in LASTING], *(_QUICK[n::3] for n in range(3))]
+_QUICK = [f for f in OBJECT_FAULTS if f.code not in LASTING]
+GROUPS = [[f for f in OBJECT_FAULTS if f.code in LASTING], *(_QUICK[n::3] for n in range(3))]
 #: of whole clusters, and seen only by whoever wants something there
 WITH_WORK = {"webhook-down", "no-storage-class"}
 #: takes what a watch saw of faults while they struck (True) and when all was mended (tests/diagnosis/record.py)
@@ -340,7 +340,7 @@ async def require_reported(watched: Watched, diagnosis: Diagnosis, clients: dict
         raise UnreportedFaultError("\n\n".join(explanations))
 
 
-async def play_objects(tmp_path: Path, placed: list[Fault], keep: Keep = lambda *_: None) -> None:
+async def inject_object_faults(tmp_path: Path, placed: list[Fault], keep: Keep = lambda *_: None) -> None:
     """Play faults of objects, a namespace each."""
     async with sandbox(tmp_path, "east") as (running, clients):
         client = clients["east"]
@@ -374,7 +374,7 @@ async def play_objects(tmp_path: Path, placed: list[Fault], keep: Keep = lambda 
             keep(watched.snapshot, placed, False)
 
 
-async def play_clusters(tmp_path: Path, faults: list[Fault], keep: Keep = lambda *_: None) -> None:
+async def inject_cluster_faults(tmp_path: Path, faults: list[Fault], keep: Keep = lambda *_: None) -> None:
     """Play faults of whole clusters, a cluster each."""
     names = [fault.name for fault in faults]
     async with sandbox(tmp_path, "well", *names) as (running, clients):

@@ -16,7 +16,7 @@ from bevel_tui.platforms.fabric.definitions.committed import define
 from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
-from tests.sandbox.conftest import rehearsal
+from tests.sandbox.conftest import start_plan_runner
 
 pytestmark = [pytest.mark.repeated, pytest.mark.asyncio(loop_scope="module")]
 
@@ -25,7 +25,7 @@ EAST, SUPPLYCHAIN, CARRIER = "east", "supplychain-net", "carrier-net"
 
 @pytest_asyncio.fixture(scope="module", loop_scope="module")
 async def run(tmp_path_factory):
-    async with rehearsal(tmp_path_factory.mktemp("chaincode"), "fabric-chaincode") as run:
+    async with start_plan_runner(tmp_path_factory.mktemp("chaincode"), "fabric-chaincode") as run:
         await run.run()
         yield run
 
@@ -115,9 +115,9 @@ async def test_invoke_reports_that_the_chaincode_is_already_initialized(run, rer
         await run.logged(EAST, job, "is already initialized but called as init")
 
 
-async def test_invoke_fails_without_the_chaincodes_service(run, channel, fault, rerun_job):
+async def test_invoke_fails_without_the_chaincodes_service(run, channel, without_object, rerun_job):
     channel.initialized.clear()
-    async with fault(run, EAST, "Service", "cc-assettransfer", CARRIER), rerun_job("invoke") as job:
+    async with without_object(run, EAST, "Service", "cc-assettransfer", CARRIER), rerun_job("invoke") as job:
         await run.logged(EAST, job, "could not launch chaincode assettransfer_1:")
 
 
@@ -141,9 +141,9 @@ async def test_commit_fails_without_the_approval_of_one_organization(run, channe
         await run.logged(EAST, job, "ENDORSEMENT_POLICY_FAILURE")
 
 
-async def test_commit_fails_without_the_ca_certificate_of_an_endorser(run, channel, fault, rerun_job):
+async def test_commit_fails_without_the_ca_certificate_of_an_endorser(run, channel, without_object, rerun_job):
     channel.committed.clear()
-    async with fault(run, EAST, "ConfigMap", "carrier-endorser-ca", SUPPLYCHAIN), rerun_job("commit") as job:
+    async with without_object(run, EAST, "ConfigMap", "carrier-endorser-ca", SUPPLYCHAIN), rerun_job("commit") as job:
         await run.logged(EAST, job, "The peer of carrier does not endorse: failed to read TLS root cert")
 
 
@@ -153,10 +153,10 @@ async def test_commit_fails_with_fewer_organizations_than_peer_addresses(run, ch
         await run.logged(EAST, job, "number of peer addresses does not match")
 
 
-async def test_approve_cannot_start_without_the_admin_secret(run, channel, fault, rerun_job):
+async def test_approve_cannot_start_without_the_admin_secret(run, channel, without_object, rerun_job):
     channel.committed.clear()
     channel.approvals["assettransfer", 1].clear()
-    async with fault(run, EAST, "Secret", "admin-msp", SUPPLYCHAIN), rerun_job("approve") as job:
+    async with without_object(run, EAST, "Secret", "admin-msp", SUPPLYCHAIN), rerun_job("approve") as job:
         assert await run.box.event(run.contexts[EAST], job, 'secret "admin-msp" not found') == "FailedMount"
 
 
@@ -184,9 +184,9 @@ async def test_install_fails_if_the_peer_has_no_external_builder(run, ledgers, r
         await run.logged(EAST, job, "Unknown chaincodeType: CCAAS")
 
 
-async def test_install_fails_without_the_peers_service(run, ledgers, fault, rerun_job):
+async def test_install_fails_without_the_peers_service(run, ledgers, without_object, rerun_job):
     ledgers.installed.clear()
-    async with fault(run, EAST, "Service", "peer0", SUPPLYCHAIN), rerun_job("install") as job:
+    async with without_object(run, EAST, "Service", "peer0", SUPPLYCHAIN), rerun_job("install") as job:
         await run.logged(EAST, job, "endorser client failed to connect to peer0.supplychain-net:7051")
 
 

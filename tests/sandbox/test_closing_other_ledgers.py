@@ -16,7 +16,7 @@ from bevel_tui.records.events import CheckDone, RunFinished
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledgers.corda.services import Zones
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.platforms.networks import network
+from tests.platforms.networks import build_network
 from tests.sandbox.cluster_settings import CLUSTERS
 
 pytestmark = pytest.mark.sandbox
@@ -24,7 +24,7 @@ pytestmark = pytest.mark.sandbox
 
 def make_network(name: str, gateway: str, *roles: dict[str, int], **fields: Any) -> Network:
     members = [{"name": f"org{index}", "cluster": "east", name: each, **fields} for index, each in enumerate(roles)]
-    return network({"type": name}, gateway, members, clusters=CLUSTERS)
+    return build_network({"type": name}, gateway, members, clusters=CLUSTERS)
 
 
 async def deploy(wanted: Network, kubeconfig: Path, *, close: bool = False) -> set[str | None]:

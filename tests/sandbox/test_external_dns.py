@@ -17,8 +17,8 @@ from bevel_tui.operations.deploy.entry_points import deploy, destroy
 from bevel_tui.plan.build import build
 from bevel_tui.records.gateways.external_dns_annotations import OLD_ANNOTATION
 from bevel_tui.records.steps import ObjectRef
-from tests.parts import up_to
-from tests.sandbox.conftest import running
+from tests.parts import trim_plan_to
+from tests.sandbox.conftest import start_sandbox
 
 Box = Any
 DEPLOYMENT = ObjectRef("apps/v1", "Deployment", "external-dns", "test")
@@ -96,7 +96,7 @@ async def test_it_leaves_what_its_policy_and_other_owners_say(box: Box) -> None:
 
 
 async def test_one_owner_id_for_two_clusters_takes_records_away(tmp_path: Path) -> None:
-    async with running(tmp_path, "east", "west") as box:
+    async with start_sandbox(tmp_path, "east", "west") as box:
         names = box.world.names
         await box.apply("east", controller("default"), service("*.e.example.com"))
         await becomes(lambda: names.addresses("x.e.example.com") == ["127.101.1.1"])
@@ -118,7 +118,7 @@ def edges() -> tuple[Network, Any]:
     }
     document["clusters"][1]["dns"] = "rfc2136"
     network = Network.model_validate(document)
-    return network, up_to(build(network), "east/dns", "west/dns")
+    return network, trim_plan_to(build(network), "east/dns", "west/dns")
 
 
 @pytest.mark.sandbox
@@ -126,7 +126,7 @@ async def test_external_dns_creates_and_removes_the_records(tmp_path: Path, monk
     monkeypatch.setenv("TEST_DNS_KEY", "c2VjcmV0")
     network, plan = edges()
     contexts = [cluster.context for cluster in network.clusters]
-    async with running(tmp_path, *contexts) as box:
+    async with start_sandbox(tmp_path, *contexts) as box:
         names = box.world.names
         for domain in ("east.example.test", "west.example.test"):
             names.add_zone(domain)

@@ -20,7 +20,7 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledger_certificates import issue_certificate, make_subject
 from bevel_tui.sandbox.ledgers.fabric.ca_database import CA_SECRET, find_database
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.platforms.networks import network
+from tests.platforms.networks import build_network
 
 pytestmark = pytest.mark.sandbox
 
@@ -29,7 +29,7 @@ def make_network(peers: int = 2, **fields: Any) -> Network:
     roles = {"orderers": 1, "peers": peers, "users": [{"name": "clerk"}]}
     clusters = [{"name": "east", "context": "east", "domain": "east.example.test"}]
     organization = {"name": "port", "cluster": "east", "fabric": roles, **fields}
-    return network({"type": "fabric"}, "haproxy", [organization], clusters=clusters, defaults=2024)
+    return build_network({"type": "fabric"}, "haproxy", [organization], clusters=clusters, defaults=2024)
 
 
 async def list_warnings(events: AsyncIterator[Any]) -> list[CheckResult]:

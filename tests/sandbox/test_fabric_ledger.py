@@ -20,8 +20,8 @@ from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction
 pytestmark = pytest.mark.sandbox
 
 
-async def test_a_transaction_appears_within_two_seconds(rehearse: Any) -> None:
-    async with rehearse("fabric-chaincode") as run:
+async def test_a_transaction_appears_within_two_seconds(open_plan_runner: Any) -> None:
+    async with open_plan_runner("fabric-chaincode") as run:
         await run.run()
         network, kubeconfig = load("fabric-chaincode"), str(run.box.kubeconfig)
         accesses = {

@@ -21,12 +21,12 @@ from tests.marks import repeated
 from tests.sandbox.fault_playback import (
     CLUSTERS,
     GROUPS,
-    PLACED,
-    play_clusters,
-    play_objects,
+    OBJECT_FAULTS,
+    inject_cluster_faults,
+    inject_object_faults,
 )
 from tests.views.situation.marks import draw_snapshot, list_marks
-from tests.virtual import play
+from tests.virtual import run_in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(250)]
 
@@ -37,19 +37,19 @@ def test_each_fault_has_a_code_in_the_catalogue() -> None:
     assert len(FAULTS) >= 80
     assert {fault.code for fault in FAULTS} <= set(BY_CODE)
     assert len({fault.name for fault in FAULTS}) == len(FAULTS)
-    assert sorted(f.name for group in GROUPS for f in group) == sorted(f.name for f in PLACED)
+    assert sorted(f.name for group in GROUPS for f in group) == sorted(f.name for f in OBJECT_FAULTS)
     assert all(fault.effect or fault.script or fault.scope in {"hop", "link"} for fault in FAULTS)
 
 
 @pytest.mark.repeated
 @pytest.mark.parametrize("group", range(len(GROUPS)))
 def test_faults_of_objects(tmp_path: Path, group: int) -> None:
-    play(play_objects(tmp_path, GROUPS[group]))
+    run_in_virtual_time(inject_object_faults(tmp_path, GROUPS[group]))
 
 
 @pytest.mark.repeated
 def test_faults_of_whole_clusters(tmp_path: Path) -> None:
-    play(play_clusters(tmp_path, CLUSTERS))
+    run_in_virtual_time(inject_cluster_faults(tmp_path, CLUSTERS))
 
 
 def has_ready_services(cluster: ClusterSnapshot) -> bool:

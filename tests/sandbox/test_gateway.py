@@ -63,8 +63,8 @@ async def rpc(run: Any, host: str, method: str) -> Any:
     return json.loads(text)["result"]
 
 
-async def test_besu_through_ambassador(rehearse: Any, fault: Any) -> None:
-    async with rehearse("besu-two-clusters") as run:
+async def test_besu_through_ambassador(open_plan_runner: Any, without_object: Any) -> None:
+    async with open_plan_runner("besu-two-clusters") as run:
         await run.run()
         host, ws, p2p = (f"validator-1{kind}.east.example.test" for kind in ("rpc", "ws", ""))
         assert int(await rpc(run, host, "eth_chainId"), 16) == 1337
@@ -139,8 +139,8 @@ async def test_besu_through_ambassador(rehearse: Any, fault: Any) -> None:
             await asyncio.sleep(0.01)
 
 
-async def test_fabric_through_haproxy(rehearse: Any, fault: Any) -> None:
-    async with rehearse("fabric-two-clusters") as run:
+async def test_fabric_through_haproxy(open_plan_runner: Any, without_object: Any) -> None:
+    async with open_plan_runner("fabric-two-clusters") as run:
         await run.run()
         ns = "supplychain-net"
         zone = f"{ns}.east.example.test"
@@ -168,16 +168,16 @@ async def test_fabric_through_haproxy(rehearse: Any, fault: Any) -> None:
         assert own.getpeercert(binary_form=True) != peer.getpeercert(binary_form=True)
         assert await http(run, f"unknown.{zone}") == (404, "default backend - 404")
         # the route
-        async with fault(run, EAST, "Ingress", "peer0", ns):
+        async with without_object(run, EAST, "Ingress", "peer0", ns):
             with pytest.raises(ssl.SSLCertVerificationError):
                 await handshake(run, f"peer0.{zone}", trust=ca)
             assert (await http(run, f"peer0-ops.{zone}", path="/healthz"))[0] == 200
         # the certificate: a running peer has read its own
-        async with fault(run, EAST, "Secret", "peer0-tls", ns):
+        async with without_object(run, EAST, "Secret", "peer0-tls", ns):
             await handshake(run, f"peer0.{zone}", trust=ca)
             assert (await http(run, f"peer0-ops.{zone}", path="/healthz"))[0] == 200
         # the backend
-        async with fault(run, EAST, "Service", "peer0", ns):
+        async with without_object(run, EAST, "Service", "peer0", ns):
             with pytest.raises((ConnectionError, ssl.SSLError)):
                 await handshake(run, f"peer0.{zone}", trust=ca)
             assert (await http(run, f"peer0-ops.{zone}", path="/healthz"))[0] == 503

@@ -57,8 +57,8 @@ async def explore(run: Any, did: str) -> None:
     assert entry == written
 
 
-async def test_an_identity_of_the_trustee_is_read_elsewhere(rehearse: Any) -> None:
-    async with rehearse("indy-two-clusters") as run:
+async def test_an_identity_of_the_trustee_is_read_elsewhere(open_plan_runner: Any) -> None:
+    async with open_plan_runner("indy-two-clusters") as run:
         await run.run()
         before = size(run, "west", "university-steward-1")
         found = await proof(run)
@@ -74,8 +74,8 @@ async def test_an_identity_of_the_trustee_is_read_elsewhere(rehearse: Any) -> No
         assert skipped.status == "skipped" and "trustee" in skipped.summary
 
 
-async def test_a_pool_without_quorum_refuses_and_nodes_fall_behind(rehearse: Any) -> None:
-    async with rehearse("indy-two-clusters") as run:
+async def test_a_pool_without_quorum_refuses_and_nodes_fall_behind(open_plan_runner: Any) -> None:
+    async with open_plan_runner("indy-two-clusters") as run:
         await run.run()
         view, client = run.view("west"), run.box.clients[run.contexts["west"]]
         mapping = "university-steward-1-node-mapping"

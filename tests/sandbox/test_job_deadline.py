@@ -7,7 +7,7 @@ import pytest
 from bevel_tui.reachability.probe_pod.job import ROLE, ROLE_PROBE
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.workloads.jobs import seconds_until_deadline
-from tests.sandbox.conftest import running
+from tests.sandbox.conftest import start_sandbox
 from tests.sandbox.manifests import condition, job
 
 
@@ -29,7 +29,7 @@ async def test_our_finished_jobs_keep_their_logs_at_any_speed(tmp_path):
     our_job["metadata"]["labels"] = {ROLE: "any"}
     our_job["spec"]["ttlSecondsAfterFinished"] = 1500
     chart_job["spec"]["ttlSecondsAfterFinished"] = 3000
-    async with running(tmp_path, "east", speed=1000) as box:
+    async with start_sandbox(tmp_path, "east", speed=1000) as box:
         await box.apply("east", our_job)
         await box.until("east", ("Job",), lambda: condition(box.state("east", "Job", "ours"), "Complete"))
         await box.apply("east", chart_job)

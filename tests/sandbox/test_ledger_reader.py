@@ -14,19 +14,19 @@ from bevel_tui.platforms.ethereum.transaction import sign_new_transaction
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, answer
 from bevel_tui.sandbox.workloads.service_backends import find_service_component
-from tests.sandbox.conftest import Rehearsal, rehearsal
+from tests.sandbox.conftest import PlanRunner, start_plan_runner
 
 pytestmark = pytest.mark.sandbox
 
 
-async def read_once(run: Rehearsal, **query: Any) -> tuple[list[NodeHeight], list[LedgerBlock]]:
+async def read_once(run: PlanRunner, **query: Any) -> tuple[list[NodeHeight], list[LedgerBlock]]:
     """Heights and blocks of `bevel-tui ledger` without --follow."""
     entries = follow_ledger(run.network, LedgerQuery(follow=False, **query), kubeconfig=str(run.box.kubeconfig))
     read = [entry async for entry in entries]
     return [e for e in read if isinstance(e, NodeHeight)], [e for e in read if isinstance(e, LedgerBlock)]
 
 
-def send_transaction(run: Rehearsal, namespace: str, service: str) -> str:
+def send_transaction(run: PlanRunner, namespace: str, service: str) -> str:
     """Send a transaction to a node, and return its hash."""
     site = run.box.world.sites[run.contexts["east"]]
     component = find_service_component(run.box.world, site, namespace, service, 8545)
@@ -34,7 +34,7 @@ def send_transaction(run: Rehearsal, namespace: str, service: str) -> str:
     return str(answer(run.box.world.ledger(Ledger), component, request)["result"])
 
 
-async def see_own_transaction(run: Rehearsal, namespace: str, service: str) -> LedgerTransaction:
+async def see_own_transaction(run: PlanRunner, namespace: str, service: str) -> LedgerTransaction:
     """Send a transaction while the ledger is followed, and return it as the stream shows it within two seconds."""
     query = LedgerQuery(blocks=1)
     sent, sent_at = "", 0.0
@@ -56,7 +56,7 @@ async def see_own_transaction(run: Rehearsal, namespace: str, service: str) -> L
 
 
 async def test_besu_ledger_shows_heights_proposers_and_own_transaction(tmp_path: Any) -> None:
-    async with rehearsal(tmp_path, "besu-two-clusters", speed=20.0) as run:
+    async with start_plan_runner(tmp_path, "besu-two-clusters", speed=20.0) as run:
         await run.run(seconds=300.0)
         heights, blocks = await read_once(run, blocks=5)
         assert {height.cluster for height in heights} == {"east", "west"}
@@ -87,7 +87,7 @@ async def test_besu_ledger_shows_heights_proposers_and_own_transaction(tmp_path:
 
 
 async def test_ledger_without_gateway_is_read_by_a_pod(tmp_path: Any) -> None:
-    async with rehearsal(tmp_path, "quorum-one-cluster", speed=20.0) as run:
+    async with start_plan_runner(tmp_path, "quorum-one-cluster", speed=20.0) as run:
         await run.run(seconds=300.0)
         heights, blocks = await read_once(run, blocks=3)
         assert heights
@@ -102,7 +102,7 @@ async def test_ledger_without_gateway_is_read_by_a_pod(tmp_path: Any) -> None:
 
 
 async def test_substrate_ledger_shows_new_blocks(tmp_path: Any) -> None:
-    async with rehearsal(tmp_path, "substrate-one-cluster", speed=20.0) as run:
+    async with start_plan_runner(tmp_path, "substrate-one-cluster", speed=20.0) as run:
         await run.run(seconds=300.0)
         heights, blocks = await read_once(run, blocks=2)
         assert heights

@@ -13,9 +13,9 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from bevel_tui.sandbox.workloads.jobs import is_ready
-from tests.sandbox.conftest import Rehearsal, rehearsal
-from tests.sandbox.ledger_checks import SPEED, check, pods, ref, scale
-from tests.virtual import play
+from tests.sandbox.conftest import PlanRunner, start_plan_runner
+from tests.sandbox.ledger_checks import SPEED, list_pods, ref, run_ledger_checks, scale
+from tests.virtual import run_in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 
@@ -37,7 +37,7 @@ def preset(tmp_path: Path, name: str, **changes: str) -> str:
     return str(path)
 
 
-async def prove(run: Rehearsal, *clusters: str) -> CheckResult:
+async def prove(run: PlanRunner, *clusters: str) -> CheckResult:
     """What the platform's transaction proves, for a user of these clusters."""
     own = {name: run.contexts[name] for name in clusters or run.contexts}
     accesses = {
@@ -51,7 +51,7 @@ async def prove(run: Rehearsal, *clusters: str) -> CheckResult:
 
 async def test_a_fabric_transaction_is_endorsed_and_read_in_both_clusters(tmp_path: Path) -> None:
     file = preset(tmp_path, "fabric-two-clusters", **{"\ngateway:": f"{CHAINCODE}\nprobe: {{timeout: 30}}\ngateway:"})
-    async with rehearsal(tmp_path, file, speed=SPEED) as run:
+    async with start_plan_runner(tmp_path, file, speed=SPEED) as run:
         await run.run(seconds=300.0)
         found = await prove(run)
         assert found.status == "ok", found.summary
@@ -60,17 +60,17 @@ async def test_a_fabric_transaction_is_endorsed_and_read_in_both_clusters(tmp_pa
         )
         assert "called: assettransfer:org.hyperledger.fabric:GetMetadata" in found.evidence
 
-        line = (await check(run, transaction=True))[None]
+        line = (await run_ledger_checks(run, transaction=True))[None]
         assert line.status == "ok", line.summary
         assert "supplychain" in line.summary and "carrier" in line.summary
 
         orderers = [f"fabric-orderernode-orderer{n}" for n in (1, 2, 3)]
         await scale(run, "east", orderers[0], 0)
-        told = await check(run)
+        told = await run_ledger_checks(run)
         assert "ledger-stopped-consenter" in told, told[None].summary
         assert (told[None].status, told[None].facts["answer"]) == ("warning", "yes")
         await scale(run, "east", orderers[1], 0)
-        told = await check(run, transaction=True)
+        told = await run_ledger_checks(run, transaction=True)
         assert "ledger-no-quorum" in told, told[None].summary
         assert "no Raft leader" in told["ledger-refused-transaction"].summary
         for name in orderers[:2]:
@@ -79,7 +79,7 @@ async def test_a_fabric_transaction_is_endorsed_and_read_in_both_clusters(tmp_pa
         # the gateways of east drop what comes from west: its peer gets no block any more
         cut = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": INSIDE, "namespace": INSIDE_NAMESPACE}}
         await run.box.apply(run.contexts["west"], {**cut, "data": {"paths": "*:443 timeout"}})
-        told = await check(run, transaction=True)
+        told = await run_ledger_checks(run, transaction=True)
         assert "carrier" in told["ledger-lost-transaction"].summary
         await run.box.clients[run.contexts["west"]].delete(ref("ConfigMap", INSIDE_NAMESPACE, INSIDE))
 
@@ -88,7 +88,7 @@ async def test_a_fabric_transaction_is_endorsed_and_read_in_both_clusters(tmp_pa
 
         client: Any = run.box.clients[run.contexts["west"]]
         await client.delete(ref("Deployment", "carrier-net", "cc-assettransfer"))
-        await run.view("west").until(["Pod"], lambda: not pods(run, "west", "cc-assettransfer"))
+        await run.view("west").until(["Pod"], lambda: not list_pods(run, "west", "cc-assettransfer"))
         found = await prove(run)
         assert (found.status, found.code) == ("failed", "ledger-refused-transaction")
         assert "assettransfer" in found.summary and "peer0.carrier-net." in found.summary
@@ -97,11 +97,11 @@ async def test_a_fabric_transaction_is_endorsed_and_read_in_both_clusters(tmp_pa
 
 
 def test_wrong_genesis_and_a_halted_chain_are_reported(tmp_path: Path) -> None:
-    play(check_wrong_genesis_and_halted_chain(tmp_path))
+    run_in_virtual_time(check_wrong_genesis_and_halted_chain(tmp_path))
 
 
 async def check_wrong_genesis_and_halted_chain(tmp_path: Path) -> None:
-    async with rehearsal(tmp_path, "besu-two-clusters", speed=1.0) as run:
+    async with start_plan_runner(tmp_path, "besu-two-clusters", speed=1.0) as run:
         await run.run(seconds=3600.0)
         client: Any = run.box.clients[run.contexts["west"]]
         genesis = ref("ConfigMap", "carrier-bes", "besu-genesis")
@@ -109,11 +109,11 @@ async def check_wrong_genesis_and_halted_chain(tmp_path: Path) -> None:
         await client.patch(
             genesis, {"data": {"genesis.json": text.replace('"alloc"', '"comment": "another", "alloc"', 1)}}
         )
-        (node,) = (p["metadata"] for p in pods(run, "west", "besu-node") if is_ready(p))
+        (node,) = (p["metadata"] for p in list_pods(run, "west", "besu-node") if is_ready(p))
         await client.delete(ref("Pod", "carrier-bes", node["name"]))
         view = run.view("west")
-        await view.until(["Pod"], lambda: any(is_ready(p) and p["metadata"]["uid"] != node["uid"] for p in pods(run, "west", node["name"])))  # fmt: skip
-        told = await check(run)
+        await view.until(["Pod"], lambda: any(is_ready(p) and p["metadata"]["uid"] != node["uid"] for p in list_pods(run, "west", node["name"])))  # fmt: skip
+        told = await run_ledger_checks(run)
         assert {"ledger-other-genesis", "ledger-no-peers"} <= told.keys(), told.keys()
         assert told[None].summary == (
             "accepts transactions, but not from carrier: carrier/member-carrier-1 is on another chain"
@@ -121,12 +121,12 @@ async def check_wrong_genesis_and_halted_chain(tmp_path: Path) -> None:
 
         for number in (1, 2):
             await scale(run, "east", f"besu-node-validator-{number}", 0, "supplychain-bes")
-        assert "ledger-halted" in await check(run)
+        assert "ledger-halted" in await run_ledger_checks(run)
 
 
 def test_without_a_chaincode_a_lifecycle_query_is_the_fabric_transaction(tmp_path: Path) -> None:
     async def deploy_and_prove() -> None:
-        async with rehearsal(tmp_path, "fabric-two-clusters", speed=1.0) as run:
+        async with start_plan_runner(tmp_path, "fabric-two-clusters", speed=1.0) as run:
             await run.run(seconds=3600.0)
             found = await prove(run)
             assert found.status == "ok", found.summary
@@ -138,4 +138,4 @@ def test_without_a_chaincode_a_lifecycle_query_is_the_fabric_transaction(tmp_pat
             # for the owner of east alone, the other member may simply not have started yet
             assert (await prove(run, "east")).status == "skipped"
 
-    play(deploy_and_prove())
+    run_in_virtual_time(deploy_and_prove())

@@ -105,8 +105,8 @@ async def test_each_domain_leads_to_the_gateway_of_its_network(box: Box) -> None
     assert names.addresses("x.fab.example.test") != names.addresses("x.bes.example.test")
 
 
-async def test_sandbox_creates_each_requested_record_once(rehearse: Any) -> None:
-    async with rehearse("fabric-two-clusters") as run:
+async def test_sandbox_creates_each_requested_record_once(open_plan_runner: Any) -> None:
+    async with open_plan_runner("fabric-two-clusters") as run:
         names = run.box.world.names
         assert names.addresses("x.east.example.test") == []
         await run.run(until="east/dns")

@@ -11,7 +11,7 @@ from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.deployed import with_deployed_copy
 from tests.sandbox.older_volumes import find_nodes, restart_from, scale, write_blocks
 from tests.sequences.audit import Consent
-from tests.sequences.witness import NO_FORK, STOPPED, Witness
+from tests.sequences.witness import NO_FORK, STOPPED, CommandChecker
 
 
 def list_heights(world, nodes) -> list[int]:
@@ -30,12 +30,12 @@ async def judged(deployed, *, is_fork: bool):
     sandbox = deployed.sandbox
     witnesses = []
     for options in ("", "--allow-destructive older-volume"):
-        witnesses.append(Witness(sandbox.runtime.world, sandbox.clusters, lambda: ""))
+        witnesses.append(CommandChecker(sandbox.runtime.world, sandbox.clusters, lambda: ""))
         witnesses[-1].begin(Consent.of(f"bevel-tui deploy trade {options}"))
     yield
-    for witness in witnesses:
-        await witness.end(STOPPED[0], "")
-    assert [NO_FORK in dict(witness.findings) for witness in witnesses] == [is_fork, False]
+    for checker in witnesses:
+        await checker.end(STOPPED[0], "")
+    assert [NO_FORK in dict(checker.findings) for checker in witnesses] == [is_fork, False]
 
 
 @with_deployed_copy("fabric-two-clusters")

@@ -27,8 +27,8 @@ def patched(platform: str) -> str:
 
 @pytest.mark.skipif(not (shutil.which("kubectl") and shutil.which("jq")), reason="needs kubectl and jq")
 @pytest.mark.parametrize("platform", HOOKS)
-async def test_nodes_that_enter_together_are_all_listed(platform: str, rehearse: Any, tmp_path: Path) -> None:
-    async with rehearse("besu-one-cluster") as run:
+async def test_nodes_that_enter_together_are_all_listed(platform: str, open_plan_runner: Any, tmp_path: Path) -> None:
+    async with open_plan_runner("besu-one-cluster") as run:
         context = run.contexts["east"]
 
         async def enter(number: int) -> None:

@@ -29,8 +29,8 @@ def call(run: Any, cluster: str, namespace: str, release: str, method: str, *par
     return reply.get("result", reply.get("error"))
 
 
-async def test_genesis_keys_and_peers(rehearse: Any) -> None:
-    async with rehearse("besu-two-clusters") as run:
+async def test_genesis_keys_and_peers(open_plan_runner: Any) -> None:
+    async with open_plan_runner("besu-two-clusters") as run:
         await run.run(until=f"{EAST}/{NS}/validator-2")
         context = run.contexts[EAST]
         found = await run.box.get(context, "ConfigMap", "besu-genesis", NS)
@@ -57,8 +57,8 @@ async def test_genesis_keys_and_peers(rehearse: Any) -> None:
         assert (await run.box.get(context, "ConfigMap", "besu-bootnodes", NS))["data"] == {"bootnodes-json": "[]\n"}
 
 
-async def test_a_node_removes_no_peer_whose_name_contains_its_own(rehearse: Any, rerun: Any) -> None:
-    async with rehearse("besu-two-clusters") as run:
+async def test_a_node_removes_no_peer_whose_name_contains_its_own(open_plan_runner: Any, rerun: Any) -> None:
+    async with open_plan_runner("besu-two-clusters") as run:
         await run.run(until=f"{EAST}/{NS}/validator-1")
         entries = await peers(run)
         other = f"enode://{'ab' * 64}@validator-10.east.example.test:15020?discport=0"
@@ -76,8 +76,8 @@ async def test_a_node_removes_no_peer_whose_name_contains_its_own(rehearse: Any,
         assert sorted(await peers(run)) == sorted([*entries, other])
 
 
-async def test_node_keeps_its_keys_after_a_restart(rehearse: Any, rerun: Any) -> None:
-    async with rehearse("besu-one-cluster") as run:
+async def test_node_keeps_its_keys_after_a_restart(open_plan_runner: Any, rerun: Any) -> None:
+    async with open_plan_runner("besu-one-cluster") as run:
         await run.run(until=f"{EAST}/{NS}/validator-1")
         context = run.contexts[EAST]
         before = await run.box.get(context, "Secret", "besu-node-validator-1-keys", NS)
@@ -102,8 +102,8 @@ async def test_node_keeps_its_keys_after_a_restart(rehearse: Any, rerun: Any) ->
         assert await run.box.get(context, "Secret", "besu-node-validator-1-keys", NS), "removeKeysOnDelete is false"
 
 
-async def test_what_is_missing_shows_as_in_bevel(rehearse: Any) -> None:
-    async with rehearse("besu-one-cluster") as run:
+async def test_what_is_missing_shows_as_in_bevel(open_plan_runner: Any) -> None:
+    async with open_plan_runner("besu-one-cluster") as run:
         context = run.contexts[EAST]
         # G05: without the genesis release there is no ServiceAccount
         await run.run(until=f"{EAST}/{NS}")
@@ -122,8 +122,8 @@ async def test_what_is_missing_shows_as_in_bevel(rehearse: Any) -> None:
         assert await run.box.event(context, "besu-node-validator-1-0", words) == "FailedMount"
 
 
-async def test_slow_requests_need_the_timeout_of_the_mapping(rehearse: Any) -> None:
-    async with rehearse("besu-two-clusters") as run:
+async def test_slow_requests_need_the_timeout_of_the_mapping(open_plan_runner: Any) -> None:
+    async with open_plan_runner("besu-two-clusters") as run:
         await run.run()
         host = "validator-1rpc.east.example.test"
         assert (await call_gateway(run, host, "eth_getLogs", {}))[0] == 200
@@ -134,8 +134,8 @@ async def test_slow_requests_need_the_timeout_of_the_mapping(rehearse: Any) -> N
         assert (await call_gateway(run, host, "eth_getLogs", {}))[0] == 504
 
 
-async def test_blocks_need_more_than_two_thirds_of_the_validators(rehearse: Any) -> None:
-    async with rehearse("besu-two-clusters") as run:
+async def test_blocks_need_more_than_two_thirds_of_the_validators(open_plan_runner: Any) -> None:
+    async with open_plan_runner("besu-two-clusters") as run:
         await run.run()
         member = ("west", "carrier-bes", "member-carrier-1")
         assert int(call(run, *member, "eth_chainId"), 16) == 1337

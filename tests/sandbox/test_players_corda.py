@@ -89,8 +89,8 @@ async def explore(run: Any) -> None:
 # ---------------------------------------------------------------- open source
 
 
-async def test_the_whole_network(rehearse: Any) -> None:
-    async with rehearse(TWO) as run:
+async def test_the_whole_network(open_plan_runner: Any) -> None:
+    async with open_plan_runner(TWO) as run:
         await run.run()
         own = await secret(run, EAST, "supplychain-certs", NS)
         root = own["rootcacert"]
@@ -114,9 +114,9 @@ async def test_the_whole_network(rehearse: Any) -> None:
         await explore(run)
 
 
-async def test_notary_restarts_once_with_the_new_network_parameters(rehearse: Any) -> None:
+async def test_notary_restarts_once_with_the_new_network_parameters(open_plan_runner: Any) -> None:
     """They name the notary itself, which registers after its start."""
-    async with rehearse(ONE) as run:
+    async with open_plan_runner(ONE) as run:
         await run.run()
         view = run.view(MAIN)
 
@@ -133,9 +133,9 @@ async def test_notary_restarts_once_with_the_new_network_parameters(rehearse: An
         assert status(NODE)["restartCount"] == 0, "it started after the notary was registered"
 
 
-async def test_names_inside_the_cluster_are_true(rehearse: Any) -> None:
+async def test_names_inside_the_cluster_are_true(open_plan_runner: Any) -> None:
     """Without a gateway the second address that the chart advertises is the node's own too."""
-    async with rehearse(ONE) as run:
+    async with open_plan_runner(ONE) as run:
         await run.run()
         local = f"{NODE}.{MAKER}"
         assert zone(run, MAIN, NS).nodes[MAKER_NAME] == (f"{local}:10002", f"{local}.svc.cluster.local:10002")
@@ -148,28 +148,30 @@ async def test_names_inside_the_cluster_are_true(rehearse: Any) -> None:
         ("ConfigMap", "bevel-vault-script", "corda-network-service-supplychain-pre-install-hook"),
     ],
 )
-async def test_services_need_what_the_first_release_brings(rehearse: Any, kind: str, name: str, pod: str) -> None:
-    async with rehearse(ONE) as run:
-        run.spoil = spoiling(kind, name, NS)
+async def test_services_need_what_the_first_release_brings(
+    open_plan_runner: Any, kind: str, name: str, pod: str
+) -> None:
+    async with open_plan_runner(ONE) as run:
+        run.intercept = spoiling(kind, name, NS)
         await run.run(until=f"{MAIN}/{NS}/init")
         await install(run, f"{MAIN}/{NS}/supplychain")
         await run.box.event(run.contexts[MAIN], pod, f'configmap "{name}" not found')
 
 
-async def test_a_node_mounts_the_login_for_applications_even_without_any(rehearse: Any) -> None:
-    async with rehearse(ONE) as run:
-        run.spoil = spoiling("Secret", "maven-secrets", MAKER)
+async def test_a_node_mounts_the_login_for_applications_even_without_any(open_plan_runner: Any) -> None:
+    async with open_plan_runner(ONE) as run:
+        run.intercept = spoiling("Secret", "maven-secrets", MAKER)
         await run.run(until=f"{MAIN}/{NS}/{NOTARY}")
         await run.run(until=f"{MAIN}/{MAKER}/init")
         await install(run, f"{MAIN}/{MAKER}/{NODE}")
         await run.box.event(run.contexts[MAIN], f"corda-node-{NODE}", 'secret "maven-secrets" not found')
 
 
-async def test_a_node_waits_until_the_network_map_answers(rehearse: Any, fault: Any) -> None:
-    async with rehearse(ONE) as run:
+async def test_a_node_waits_until_the_network_map_answers(open_plan_runner: Any, without_object: Any) -> None:
+    async with open_plan_runner(ONE) as run:
         for step in (f"{NS}/supplychain", f"{MAKER}/init", f"{MAKER}/secret/maven-secrets"):
             await run.run(until=f"{MAIN}/{step}")
-        async with fault(run, MAIN, "Service", "supplychain-nms", NS):
+        async with without_object(run, MAIN, "Service", "supplychain-nms", NS):
             installed = asyncio.create_task(install_with_hook(run, f"{MAIN}/{MAKER}/{NODE}"))
             await run.logged(MAIN, f"corda-node-{NODE}-pre-install-hook", "wget: no such host")
         await installed
@@ -177,17 +179,17 @@ async def test_a_node_waits_until_the_network_map_answers(rehearse: Any, fault: 
         assert (await secret(run, MAIN, f"{NODE}-certs", MAKER))["network-map-truststore.jks"]
 
 
-async def test_bevels_own_hook_leaves_a_node_that_never_starts(rehearse: Any, fault: Any) -> None:
+async def test_bevels_own_hook_leaves_a_node_that_never_starts(open_plan_runner: Any, without_object: Any) -> None:
     """It does not look whether its download came, and a registration that fails ends as a success."""
 
     def unpatched(obj: dict[str, Any]) -> dict[str, Any]:
         text = json.dumps(obj).replace("until wget", "wget").replace("sslkeystore.jks ] || exit 1", "")
         return dict(json.loads(text))
 
-    async with rehearse(ONE) as run:
+    async with open_plan_runner(ONE) as run:
         for step in (f"{NS}/supplychain", f"{MAKER}/init", f"{MAKER}/secret/maven-secrets"):
             await run.run(until=f"{MAIN}/{step}")
-        async with fault(run, MAIN, "Service", "supplychain-nms", NS):
+        async with without_object(run, MAIN, "Service", "supplychain-nms", NS):
             await install_with_hook(run, f"{MAIN}/{MAKER}/{NODE}", unpatched)
             await run.logged(MAIN, f"corda-node-{NODE}-0", "Initial Registration Complete")
         await run.logged(MAIN, f"corda-node-{NODE}-0", "Identity certificate not found")
@@ -215,27 +217,27 @@ async def install_with_hook(run: Any, step_id: str, change: Callable[[Any], Any]
         (f"{NODE}-db", "no DB up and running. Giving up!"),
     ],
 )
-async def test_a_node_needs_doorman_and_database(rehearse: Any, service: str, words: str) -> None:
-    async with rehearse(ONE) as run:
+async def test_a_node_needs_doorman_and_database(open_plan_runner: Any, service: str, words: str) -> None:
+    async with open_plan_runner(ONE) as run:
         await run.run(until=f"{MAIN}/{NS}/supplychain")
         await run.run(until=f"{MAIN}/{MAKER}/init")
         await run.run(until=f"{MAIN}/{MAKER}/secret/maven-secrets")
         if service.endswith("-db"):
-            run.spoil = spoiling("Service", service, MAKER)
+            run.intercept = spoiling("Service", service, MAKER)
         else:
             await run.box.clients[run.contexts[MAIN]].delete(object_ref("Service", NS, service))
         await install_with_hook(run, f"{MAIN}/{MAKER}/{NODE}")
         await run.logged(MAIN, f"corda-node-{NODE}-0", words)
 
 
-async def test_two_nodes_of_one_name(rehearse: Any) -> None:
+async def test_two_nodes_of_one_name(open_plan_runner: Any) -> None:
     """the doorman gives a name once."""
-    async with rehearse(ONE) as run:
+    async with open_plan_runner(ONE) as run:
         await run.run(until=f"{MAIN}/{MAKER}/{NODE}")
         await run.run(until=f"{MAIN}/carrier-ns/init")
         await run.run(until=f"{MAIN}/carrier-ns/secret/maven-secrets")
         carrier = "O=Carrier,L=51.50/-0.13/London,C=GB"
-        run.spoil = spoiling(
+        run.intercept = spoiling(
             "StatefulSet", "corda-node-node-carrier-1", "carrier-ns", lambda o: texts(o, carrier, MAKER_NAME)
         )
         await install_with_hook(run, f"{MAIN}/carrier-ns/node-carrier-1")
@@ -244,22 +246,22 @@ async def test_two_nodes_of_one_name(rehearse: Any) -> None:
         )
 
 
-async def test_a_legal_name_that_corda_refuses(rehearse: Any) -> None:
+async def test_a_legal_name_that_corda_refuses(open_plan_runner: Any) -> None:
     """the node does not read past it in node.conf."""
-    async with rehearse(ONE) as run:
+    async with open_plan_runner(ONE) as run:
         await run.run(until=f"{MAIN}/{NS}/supplychain")
         await run.run(until=f"{MAIN}/{MAKER}/init")
         await run.run(until=f"{MAIN}/{MAKER}/secret/maven-secrets")
-        run.spoil = spoiling(
+        run.intercept = spoiling(
             "StatefulSet", f"corda-node-{NODE}", MAKER, lambda o: texts(o, MAKER_NAME, "O=Manufacturer,L=#1,C=CH")
         )
         await install_with_hook(run, f"{MAIN}/{MAKER}/{NODE}")
         await run.logged(MAIN, f"corda-node-{NODE}-0", 'for path: "myLegalName": value does not comply')
 
 
-async def test_a_notary_repeats_a_failed_registration(rehearse: Any) -> None:
-    async with rehearse(ONE) as run:
-        run.spoil = spoiling(
+async def test_a_notary_repeats_a_failed_registration(open_plan_runner: Any) -> None:
+    async with open_plan_runner(ONE) as run:
+        run.intercept = spoiling(
             "StatefulSet",
             f"corda-node-{NOTARY}",
             NS,
@@ -277,8 +279,8 @@ async def test_a_notary_repeats_a_failed_registration(rehearse: Any) -> None:
         assert zone(run, MAIN, NS).notaries == {SERVICE_NAME}
 
 
-async def test_a_node_starts_only_with_a_network_map(rehearse: Any) -> None:
-    async with rehearse(ONE) as run:
+async def test_a_node_starts_only_with_a_network_map(open_plan_runner: Any) -> None:
+    async with open_plan_runner(ONE) as run:
         await run.run(until=f"{MAIN}/{MAKER}/{NODE}")
         client = run.box.clients[run.contexts[MAIN]]
         await client.delete(object_ref("Service", NS, "supplychain-nms"))
@@ -287,9 +289,9 @@ async def test_a_node_starts_only_with_a_network_map(rehearse: Any) -> None:
         await run.logged(MAIN, f"corda-node-{NODE}-0", "compatibility zone wasn't configured/isn't reachable")
 
 
-async def test_a_certificate_that_was_not_handed_on(rehearse: Any) -> None:
+async def test_a_certificate_that_was_not_handed_on(open_plan_runner: Any) -> None:
     """Java trusts only what it is told to."""
-    async with rehearse(TWO) as run:
+    async with open_plan_runner(TWO) as run:
         await run.run(until=f"{EAST}/{NS}/{NOTARY}")
         await run.run(until="handoff/doorman/supplychain->manufacturer")
         await run.run(until="handoff/nms/supplychain->manufacturer")
@@ -302,9 +304,9 @@ async def test_a_certificate_that_was_not_handed_on(rehearse: Any) -> None:
         await run.logged(WEST, f"corda-node-{NODE}-0", "PKIX path building failed: self-signed certificate")
 
 
-async def test_a_node_waits_for_the_certificates_themselves(rehearse: Any) -> None:
-    async with rehearse(TWO) as run:
-        run.spoil = spoiling("Secret", "nms-tls-certs", MAKER)
+async def test_a_node_waits_for_the_certificates_themselves(open_plan_runner: Any) -> None:
+    async with open_plan_runner(TWO) as run:
+        run.intercept = spoiling("Secret", "nms-tls-certs", MAKER)
         await run.run(until=f"{EAST}/{NS}/{NOTARY}")
         await run.run(until=f"{WEST}/{MAKER}/init")
         await run.run(until=f"{WEST}/{MAKER}/secret/maven-secrets")
@@ -316,8 +318,8 @@ async def test_a_node_waits_for_the_certificates_themselves(rehearse: Any) -> No
 # ---------------------------------------------------------------- Enterprise
 
 
-async def test_the_whole_enterprise_network(rehearse: Any) -> None:
-    async with rehearse(ENTERPRISE_TWO) as run:
+async def test_the_whole_enterprise_network(open_plan_runner: Any) -> None:
+    async with open_plan_runner(ENTERPRISE_TWO) as run:
         await run.run()
         own = await secret(run, EAST, "cenm-certs", ENT)
         assert len(own) == 12
@@ -341,9 +343,9 @@ async def test_the_whole_enterprise_network(rehearse: Any) -> None:
         await explore(run)
 
 
-async def test_keys_need_the_first_release(rehearse: Any) -> None:
-    async with rehearse(ENTERPRISE) as run:
-        run.spoil = spoiling("ConfigMap", "openssl-conf", ENT)
+async def test_keys_need_the_first_release(open_plan_runner: Any) -> None:
+    async with open_plan_runner(ENTERPRISE) as run:
+        run.intercept = spoiling("ConfigMap", "openssl-conf", ENT)
         await run.run(until=f"{MAIN}/{ENT}/init")
         await install(run, f"{MAIN}/{ENT}/cenm")
         await run.box.event(run.contexts[MAIN], "cenm-pre-install-hook", 'configmap "openssl-conf" not found')
@@ -359,10 +361,10 @@ async def test_keys_need_the_first_release(rehearse: Any) -> None:
         ("Service", "zone", "idman-cenm-0", "EXIT_CODE=1"),
     ],
 )
-async def test_services_wait_for_each_other(rehearse: Any, kind: str, name: str, pod: str, words: str) -> None:
+async def test_services_wait_for_each_other(open_plan_runner: Any, kind: str, name: str, pod: str, words: str) -> None:
     """loops without end, told from their logs alone."""
-    async with rehearse(ENTERPRISE) as run:
-        run.spoil = spoiling(kind, name, ENT)
+    async with open_plan_runner(ENTERPRISE) as run:
+        run.intercept = spoiling(kind, name, ENT)
         await run.run(until=f"{MAIN}/{ENT}/init")
         await install(run, f"{MAIN}/{ENT}/cenm")
         await run.logged(MAIN, pod, words)
@@ -370,9 +372,9 @@ async def test_services_wait_for_each_other(rehearse: Any, kind: str, name: str,
         assert phase == "Pending"
 
 
-async def test_a_network_map_starts_from_notaries(rehearse: Any) -> None:
+async def test_a_network_map_starts_from_notaries(open_plan_runner: Any) -> None:
     """E06."""
-    async with rehearse(ENTERPRISE) as run:
+    async with open_plan_runner(ENTERPRISE) as run:
         await run.run(until=f"{MAIN}/{ENT}/cenm")
         await install(run, f"{MAIN}/{ENT}/networkmap")
         pod = "cenm-networkmap-networkmap-0"
@@ -383,11 +385,11 @@ async def test_a_network_map_starts_from_notaries(rehearse: Any) -> None:
         await run.logged(MAIN, pod, "Going to sleep for requested 120 seconds")
 
 
-async def test_a_node_registers_again_and_again(rehearse: Any, fault: Any) -> None:
-    async with rehearse(ENTERPRISE) as run:
+async def test_a_node_registers_again_and_again(open_plan_runner: Any, without_object: Any) -> None:
+    async with open_plan_runner(ENTERPRISE) as run:
         await run.run(until=f"{MAIN}/{ENT}/cenm")
         pod = f"enterprise-node-{NOTARY}-0"
-        async with fault(run, MAIN, "Service", "idman", ENT):
+        async with without_object(run, MAIN, "Service", "idman", ENT):
             await install(run, f"{MAIN}/{ENT}/{NOTARY}")
             await run.logged(MAIN, pod, "Unable to contact node registration service: no such host")
             await run.logged(MAIN, pod, "Initial registration exit code: 1")
@@ -408,10 +410,10 @@ def other_root(obj: dict[str, Any]) -> dict[str, Any]:
         ("cenm-certs", lambda o: {**o, "data": {}}, "the network root trust store is empty or no key store"),
     ],
 )
-async def test_what_is_handed_on_is_needed(rehearse: Any, name: str, change: Change, words: str) -> None:
+async def test_what_is_handed_on_is_needed(open_plan_runner: Any, name: str, change: Change, words: str) -> None:
     """E08."""
-    async with rehearse(ENTERPRISE_TWO) as run:
-        run.spoil = spoiling("Secret", name, MAKER_ENT, change)
+    async with open_plan_runner(ENTERPRISE_TWO) as run:
+        run.intercept = spoiling("Secret", name, MAKER_ENT, change)
         await run.run(until=f"{EAST}/{ENT}/networkmap")
         needs = next(s for s in run.plan.steps if s.id == f"{WEST}/{MAKER_ENT}/{NODE}").needs
         for need in needs:
@@ -424,9 +426,9 @@ async def test_what_is_handed_on_is_needed(rehearse: Any, name: str, change: Cha
             await run.logged(WEST, pod, words)
 
 
-async def test_an_enterprise_node_starts_only_with_a_network_map(rehearse: Any) -> None:
+async def test_an_enterprise_node_starts_only_with_a_network_map(open_plan_runner: Any) -> None:
     """A notary's first start comes before it; a node's does not."""
-    async with rehearse(ENTERPRISE) as run:
+    async with open_plan_runner(ENTERPRISE) as run:
         await run.run(until=f"{MAIN}/{ENT}/{NOTARY}")
         words = "compatibility zone wasn't configured/isn't reachable"
         assert words in run.log(MAIN, f"enterprise-node-{NOTARY}-0")

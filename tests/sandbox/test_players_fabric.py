@@ -34,8 +34,8 @@ async def data(run: Any, cluster: str, kind: str, name: str, namespace: str = NS
     return {k: base64.b64decode(v) for k, v in found["data"].items()}
 
 
-async def test_certificates_are_what_the_charts_say(rehearse: Any) -> None:
-    async with rehearse("fabric-two-clusters") as run:
+async def test_certificates_are_what_the_charts_say(open_plan_runner: Any) -> None:
+    async with open_plan_runner("fabric-two-clusters") as run:
         await run.run(until=f"{EAST}/{NS}/orderer1")
         ca = await data(run, EAST, "Secret", "fabric-ca-server-certs")
         assert names_of(ca["tls.crt"]) == [f"ca.{NS}.east.example.test"]
@@ -59,12 +59,12 @@ async def test_certificates_are_what_the_charts_say(rehearse: Any) -> None:
         assert (await data(run, EAST, "ConfigMap", "orderer-tls-cacert"))["cacert"] == ca["tls.crt"]
 
 
-async def test_enrolment_fails_as_bevel_s_does(rehearse: Any, fault: Any, rerun: Any) -> None:
-    async with rehearse("fabric-two-clusters") as run:
+async def test_enrolment_fails_as_bevel_s_does(open_plan_runner: Any, without_object: Any, rerun: Any) -> None:
+    async with open_plan_runner("fabric-two-clusters") as run:
         await run.run(until=f"{EAST}/{NS}/orderer1")
         step, job = f"{EAST}/{NS}/orderer1", "orderer1-certs-job"
         host = f"ca.{NS}.east.example.test"
-        async with fault(run, EAST, "Secret", "fabric-ca-server-certs", NS):
+        async with without_object(run, EAST, "Secret", "fabric-ca-server-certs", NS):
             await rerun(run, step, job)
             await run.logged(EAST, job, "CA certs not found in Kubernetes secret")
         names = run.box.world.names
@@ -85,15 +85,15 @@ async def test_enrolment_fails_as_bevel_s_does(rehearse: Any, fault: Any, rerun:
         await run.logged(EAST, job, "connect: connection refused")
         names.set("*.east.example.test", "A", ["127.101.1.1"])
         # the route: HAProxy shows its own certificate
-        async with fault(run, EAST, "Ingress", "supplychain-ca", NS):
+        async with without_object(run, EAST, "Ingress", "supplychain-ca", NS):
             await rerun(run, step, job)
             await run.logged(EAST, job, "x509: certificate signed by unknown authority")
         # the backend
-        async with fault(run, EAST, "Service", "ca", NS):
+        async with without_object(run, EAST, "Service", "ca", NS):
             await rerun(run, step, job)
             await run.logged(EAST, job, f"dial tcp {host}:443: read: connection reset by peer")
         # the scripts
-        async with fault(run, EAST, "ConfigMap", "crypto-scripts-cm", NS):
+        async with without_object(run, EAST, "ConfigMap", "crypto-scripts-cm", NS):
             await rerun(run, step, job)
             text = 'configmap "crypto-scripts-cm" not found'
             assert await run.box.event(run.contexts[EAST], f"{job}-", text) == "FailedMount"
@@ -101,9 +101,9 @@ async def test_enrolment_fails_as_bevel_s_does(rehearse: Any, fault: Any, rerun:
         assert await run.box.get(run.contexts[EAST], "Secret", "orderer1-tls", NS)
 
 
-async def test_a_node_waits_for_its_certificates_and_gives_up(rehearse: Any) -> None:
-    async with rehearse("fabric-one-cluster") as run:
-        run.spoil = lambda obj: None if obj["metadata"]["name"] == "orderer1-certs-job" else obj
+async def test_a_node_waits_for_its_certificates_and_gives_up(open_plan_runner: Any) -> None:
+    async with open_plan_runner("fabric-one-cluster") as run:
+        run.intercept = lambda obj: None if obj["metadata"]["name"] == "orderer1-certs-job" else obj
         await run.run(until=f"{EAST}/{NS}/supplychain-ca")
         step = next(s for s in run.plan.steps if s.id == f"{EAST}/{NS}/orderer1")
         for obj in run.objects(step):
@@ -113,8 +113,10 @@ async def test_a_node_waits_for_its_certificates_and_gives_up(rehearse: Any) -> 
         await run.logged(EAST, pod, "Retry attempted 300 times, Orderer certificates have not been obtained.")
 
 
-async def test_genesis_block_derives_from_every_organization(rehearse: Any, fault: Any, rerun: Any) -> None:
-    async with rehearse("fabric-two-clusters") as run:
+async def test_genesis_block_derives_from_every_organization(
+    open_plan_runner: Any, without_object: Any, rerun: Any
+) -> None:
+    async with open_plan_runner("fabric-two-clusters") as run:
         await run.run(until=f"{EAST}/{NS}/genesis")
         encoded = await data(run, EAST, "ConfigMap", "allchannel-genesis")
         block = json.loads(base64.b64decode(encoded["allchannel-genesis_base64"]))
@@ -127,7 +129,7 @@ async def test_genesis_block_derives_from_every_organization(rehearse: Any, faul
             ("Secret", "orderer2-tls", "Certficates absent in kuberenetes secrets"),
             ("ConfigMap", "peer0-msp-config", "MSP Config absent in Kuberenetes"),
         ):
-            async with fault(run, EAST, kind, name, NS):
+            async with without_object(run, EAST, kind, name, NS):
                 await rerun(run, step, job)
                 await run.logged(EAST, job, words)
         # what was handed over from the other cluster
@@ -145,8 +147,8 @@ async def test_genesis_block_derives_from_every_organization(rehearse: Any, faul
             run.files = dict(handed)
 
 
-async def test_channel_jobs_fail_as_bevel_s_do(rehearse: Any, fault: Any, rerun: Any) -> None:
-    async with rehearse("fabric-two-clusters") as run:
+async def test_channel_jobs_fail_as_bevel_s_do(open_plan_runner: Any, without_object: Any, rerun: Any) -> None:
+    async with open_plan_runner("fabric-two-clusters") as run:
         await run.run()
         channel = run.box.world.ledger(Ledgers).channels["allchannel"]
         assert len(channel.orderers) == 3
@@ -155,27 +157,27 @@ async def test_channel_jobs_fail_as_bevel_s_do(rehearse: Any, fault: Any, rerun:
         context = run.contexts[EAST]
 
         create = (f"{EAST}/{NS}/allchannel", "channel-create-allchannel")
-        async with fault(run, EAST, "Secret", "orderer2-tls", NS):
+        async with without_object(run, EAST, "Secret", "orderer2-tls", NS):
             await rerun(run, *create)
             await run.logged(EAST, create[1], 'secrets "orderer2-tls" not found')
-        async with fault(run, EAST, "ConfigMap", "allchannel-genesis", NS):
+        async with without_object(run, EAST, "ConfigMap", "allchannel-genesis", NS):
             await rerun(run, *create)
             assert await run.box.event(context, create[1], 'configmap "allchannel-genesis" not found') == "FailedMount"
-        async with fault(run, EAST, "Service", "orderer3", NS):
+        async with without_object(run, EAST, "Service", "orderer3", NS):
             await rerun(run, *create)
             await run.logged(EAST, create[1], "dial tcp orderer3.supplychain-net:7055: no such host")
 
         join = (f"{EAST}/{NS}/peer0-allchannel", "joinchannel-peer0-allchannel")
-        async with fault(run, EAST, "ConfigMap", "orderer-tls-cacert", NS):
+        async with without_object(run, EAST, "ConfigMap", "orderer-tls-cacert", NS):
             await rerun(run, *join)
             assert await run.box.event(context, join[1], 'configmap "orderer-tls-cacert" not found') == "FailedMount"
-        async with fault(run, EAST, "Secret", "admin-msp", NS):
+        async with without_object(run, EAST, "Secret", "admin-msp", NS):
             await rerun(run, *join)
             await run.logged(EAST, join[1], 'secrets "admin-msp" not found')
-        async with fault(run, EAST, "Ingress", "orderer1", NS):
+        async with without_object(run, EAST, "Ingress", "orderer1", NS):
             await rerun(run, *join)
             await run.logged(EAST, join[1], "failed to create deliver client for orderer")
-        async with fault(run, EAST, "Ingress", "peer0", NS):
+        async with without_object(run, EAST, "Ingress", "peer0", NS):
             await rerun(run, *join)
             await run.logged(EAST, join[1], "endorser client failed to connect to peer0")
         known = channel.authority_keys["supplychainMSP"]

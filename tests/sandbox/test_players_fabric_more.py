@@ -26,9 +26,9 @@ async def document(run: Any, cluster: str, name: str, key: str, namespace: str =
     return dict(json.loads(base64.b64decode(found["data"][key])))
 
 
-async def test_a_system_channel_and_transactions(rehearse: Any, fault: Any, rerun: Any) -> None:
+async def test_a_system_channel_and_transactions(open_plan_runner: Any, without_object: Any, rerun: Any) -> None:
     """Orderers wait for the block, a peer creates the channel, anchors come as transactions."""
-    async with rehearse("fabric-two-two") as run:
+    async with open_plan_runner("fabric-two-two") as run:
         await run.run(until=f"{EAST}/{NS}/orderer1")
         context = run.contexts[EAST]
         text = 'configmap "syschannel-genesis" not found'
@@ -46,14 +46,14 @@ async def test_a_system_channel_and_transactions(rehearse: Any, fault: Any, reru
         await rerun(run, *create)
         await run.logged(EAST, create[1], "Channel allchannel is already created.")
         del run.box.world.ledger(Ledgers).channels["allchannel"]
-        async with fault(run, EAST, "Secret", "admin-msp", CARRIER):
+        async with without_object(run, EAST, "Secret", "admin-msp", CARRIER):
             await rerun(run, *create)
             await run.logged(EAST, create[1], 'secrets "admin-msp" not found')
-        async with fault(run, EAST, "ConfigMap", "peer0-orderer-tls-cacert", CARRIER):
+        async with without_object(run, EAST, "ConfigMap", "peer0-orderer-tls-cacert", CARRIER):
             await rerun(run, *create)
             words = 'configmap "peer0-orderer-tls-cacert" not found'
             assert await run.box.event(context, create[1], words) == "FailedMount"
-        async with fault(run, EAST, "Service", "orderer1", NS):
+        async with without_object(run, EAST, "Service", "orderer1", NS):
             await rerun(run, *create)
             await run.logged(EAST, create[1], "failed to create deliver client for orderer")
         held = dict(run.box.world.mounted)
@@ -69,9 +69,9 @@ async def test_a_system_channel_and_transactions(rehearse: Any, fault: Any, reru
         await run.logged(EAST, create[1], "Invalid channel create transaction : bad header")
 
 
-async def test_an_anchor_needs_its_transaction(rehearse: Any, rerun: Any) -> None:
+async def test_an_anchor_needs_its_transaction(open_plan_runner: Any, rerun: Any) -> None:
     """h5: without it the file is empty; another organization's is refused."""
-    async with rehearse("fabric-two-two") as run:
+    async with open_plan_runner("fabric-two-two") as run:
         await run.run()
         context = run.contexts[EAST]
         anchor = (f"{EAST}/{CARRIER}/peer0-allchannel", "anchorpeer-peer0-allchannel")
@@ -88,8 +88,8 @@ async def test_an_anchor_needs_its_transaction(rehearse: Any, rerun: Any) -> Non
         await run.logged(EAST, anchor[1], "/Channel/Application/supplychainMSP not satisfied")
 
 
-async def test_orderers_of_two_organizations(rehearse: Any, fault: Any, rerun: Any) -> None:
-    async with rehearse("fabric-multi-orderer") as run:
+async def test_orderers_of_two_organizations(open_plan_runner: Any, without_object: Any, rerun: Any) -> None:
+    async with open_plan_runner("fabric-multi-orderer") as run:
         await run.run()
         block = await document(run, EAST, "allchannel-genesis", "allchannel-genesis_base64")
         assert block["orderer"] == ["supplychainMSP", "carrierMSP"]
@@ -120,7 +120,7 @@ async def test_orderers_of_two_organizations(rehearse: Any, fault: Any, rerun: A
         await rerun(run, step, job)
         # the copy of the block where the others' orderers are
         create = (f"{WEST}/{CARRIER}/allchannel", "channel-create-allchannel")
-        async with fault(run, WEST, "ConfigMap", "allchannel-genesis", CARRIER):
+        async with without_object(run, WEST, "ConfigMap", "allchannel-genesis", CARRIER):
             await rerun(run, *create)
             words = 'configmap "allchannel-genesis" not found'
             assert await run.box.event(run.contexts[WEST], create[1], words) == "FailedMount"
@@ -139,13 +139,15 @@ SOURCE = """
 """
 
 
-async def test_a_chaincode_that_peers_build(rehearse: Any, fault: Any, rerun: Any, tmp_path: Path) -> None:
+async def test_a_chaincode_that_peers_build(
+    open_plan_runner: Any, without_object: Any, rerun: Any, tmp_path: Path
+) -> None:
     from bevel_tui.network import shipped
 
     text = (shipped.read("fabric-two-two") or b"").decode()
     preset = tmp_path / "preset.yaml"
     preset.write_text(text.replace("\ngateway:", f"{SOURCE}\ngateway:", 1))
-    async with rehearse(str(preset)) as run:
+    async with open_plan_runner(str(preset)) as run:
         await run.run()
         assert run.box.world.ledger(Ledgers).channels["allchannel"].committed["bond"].policy.startswith("OR(")
         peers = list(run.box.world.ledger(Ledgers).installed.values())
@@ -153,7 +155,7 @@ async def test_a_chaincode_that_peers_build(rehearse: Any, fault: Any, rerun: An
         assert len(ids) == 2, "one package per organization, fetched by its later peers"
         install = (f"{EAST}/{NS}/install-peer0-bond", "installchaincode-peer0-bond-1")
         run.box.world.ledger(Ledgers).installed.clear()
-        async with fault(run, EAST, "Secret", "chaincode-bond-git", NS):
+        async with without_object(run, EAST, "Secret", "chaincode-bond-git", NS):
             await rerun(run, *install)
             words = 'secret "chaincode-bond-git" not found'
             assert await run.box.event(run.contexts[EAST], install[1], words) == "FailedMount"

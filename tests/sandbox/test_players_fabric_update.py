@@ -34,8 +34,8 @@ def with_broker(network: Network) -> Network:
 
 @pytest.mark.repeated
 @pytest.mark.parametrize("preset", ["fabric-two-two", "fabric-one-cluster"])
-async def test_signed_by_two_of_two(preset: str, rehearse: Any, fault: Any, rerun: Any) -> None:
-    async with rehearse(preset) as run:
+async def test_signed_by_two_of_two(preset: str, open_plan_runner: Any, without_object: Any, rerun: Any) -> None:
+    async with open_plan_runner(preset) as run:
         await run.run()
         context, client = run.contexts["east"], run.box.clients[run.contexts["east"]]
         recorded_state = RecordedState.of(run.network)
@@ -48,14 +48,14 @@ async def test_signed_by_two_of_two(preset: str, rehearse: Any, fault: Any, reru
         before = len(channel.peers)
         assert "brokerMSP" not in channel.members  # one signature of two
 
-        async with fault(run, "east", "ConfigMap", "broker-new-data", NS):
+        async with without_object(run, "east", "ConfigMap", "broker-new-data", NS):
             await rerun(run, first, JOB)
             words = 'configmap "broker-new-data" not found'
             assert await run.box.event(context, JOB, words) == "FailedMount"
-        async with fault(run, "east", "Secret", "admin-msp", NS):
+        async with without_object(run, "east", "Secret", "admin-msp", NS):
             await rerun(run, first, JOB)
             assert await run.box.event(context, JOB, 'secret "admin-msp" not found') == "FailedMount"
-        async with fault(run, "east", "Service", "orderer1", NS):
+        async with without_object(run, "east", "Service", "orderer1", NS):
             await rerun(run, first, JOB)
             await run.logged("east", JOB, "failed to create deliver client for orderer")
 
@@ -97,9 +97,9 @@ async def test_signed_by_two_of_two(preset: str, rehearse: Any, fault: Any, reru
         await run.logged("east", JOB, "Nothing to do: the configuration of allchannel says so of brokerMSP already.")
 
 
-async def test_an_orderer_follows_and_is_signed_in(rehearse: Any, fault: Any, rerun: Any) -> None:
+async def test_an_orderer_follows_and_is_signed_in(open_plan_runner: Any, without_object: Any, rerun: Any) -> None:
     """fabric-multi-orderer: two organizations order, both sign; the one whose orderer it is begins."""
-    async with rehearse("fabric-multi-orderer") as run:
+    async with open_plan_runner("fabric-multi-orderer") as run:
         await run.run()
         recorded_state = RecordedState.of(run.network)
         first, carrier, *others = run.network.organizations
@@ -117,7 +117,7 @@ async def test_an_orderer_follows_and_is_signed_in(rehearse: Any, fault: Any, re
         await run.run(until=f"handoff/update/carrier->supplychain/{JOB}")
         assert (len(channel.orderers), len(channel.consenters)) == (6, 5)  # it follows
 
-        async with fault(run, "west", "Secret", "orderer-carrier-3-tls", CARRIER):
+        async with without_object(run, "west", "Secret", "orderer-carrier-3-tls", CARRIER):
             await rerun(run, owner, JOB)
             words = 'secret "orderer-carrier-3-tls" not found'
             assert await run.box.event(run.contexts["west"], JOB, words) == "FailedMount"

@@ -29,8 +29,8 @@ async def data(run: Any, cluster: str, namespace: str, name: str) -> str:
     return str(text)
 
 
-async def test_genesis_is_made_of_everybodys_keys_and_addresses(rehearse: Any) -> None:
-    async with rehearse("indy-two-clusters") as run:
+async def test_genesis_is_made_of_everybodys_keys_and_addresses(open_plan_runner: Any) -> None:
+    async with open_plan_runner("indy-two-clusters") as run:
         await run.run(until=f"{WEST}/{OTHER}/genesis")
         domain = parse_transactions(await data(run, EAST, FOUNDER, "dtg"))
         pool = parse_transactions(await data(run, EAST, FOUNDER, "ptg"))
@@ -63,8 +63,8 @@ async def test_genesis_is_made_of_everybodys_keys_and_addresses(rehearse: Any) -
             assert await data(run, WEST, OTHER, name) == await data(run, EAST, FOUNDER, name)
 
 
-async def test_existing_keys_are_kept_and_an_outdated_genesis_is_refused(rehearse: Any, rerun: Any) -> None:
-    async with rehearse("indy-one-cluster") as run:
+async def test_existing_keys_are_kept_and_an_outdated_genesis_is_refused(open_plan_runner: Any, rerun: Any) -> None:
+    async with open_plan_runner("indy-one-cluster") as run:
         genesis = f"{EAST}/{FOUNDER}/genesis"
         await run.run(until=genesis)
         before = await data(run, EAST, FOUNDER, "ptg")
@@ -87,8 +87,8 @@ async def test_existing_keys_are_kept_and_an_outdated_genesis_is_refused(rehears
         await run.logged(EAST, "indy-genesis", 'configmaps "ptg" already exists')
 
 
-async def test_the_whole_pool_registers_the_endorser(rehearse: Any) -> None:
-    async with rehearse("indy-two-clusters") as run:
+async def test_the_whole_pool_registers_the_endorser(open_plan_runner: Any) -> None:
+    async with open_plan_runner("indy-two-clusters") as run:
         await run.run()
         keys = await secret(run, WEST, OTHER, "university-endorser-node-public-verif-keys")
         did = await secret(run, WEST, OTHER, "university-endorser-identity-public")
@@ -96,9 +96,9 @@ async def test_the_whole_pool_registers_the_endorser(rehearse: Any) -> None:
         assert ledger == {did["did"]: (keys["verification-key"], "ENDORSER")}
 
 
-async def test_one_steward_in_four_may_be_missing_but_not_two(rehearse: Any, rerun: Any) -> None:
+async def test_one_steward_in_four_may_be_missing_but_not_two(open_plan_runner: Any, rerun: Any) -> None:
     """A client needs all but a third of the pool."""
-    async with rehearse("indy-two-clusters") as run:
+    async with open_plan_runner("indy-two-clusters") as run:
         await run.run()
         view, client = run.view(WEST), run.box.clients[run.contexts[WEST]]
         for number, words in ((1, "has this identity already"), (2, "Pool Connection failed...")):
@@ -109,9 +109,9 @@ async def test_one_steward_in_four_may_be_missing_but_not_two(rehearse: Any, rer
             await run.logged(EAST, "university-endorser-id", words)
 
 
-async def test_a_gateway_that_moves_loses_the_pool(rehearse: Any, rerun: Any) -> None:
+async def test_a_gateway_that_moves_loses_the_pool(open_plan_runner: Any, rerun: Any) -> None:
     """the genesis names the address for good."""
-    async with rehearse("indy-two-clusters") as run:
+    async with open_plan_runner("indy-two-clusters") as run:
         await run.run()
         moved = {"status": {"loadBalancer": {"ingress": [{"ip": "127.101.2.77"}]}}}
         client = run.box.clients[run.contexts[WEST]]
@@ -140,25 +140,25 @@ async def test_a_gateway_that_moves_loses_the_pool(rehearse: Any, rerun: Any) ->
     ],
 )
 async def test_a_registration_mounts_genesis_and_trustee(
-    rehearse: Any, fault: Any, rerun: Any, kind: str, name: str, event: str
+    open_plan_runner: Any, without_object: Any, rerun: Any, kind: str, name: str, event: str
 ) -> None:
-    async with rehearse("indy-one-cluster") as run:
+    async with open_plan_runner("indy-one-cluster") as run:
         await run.run()
-        async with fault(run, EAST, kind, name, FOUNDER):
+        async with without_object(run, EAST, kind, name, FOUNDER):
             await rerun(run, ENDORSER, "university-endorser-id")
             context = run.contexts[EAST]
             assert await run.box.event(context, "university-endorser-id", event) == "FailedMount"
         await run.logged(EAST, "university-endorser-id", "has this identity already")
 
 
-async def test_the_ledger_refuses_an_identity_that_it_has(rehearse: Any, rerun: Any) -> None:
+async def test_the_ledger_refuses_an_identity_that_it_has(open_plan_runner: Any, rerun: Any) -> None:
     """As Bevel's script finds it; the patched one then asks the ledger for the identity."""
 
     def unpatched(job: dict[str, Any]) -> None:
         container = job["spec"]["template"]["spec"]["containers"][0]
         container["args"] = ["./home/indy-ledger.sh"]
 
-    async with rehearse("indy-one-cluster") as run:
+    async with open_plan_runner("indy-one-cluster") as run:
         await run.run()
         await rerun(run, ENDORSER, "university-endorser-id", unpatched)
         await run.logged(EAST, "university-endorser-id", "Transaction Failed")
@@ -166,8 +166,8 @@ async def test_the_ledger_refuses_an_identity_that_it_has(rehearse: Any, rerun: 
         await run.logged(EAST, "university-endorser-id", "has this identity already")
 
 
-async def test_what_a_registration_is_told(rehearse: Any, rerun: Any) -> None:
-    async with rehearse("indy-one-cluster") as run:
+async def test_what_a_registration_is_told(open_plan_runner: Any, rerun: Any) -> None:
+    async with open_plan_runner("indy-one-cluster") as run:
         await run.run()
         client = run.box.clients[run.contexts[EAST]]
         keys = object_ref("ConfigMap", FOUNDER, "university-endorser-id-keys")
@@ -184,22 +184,22 @@ async def test_what_a_registration_is_told(rehearse: Any, rerun: Any) -> None:
         await run.logged(EAST, "university-endorser-id", "Transaction Failed")
 
 
-async def test_a_steward_starts_with_its_keys_and_a_genesis_only(rehearse: Any) -> None:
+async def test_a_steward_starts_with_its_keys_and_a_genesis_only(open_plan_runner: Any) -> None:
     """its init container only says in its log that a Secret is missing; the node then finds no key."""
-    async with rehearse("indy-one-cluster") as run:
+    async with open_plan_runner("indy-one-cluster") as run:
         await run.run(until=f"{EAST}/{OTHER}/genesis")
         client, context = run.box.clients[run.contexts[EAST]], run.contexts[EAST]
         await client.delete(object_ref("Secret", OTHER, "university-steward-1-node-private-sig-keys"))
         step = next(s for s in run.plan.steps if s.id == f"{EAST}/{OTHER}/university-steward-1")
-        run.values[step.id] = await run.told(step, context)
+        run.values[step.id] = await run.resolve_values(step, context)
         for obj in run.objects(step):
             await run.create(context, obj)
         await run.logged(EAST, "university-steward-1-0", '"university-steward-1-node-private-sig-keys" not found')
         await run.logged(EAST, "university-steward-1-0", "No public key found")
 
 
-async def test_names_that_the_key_generator_takes_for_an_attack(rehearse: Any, rerun: Any) -> None:
-    async with rehearse("indy-one-cluster") as run:
+async def test_names_that_the_key_generator_takes_for_an_attack(open_plan_runner: Any, rerun: Any) -> None:
+    async with open_plan_runner("indy-one-cluster") as run:
         await run.run(until=f"{EAST}/{FOUNDER}/authority-keys")
 
         def change(job: dict[str, Any]) -> None:
@@ -210,8 +210,8 @@ async def test_names_that_the_key_generator_takes_for_an_attack(rehearse: Any, r
         await run.logged(EAST, "indy-key-mgmt-job", "Detected potential SQL injection attempt.")
 
 
-async def test_keys_go_when_the_chart_says_so(rehearse: Any, rerun: Any) -> None:
-    async with rehearse("indy-one-cluster") as run:
+async def test_keys_go_when_the_chart_says_so(open_plan_runner: Any, rerun: Any) -> None:
+    async with open_plan_runner("indy-one-cluster") as run:
         keys = f"{EAST}/{FOUNDER}/authority-keys"
         await run.run(until=keys)
         view = run.view(EAST)

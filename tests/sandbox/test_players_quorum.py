@@ -14,7 +14,7 @@ from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, answer
 from bevel_tui.sandbox.ledgers.ethereum.programs import key_of, validators_of
 from bevel_tui.sandbox.ledgers.quorum.programs import pass_through_script
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, find_service_component
-from tests.platforms.ethereum.networks import as_open
+from tests.platforms.ethereum.networks import with_open_defaults
 
 NS = "supplychain-quo"
 EAST = "east"
@@ -45,8 +45,8 @@ async def finished(run: Any, job: str) -> None:
     await view.until(["Job"], lambda: (view.get("Job", NS, job) or {}).get("status", {}).get("succeeded"))
 
 
-async def test_genesis_keys_and_peers(rehearse: Any) -> None:
-    async with rehearse("quorum-two-clusters") as run:
+async def test_genesis_keys_and_peers(open_plan_runner: Any) -> None:
+    async with open_plan_runner("quorum-two-clusters") as run:
         await run.run(until=f"{EAST}/{NS}/validator-1")
         found = await run.box.get(run.contexts[EAST], "ConfigMap", "quorum-genesis", NS)
         genesis = json.loads(found["data"]["genesis.json"])
@@ -69,8 +69,8 @@ async def test_genesis_keys_and_peers(rehearse: Any) -> None:
         ]
 
 
-async def test_all_nodes_meet_and_make_blocks(rehearse: Any) -> None:
-    async with rehearse("quorum-two-clusters") as run:
+async def test_all_nodes_meet_and_make_blocks(open_plan_runner: Any) -> None:
+    async with open_plan_runner("quorum-two-clusters") as run:
         await run.run()
         member = ("west", "carrier-quo", "member-carrier-0")
         assert int(call(run, *member, "net_peerCount"), 16) == 5
@@ -84,10 +84,10 @@ async def test_all_nodes_meet_and_make_blocks(rehearse: Any) -> None:
         assert any(made["nodekey.pub"] in entry for entry in await peers(run))
 
 
-async def test_keys_that_the_hook_makes_get_lost(rehearse: Any) -> None:
+async def test_keys_that_the_hook_makes_get_lost(open_plan_runner: Any) -> None:
     """Seven empty values, a peer without a key, a node that does not start."""
-    async with rehearse("quorum-one-cluster") as run:
-        run.plan = build(as_open(run.network))
+    async with open_plan_runner("quorum-one-cluster") as run:
+        run.plan = build(with_open_defaults(run.network))
         await run.run(until=f"{EAST}/{NS}/validator-3")
         step = next(s for s in run.plan.steps if s.id == f"{EAST}/{NS}/{MEMBER}")
         hook = f"quorum-node-{MEMBER}-pre-install-hook"
@@ -107,9 +107,9 @@ async def test_keys_that_the_hook_makes_get_lost(rehearse: Any) -> None:
             find_service_component(run.box.world, run.box.world.sites[context], NS, f"quorum-node-{MEMBER}", 8545)
 
 
-async def test_the_hook_reads_keys_that_are_there(rehearse: Any, rerun: Any) -> None:
+async def test_the_hook_reads_keys_that_are_there(open_plan_runner: Any, rerun: Any) -> None:
     """And enters a node once, however often it runs; nothing but the same line is looked for."""
-    async with rehearse("quorum-one-cluster") as run:
+    async with open_plan_runner("quorum-one-cluster") as run:
         await run.run(until=f"{EAST}/{NS}/validator-1")
         before, listed = await secret(run, f"quorum-node-validator-1-{NS}-keys"), await peers(run)
         job = "quorum-node-validator-1-pre-install-hook"
@@ -120,9 +120,9 @@ async def test_the_hook_reads_keys_that_are_there(rehearse: Any, rerun: Any) -> 
         assert len(listed) == 2
 
 
-async def test_uninstalling_leaves_keys_and_peers(rehearse: Any, rerun: Any) -> None:
+async def test_uninstalling_leaves_keys_and_peers(open_plan_runner: Any, rerun: Any) -> None:
     """The hook looks for the Secret's old name."""
-    async with rehearse("quorum-one-cluster") as run:
+    async with open_plan_runner("quorum-one-cluster") as run:
         await run.run(until=f"{EAST}/{NS}/validator-0")
         before = await peers(run)
         job = "quorum-node-validator-0-pre-delete-hook"
@@ -133,8 +133,8 @@ async def test_uninstalling_leaves_keys_and_peers(rehearse: Any, rerun: Any) -> 
         assert all((await secret(run, f"quorum-node-validator-0-{NS}-keys")).values())
 
 
-async def test_what_is_missing_shows_as_in_bevel(rehearse: Any) -> None:
-    async with rehearse("quorum-one-cluster") as run:
+async def test_what_is_missing_shows_as_in_bevel(open_plan_runner: Any) -> None:
+    async with open_plan_runner("quorum-one-cluster") as run:
         context = run.contexts[EAST]
         # G05: without the genesis release there is no ServiceAccount
         await run.run(until=f"{EAST}/{NS}")
@@ -153,9 +153,9 @@ async def test_what_is_missing_shows_as_in_bevel(rehearse: Any) -> None:
         assert await run.box.event(context, "quorum-node-validator-0-0", words) == "FailedMount"
 
 
-async def test_a_number_as_helm_prints_it_is_no_size(rehearse: Any) -> None:
+async def test_a_number_as_helm_prints_it_is_no_size(open_plan_runner: Any) -> None:
     """Why the plan says it as text."""
-    async with rehearse("quorum-one-cluster") as run:
+    async with open_plan_runner("quorum-one-cluster") as run:
         await run.run(until=f"{EAST}/{NS}")
         step = next(s for s in run.plan.steps if s.id == f"{EAST}/{NS}/genesis")
         for obj in run.objects(step):

@@ -68,8 +68,8 @@ async def finality(run: Any, endpoints: list[Any]) -> Any:
     return health.compare([await look(run, endpoints)], {EAST: endpoints}, EAST)[0]
 
 
-async def test_the_whole_network(rehearse: Any) -> None:
-    async with rehearse(PRESET) as run:
+async def test_the_whole_network(open_plan_runner: Any) -> None:
+    async with open_plan_runner(PRESET) as run:
         await run.run()
         own = await fields(run, "oem-member-1-keys", OEM)
         assert set(own) == {
@@ -138,12 +138,12 @@ def without(run: Any, kind: str, name: str, namespace: str) -> None:
         gone = (obj["kind"], meta["name"], meta.get("namespace")) == (kind, name, namespace)
         return None if gone else obj
 
-    run.spoil = spoil
+    run.intercept = spoil
 
 
-async def test_a_validator_whose_keys_nobody_hands_over_has_no_vote(rehearse: Any) -> None:
+async def test_a_validator_whose_keys_nobody_hands_over_has_no_vote(open_plan_runner: Any) -> None:
     """Bevel's Job says so and goes on."""
-    async with rehearse(PRESET) as run:
+    async with open_plan_runner(PRESET) as run:
         without(run, "Secret", "tierone-validator-1-keys", OEM)
         await run.run(until=f"{EAST}/{TIER}/tierone-validator-1-node")
         text = run.log(EAST, "oem-genesis")
@@ -153,8 +153,8 @@ async def test_a_validator_whose_keys_nobody_hands_over_has_no_vote(rehearse: An
         await run.logged(EAST, "tierone-validator-1-node-substrate-node-0", "none of the authorities of the chain")
 
 
-async def test_member_without_keys_does_not_join_the_chain(rehearse: Any) -> None:
-    async with rehearse(PRESET) as run:
+async def test_member_without_keys_does_not_join_the_chain(open_plan_runner: Any) -> None:
+    async with open_plan_runner(PRESET) as run:
         without(run, "Secret", "tierone-member-1-keys", OEM)
         await run.run(until=f"{EAST}/{OEM}/oem-genesis")
         assert "Error parsing spec file" in run.log(EAST, "oem-genesis")
@@ -167,7 +167,7 @@ async def test_member_without_keys_does_not_join_the_chain(rehearse: Any) -> Non
         await run.logged(EAST, "oem-validator-1-node", "Error parsing spec file: EOF while parsing a value")
 
 
-async def test_a_balance_with_an_exponent_leaves_no_chain(rehearse: Any) -> None:
+async def test_a_balance_with_an_exponent_leaves_no_chain(open_plan_runner: Any) -> None:
     """jq since 1.7 writes numbers as it reads them, and the node's balances are whole numbers."""
 
     def spoil(obj: dict[str, Any]) -> dict[str, Any]:
@@ -176,8 +176,8 @@ async def test_a_balance_with_an_exponent_leaves_no_chain(rehearse: Any) -> None
             container["args"] = [a.replace("1152921504606846976", "1.152921504606847e+18") for a in container["args"]]
         return obj
 
-    async with rehearse(PRESET) as run:
-        run.spoil = spoil
+    async with open_plan_runner(PRESET) as run:
+        run.intercept = spoil
         await run.run(until=f"{EAST}/{OEM}/oem-genesis")
         assert "invalid type: floating point `1.152921504606847e+18`, expected u128" in run.log(EAST, "oem-genesis")
         found = await run.box.get(run.contexts[EAST], "ConfigMap", "substrate-genesis", OEM)
@@ -185,21 +185,21 @@ async def test_a_balance_with_an_exponent_leaves_no_chain(rehearse: Any) -> None
 
 
 @pytest.mark.parametrize(("kind", "name"), [("ConfigMap", "substrate-genesis"), ("Secret", "oem-validator-2-keys")])
-async def test_a_node_needs_genesis_and_keys(rehearse: Any, kind: str, name: str) -> None:
-    async with rehearse(PRESET) as run:
+async def test_a_node_needs_genesis_and_keys(open_plan_runner: Any, kind: str, name: str) -> None:
+    async with open_plan_runner(PRESET) as run:
         await run.run(until=f"{EAST}/{OEM}/oem-validator-1-node")
         context = run.contexts[EAST]
         step = next(s for s in run.plan.steps if s.id == f"{EAST}/{OEM}/oem-validator-2-node")
-        run.values[step.id] = await run.told(step, context)
+        run.values[step.id] = await run.resolve_values(step, context)
         await run.box.clients[context].delete(object_ref(kind, OEM, name))
         for obj in run.objects(step):
             await run.create(context, obj)
         await run.box.event(context, NODE, f'{kind.lower()} "{name}" not found')
 
 
-async def test_a_node_needs_to_know_whom_it_dials(rehearse: Any) -> None:
+async def test_a_node_needs_to_know_whom_it_dials(open_plan_runner: Any) -> None:
     """Without a boot node id the address that the chart puts together is none."""
-    async with rehearse(PRESET) as run:
+    async with open_plan_runner(PRESET) as run:
         await run.run(until=f"{EAST}/{OEM}/oem-validator-1-node")
         step = next(s for s in run.plan.steps if s.id == f"{EAST}/{OEM}/oem-validator-2-node")
         boot = {**step.values["node"]["isBootnode"], "boot_node_id": ""}
@@ -209,9 +209,9 @@ async def test_a_node_needs_to_know_whom_it_dials(rehearse: Any) -> None:
         await run.logged(EAST, NODE, "error: Invalid value for '--bootnodes <ADDR>...'")
 
 
-async def test_first_keys_release_creates_the_objects_that_pods_mount(rehearse: Any) -> None:
+async def test_first_keys_release_creates_the_objects_that_pods_mount(open_plan_runner: Any) -> None:
     """G05, G06: without the tags there is neither ServiceAccount nor script."""
-    async with rehearse(PRESET) as run:
+    async with open_plan_runner(PRESET) as run:
         await run.run(until=f"{EAST}/{OEM}")
         context = run.contexts[EAST]
         step = next(s for s in run.plan.steps if s.id == f"{EAST}/{OEM}/oem-validator-2")
@@ -225,8 +225,8 @@ async def test_first_keys_release_creates_the_objects_that_pods_mount(rehearse: 
         assert await run.box.event(context, "oem-validator-2-generate-keys", words) == "FailedMount"
 
 
-async def test_ipfs_needs_a_whole_address_to_dial(rehearse: Any) -> None:
-    async with rehearse(PRESET) as run:
+async def test_ipfs_needs_a_whole_address_to_dial(open_plan_runner: Any) -> None:
+    async with open_plan_runner(PRESET) as run:
         await run.run(until=f"{EAST}/{TIER}/tierone-member-1-node")
         step = next(s for s in run.plan.steps if s.id == f"{EAST}/{TIER}/dscp-ipfs-node-tierone-1")
         config = {**step.values["config"], "ipfsBootNodeAddress": "/dns4/dscp-ipfs-node-oem-1-swarm/tcp/4001/p2p/"}

@@ -29,7 +29,7 @@ from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.sandbox.workloads.service_backends import find_pod_component
 from bevel_tui.sandbox.workloads.services import selected_pods
 from tests.sandbox.manifests import operator_kind
-from tests.tools.edges import free_ports, running
+from tests.tools.edges import find_free_ports, run_server
 from tests.tools.prometheus import find, needs_prometheus
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(200), needs_prometheus]
@@ -164,14 +164,14 @@ async def test_stopped_validator_raises_its_alerts(tmp_path: Path) -> None:
         assert monitor and rule and monitor["metadata"]["labels"]["release"] == "prometheus"
 
         (tmp_path / "rules.json").write_text(hasten(rule["spec"]["groups"]))
-        (port,) = free_ports(1)
+        (port,) = find_free_ports(1)
         command = [
             str(find("prometheus")), "--config.file=prometheus.yml", f"--web.listen-address=127.0.0.1:{port}",
             f"--storage.tsdb.path={tmp_path / 'data'}",
         ]  # fmt: skip
         async with pods_on_loopback(sandbox, context) as pods:
             configure(tmp_path, pods)
-            async with running(command, port, cwd=tmp_path):
+            async with run_server(command, port, cwd=tmp_path):
                 # long enough for a look at the heights of five seconds ago
                 while len((await ask(port, "query?query=ethereum_blockchain_height%20offset%207s"))["result"]) < 5:
                     await asyncio.sleep(0.3)

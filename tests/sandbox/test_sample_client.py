@@ -13,10 +13,10 @@ from bevel_tui.sandbox.ledgers.common.block_logger import log_blocks
 from bevel_tui.sandbox.practice import follow_client, set_partition, start_client
 from bevel_tui.sandbox.simulated_platforms import load_block_logs
 from bevel_tui.tasks import stop_tasks
-from tests.deployed import Deployed, with_deployed_copy
+from tests.deployed import DeployedNetwork, with_deployed_copy
 
 
-async def read_logs(deployed: Deployed) -> str:
+async def read_logs(deployed: DeployedNetwork) -> str:
     lines = []
     for site, pod in list(deployed.sandbox.runtime.world.list_pods()):
         for container in pod["spec"]["containers"]:
@@ -24,7 +24,7 @@ async def read_logs(deployed: Deployed) -> str:
     return "\n".join(lines)
 
 
-async def check_client(deployed: Deployed, kind: str, log_lines: list[str]) -> None:
+async def check_client(deployed: DeployedNetwork, kind: str, log_lines: list[str]) -> None:
     network, kubeconfig = deployed.network, deployed.options.kubeconfig
     logs = {name: server.logs for name, server in deployed.sandbox.clusters.items()}
     logger = asyncio.create_task(log_blocks(deployed.sandbox.runtime.world, logs, load_block_logs()))

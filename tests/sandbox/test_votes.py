@@ -72,14 +72,14 @@ def test_a_variable_within_single_quotes_is_not_replaced(script: str, method: st
 
 
 async def test_clique_signers_vote_although_the_chart_omits_their_interface(
-    rehearse: Any, rerun: Any, tmp_path: Path
+    open_plan_runner: Any, rerun: Any, tmp_path: Path
 ) -> None:
     document = yaml.safe_load((Path(__file__).parents[2] / "presets" / "besu-one-cluster.yaml").read_text())
     document["platform"]["consensus"] = "clique"
     document["organizations"][0]["exposure"] = "open"
     preset = tmp_path / "clique.yaml"
     preset.write_text(yaml.safe_dump(document))
-    async with rehearse(str(preset)) as run:
+    async with open_plan_runner(str(preset)) as run:
         await run.run()
         recorded_state = RecordedState.of(run.network)
         first, *others = run.network.organizations

@@ -17,9 +17,9 @@ import pytest
 from bevel_tui import api
 from bevel_tui.records.steps import ObjectRef
 from tests.marks import repeat_except
-from tests.sandbox.conftest import Rehearsal, rehearsal
-from tests.sandbox.ledger_checks import check
-from tests.virtual import play
+from tests.sandbox.conftest import PlanRunner, start_plan_runner
+from tests.sandbox.ledger_checks import run_ledger_checks
+from tests.virtual import run_in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(250)]
 
@@ -52,11 +52,11 @@ LEDGERS = {
 
 @pytest.mark.parametrize("preset", repeat_except(PRESETS, *ALWAYS_DEPLOYED))
 def test_presets(tmp_path: Path, preset: str) -> None:
-    play(_preset(tmp_path, preset))
+    run_in_virtual_time(_preset(tmp_path, preset))
 
 
 async def _preset(tmp_path: Path, preset: str) -> None:
-    async with rehearsal(tmp_path, preset, speed=1.0) as run:
+    async with start_plan_runner(tmp_path, preset, speed=1.0) as run:
         watched = Watched(run)
         async with watched:
             await run.run(seconds=3600.0)
@@ -64,7 +64,7 @@ async def _preset(tmp_path: Path, preset: str) -> None:
         assert watched.diagnoses > 10
         assert watched.wrong == set()
         if words := LEDGERS.get(preset):
-            line = (await check(run, transaction=True, retry=20.0))[None]
+            line = (await run_ledger_checks(run, transaction=True, retry=20.0))[None]
             assert line.status == "ok", line.summary
             assert [text for text in words if text not in line.summary] == []
 
@@ -75,7 +75,7 @@ class Watched:
     While it is entered the network's Lease is held, as by a deployment.
     """
 
-    def __init__(self, run: Rehearsal) -> None:
+    def __init__(self, run: PlanRunner) -> None:
         self.run = run
         self.wrong: set[tuple[str, str, str, str]] = set()
         self.diagnoses = 0

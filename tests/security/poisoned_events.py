@@ -15,22 +15,22 @@ POISON = "\x1b[2J\x1b]0;owned\x07\x9b31m\u202eevil\r\n[bold red]owned[/] [@click
 FORBIDDEN = re.compile("[\x00-\x09\x0b-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]")
 
 
-def leaves(value: Any, path: tuple[Any, ...] = ()) -> Iterator[tuple[Any, ...]]:
+def list_text_paths(value: Any, path: tuple[Any, ...] = ()) -> Iterator[tuple[Any, ...]]:
     """The places of all texts in a tree."""
     if isinstance(value, str):
         yield path
     elif isinstance(value, dict):
         for key, inner in value.items():
-            yield from leaves(inner, (*path, key))
+            yield from list_text_paths(inner, (*path, key))
     elif isinstance(value, list):
         for index, inner in enumerate(value):
-            yield from leaves(inner, (*path, index))
+            yield from list_text_paths(inner, (*path, index))
 
 
-def poisoned(event: AnyEvent) -> AnyEvent:
+def poison_event(event: AnyEvent) -> AnyEvent:
     """The event with poison in every text that may be anything."""
     tree = event.model_dump(mode="json")
-    for path in list(leaves(tree)):
+    for path in list(list_text_paths(tree)):
         if path[-1] in {"type", "step", "id", "needs"} or "critical_path" in path:
             continue  # identifiers that events find each other by; a preset's rules make them harmless
         node = tree

@@ -13,13 +13,13 @@ from textual.app import App
 
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
-from tests.security.poisoned_events import FORBIDDEN, POISON, poisoned
-from tests.stories import done, failed
-from tests.ui.dashboard.dashboard_driver import dashboard
-from tests.ui.dashboard.recorded import Played, image_gone
-from tests.ui.deploy_states import Shown
+from tests.security.poisoned_events import FORBIDDEN, POISON, poison_event
+from tests.stories import build_failed_run, build_successful_run
+from tests.ui.dashboard.dashboard_driver import open_dashboard
+from tests.ui.dashboard.recorded import FakeWatch, with_missing_image
+from tests.ui.deploy_states import DeployScreenDriver
 from tests.ui.snapshot import settle
-from tests.ui.wizard import DEAD, WEST, ready, wizard
+from tests.ui.wizard import DEAD, WEST, open_wizard, ready_context
 
 #: keys of objects whose values are anybody's words
 WORDS = {"message", "image", "description", "note", "server"}
@@ -40,10 +40,10 @@ def harmless(app: App[Any], *, poison: bool = True) -> None:
     assert "[bold red]" in shown or not poison or "evil" not in shown, "its markup was taken for markup"
 
 
-@pytest.mark.parametrize("story", [done, failed], ids=["done", "failed"])
+@pytest.mark.parametrize("story", [build_successful_run, build_failed_run], ids=["done", "failed"])
 async def test_deployment_and_reachability(story: Any) -> None:
-    events = [poisoned(event) for event in story()]
-    async with Shown(events, (200, 60)) as shown:
+    events = [poison_event(event) for event in story()]
+    async with DeployScreenDriver(events, (200, 60)) as shown:
         harmless(shown.app)
         for keys in (("down",), ("down", "down", "enter"), ("escape",), ("tab", "enter"), ("escape",)):
             await shown.press(*keys)
@@ -61,7 +61,7 @@ def spoiled(node: Any, key: str = "") -> Any:
 
 def hostile() -> Snapshot:
     """A network with a finding whose words, and all words around it, are poison."""
-    snapshot = image_gone()
+    snapshot = with_missing_image()
     clusters = []
     for cluster in snapshot.clusters:
         assert isinstance(cluster, ClusterSnapshot)
@@ -74,7 +74,7 @@ def hostile() -> Snapshot:
 
 @pytest.mark.parametrize("size", [(120, 40), (200, 60)])
 async def test_the_dashboard(size: tuple[int, int]) -> None:
-    async with dashboard(Played(hostile()), size) as (pilot, _):
+    async with open_dashboard(FakeWatch(hostile()), size) as (pilot, _):
         harmless(pilot.app, poison=False)
         await pilot.press("1", "enter")
         await settle(pilot)
@@ -91,11 +91,13 @@ async def test_the_wizards_clusters(size: tuple[int, int], tmp_path: Path, monke
     """Names of contexts come from a kubeconfig that somebody sent, everything else from clusters."""
     gateway = replace(WEST.gateways[0], service=POISON, address=POISON) if WEST.gateways else None
     rows = (
-        ready(POISON, version=POISON, storage_class=POISON, storage_classes=(POISON,), load_balancer_why=POISON),
-        ready("evil-west", gateways=(gateway,), missing_rights=(POISON,), networks=(POISON,), unread=(POISON,)),
+        ready_context(
+            POISON, version=POISON, storage_class=POISON, storage_classes=(POISON,), load_balancer_why=POISON
+        ),
+        ready_context("evil-west", gateways=(gateway,), missing_rights=(POISON,), networks=(POISON,), unread=(POISON,)),
         replace(DEAD, context="dead", cause=POISON, remedy=POISON),
     )
-    app, _ = wizard(monkeypatch, tmp_path, rows)
+    app, _ = open_wizard(monkeypatch, tmp_path, rows)
     async with app.run_test(size=size) as pilot:
         await settle(pilot)
         await pilot.press("enter")

@@ -25,8 +25,8 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import AnyEvent
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.state import RunView
-from tests.security.poisoned_events import FORBIDDEN, POISON, leaves, poisoned
-from tests.stories import CHECKS, done, failed
+from tests.security.poisoned_events import FORBIDDEN, POISON, list_text_paths, poison_event
+from tests.stories import CHECKS, build_failed_run, build_successful_run
 
 SAFE = re.compile(r"[\x20-\x7e\xa0-\U0010ffff]*")
 #: what our own colours are, and nothing else
@@ -42,7 +42,9 @@ def at(tree: Any, path: tuple[Any, ...]) -> Any:
 
 @pytest.fixture(scope="module", params=["done", "failed"])
 def story(request: pytest.FixtureRequest) -> list[AnyEvent]:
-    events = [poisoned(event) for event in {"done": done, "failed": failed}[request.param]()]
+    events = [
+        poison_event(event) for event in {"done": build_successful_run, "failed": build_failed_run}[request.param]()
+    ]
     assert sum(POISON in repr(event) or "owned" in event.model_dump_json() for event in events) > len(events) / 2
     return events
 
@@ -74,7 +76,7 @@ def test_json_lines_are_ascii_and_hold_the_text_itself(story: list[AnyEvent]) ->
     assert out.getvalue().isascii()
     assert not FORBIDDEN.search(out.getvalue())
     events = [json.loads(line) for line in out.getvalue().splitlines()]
-    texts = [at(event, path) for event in events for path in leaves(event)]
+    texts = [at(event, path) for event in events for path in list_text_paths(event)]
     assert POISON in texts
 
 

@@ -7,12 +7,12 @@ from pathlib import Path
 from bevel_tui.plan.observed import stored_positions
 from bevel_tui.records.objects import KubeObject, Workload
 from tests.sequences.operator import PRESET, SPARE
-from tests.sequences.workplace import Setup, make_scratch_folder, open_workplace
+from tests.sequences.workplace import Setup, make_scratch_folder, open_environment
 
 
-def play(platform, clusters, story, *arguments):
-    with make_scratch_folder() as folder, open_workplace(Setup(platform, clusters, True), folder) as workplace:
-        workplace.runner.run(story(workplace.operator, *arguments))
+def run_backup_scenario(platform, clusters, scenario, *arguments):
+    with make_scratch_folder() as folder, open_environment(Setup(platform, clusters, True), folder) as workplace:
+        workplace.runner.run(scenario(workplace.operator, *arguments))
 
 
 @contextlib.contextmanager
@@ -28,7 +28,7 @@ def cut_streams(server, faults):
     assert not any(faults.values()), faults
 
 
-async def succeed(command):
+async def assert_succeeds(command):
     result = await command
     assert result.code == 0, result.output
     return result.output
@@ -36,12 +36,14 @@ async def succeed(command):
 
 async def back_up(operator, folder, options=""):
     command = f"bevel-tui backup {PRESET} --to {operator.public_key} --folder {folder} --volumes copy --yes {options}"
-    return await succeed(operator.run(command))
+    return await assert_succeeds(operator.run(command))
 
 
 async def restore(operator, folder, organization, context=SPARE, options=""):
     (file,) = Path(folder).glob(f"trade.{organization}.*Z.age")
-    return await succeed(operator.run(f"bevel-tui restore {file} --key key.txt --context {context} --yes {options}"))
+    return await assert_succeeds(
+        operator.run(f"bevel-tui restore {file} --key key.txt --context {context} --yes {options}")
+    )
 
 
 async def lose_east(operator):

@@ -16,7 +16,7 @@ import yaml
 
 from tests.sequences import table
 from tests.sequences.decisions import DELETES_DATA, NOT_APPLICABLE, REFUSED, decide_commands
-from tests.sequences.player import check_sequence, list_stages
+from tests.sequences.player import check_sequence, list_transitions
 from tests.sequences.saved_states import SavedStates
 from tests.sequences.workplace import Setup
 
@@ -85,7 +85,7 @@ def check_decision(states: SavedStates, cell: Cell) -> None:
     """The state is reached without breaking a rule, and the pure rules decide as expected."""
     for played in check_sequence(states, cell.platform, 1, cell.steps_to_state):
         assert played.is_applied, str(played)
-    stages = [*list_stages(cell.platform, cell.steps_to_state), decide_commands]
+    stages = [*list_transitions(cell.platform, cell.steps_to_state), decide_commands]
     *_, decisions = states.run(Setup(cell.platform, 1), stages)
     _compare_with_expected(cell, decisions[cell.command])
 

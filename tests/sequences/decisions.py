@@ -38,7 +38,7 @@ from bevel_tui.renewal.decide.due_certificates import RenewalScope
 from bevel_tui.renewal.renew import find_due_renewals
 from tests.sequences import commands, table
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.workplace import Workplace
+from tests.sequences.workplace import OperatorEnvironment
 
 REFUSED = "refused"
 DELETES_DATA = "deletes data"
@@ -48,9 +48,9 @@ NO_CHANGE = "no change"
 _PLANNER = make_caching_planner()
 
 
-def decide_commands(workplace: Workplace) -> dict[str, str]:
+def decide_commands(environment: OperatorEnvironment) -> dict[str, str]:
     """Return the decision of each command in `table.DECIDED`."""
-    return workplace.runner.run(_decide_commands(workplace.operator))
+    return environment.runner.run(_decide_commands(environment.operator))
 
 
 async def _decide_commands(operator: Operator) -> dict[str, str]:

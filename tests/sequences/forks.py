@@ -33,7 +33,7 @@ class HeldChain(NamedTuple):
     identify: Callable[[int], object]
 
 
-class Forks:
+class ForkDetector:
     """Call `begin` before a command and `take_forks` after it. `outsiders` are the contexts outside the live network."""
 
     def __init__(self, world: World) -> None:

@@ -31,7 +31,7 @@ class ViolationError(AssertionError):
         self.fact = fact
 
 
-def is_of_helm(obj: dict[str, Any]) -> bool:
+def is_rendered_by_chart(obj: dict[str, Any]) -> bool:
     """Whether a chart renders an object."""
     return (obj["metadata"].get("labels") or {}).get("app.kubernetes.io/managed-by") == "Helm"
 
@@ -54,7 +54,7 @@ def _differ(data: dict[str, str], former: dict[str, str]) -> bool:
 
 
 @dataclass
-class Judge:
+class InvariantChecker:
     """Records the initial ledger and other teams' objects, and checks the invariants against them."""
 
     operator: Operator
@@ -83,7 +83,7 @@ class Judge:
             for kind in ("Secret", "ConfigMap"):
                 for one in self.operator.objects(context, kind, namespace):
                     name = one["metadata"]["name"]
-                    if not is_record(one) and not is_of_helm(one) and (kind == "Secret" or "genesis" in name):
+                    if not is_record(one) and not is_rendered_by_chart(one) and (kind == "Secret" or "genesis" in name):
                         found[context, kind, namespace, name] = dict(one.get("data") or {})
         return found
 

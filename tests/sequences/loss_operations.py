@@ -17,7 +17,7 @@ from tests.sequences.audit import TEAM
 from tests.sequences.judge import ViolationError, is_record
 from tests.sequences.operations import add_node, destroy, operation
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.recovery import remedies
+from tests.sequences.recovery import list_remedy_commands
 
 _OTHER = "other.yaml"
 _STAGING = "staging"
@@ -161,9 +161,9 @@ async def run_two_jobs(operator: Operator, chance: Random) -> bool:
             raise ViolationError("no traceback", str(events[-1].error))
 
     operator.history.append(f"(sleep {delay:.1f}; bevel-tui deploy --preset copy-of-{PRESET} --yes) &")
-    witness, operator.witness = operator.witness, None  # it could not tell whose effects it sees
+    witness, operator.checker = operator.checker, None  # it could not tell whose effects it sees
     await asyncio.gather(run_job(), chance.choice([add_node, destroy])(operator, chance))
-    operator.witness = witness
+    operator.checker = witness
     return True
 
 
@@ -171,7 +171,7 @@ async def run_two_jobs(operator: Operator, chance: Random) -> bool:
 async def follow_first_remedy(operator: Operator, chance: Random) -> bool:
     """Do what the first remedy says, without reading further."""
     result = await chance.choice([operator.deploy, lambda: operator.run(f"bevel-tui diagnose --preset {PRESET}")])()
-    command = next(iter(remedies(result)), "") if result.code else ""
+    command = next(iter(list_remedy_commands(result)), "") if result.code else ""
     if command.startswith("bevel-tui restore"):
         await operator.restore()
     elif command and not any(sign in command for sign in ("FILE", "&&", "|", ">")):

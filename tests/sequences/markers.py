@@ -35,7 +35,7 @@ class _Volume(NamedTuple):
     is_in_use: bool
 
 
-class Markers:
+class DataMarkers:
     """`outsiders` are the contexts that are not part of the live network."""
 
     def __init__(self, servers: dict[str, Any], network: str) -> None:

@@ -84,7 +84,7 @@ PLATFORMS = {
 }
 
 
-def preset(platform: str, clusters: int) -> dict[str, Any]:
+def make_preset(platform: str, clusters: int) -> dict[str, Any]:
     """The preset as a document. Contexts have the names of the clusters. A single cluster has no gateway, which costs as
     much as the ledger."""
     small = PLATFORMS[platform]

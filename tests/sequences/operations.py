@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 import yaml
 
 from tests.sequences import networks
-from tests.sequences.judge import ViolationError, is_of_helm, is_record
+from tests.sequences.judge import ViolationError, is_record, is_rendered_by_chart
 from tests.sequences.operator import PRESET, Operator
 
 Operation = Callable[[Operator, Random], Awaitable[bool]]
@@ -317,7 +317,7 @@ async def delete_keys(operator: Operator, chance: Random) -> bool:
         (context, namespace, one["metadata"]["name"])
         for context, namespace in operator.namespaces().values()
         for one in operator.objects(context, "Secret", namespace)
-        if not is_record(one) and not is_of_helm(one)
+        if not is_record(one) and not is_rendered_by_chart(one)
     )
     if not secrets:
         return False

@@ -24,7 +24,7 @@ from bevel_tui.sandbox.workloads.shared_state import World
 from tests.sequences import networks
 from tests.sequences.audit import Audit, Consent
 from tests.sequences.shell import Result, Shell, environment
-from tests.sequences.witness import REFUSED, Witness
+from tests.sequences.witness import REFUSED, CommandChecker
 from tests.virtual import VirtualLoop
 
 PRESET = "net.yaml"
@@ -44,7 +44,7 @@ class Operator:
         self.servers = servers
         self.audit = Audit(servers)
         #: the judge of each command, if there is one
-        self.witness: Witness | None = None
+        self.checker: CommandChecker | None = None
         self.platform = platform
         self.clusters = clusters
         #: the contexts that are no part of the live network: the spare cluster, or a retired one
@@ -67,7 +67,7 @@ class Operator:
         identity = pyrage.x25519.Identity.generate()
         self.public_key = str(identity.to_public())
         Path("key.txt").write_text(f"{identity}\n")
-        self.write_preset(networks.preset(platform, clusters), "the first preset")
+        self.write_preset(networks.make_preset(platform, clusters), "the first preset")
 
     @property
     def network(self) -> Network:
@@ -89,8 +89,8 @@ class Operator:
             self._begin(Consent.of(command))
             result = await self._end(await self.shell.run(command, on_question))
         else:
-            if self.witness is not None:
-                self.witness.markers.write(self.outsiders)
+            if self.checker is not None:
+                self.checker.markers.write(self.outsiders)
             consent, self.audit.consent = self.audit.consent, None
             result = await self.shell.run(command)
             self.audit.consent = consent  # hooks and controllers may still act for it
@@ -100,12 +100,12 @@ class Operator:
 
     def _begin(self, consent: Consent) -> None:
         self.audit.consent = consent
-        if self.witness is not None:
-            self.witness.begin(consent, self.outsiders)
+        if self.checker is not None:
+            self.checker.begin(consent, self.outsiders)
 
     async def _end(self, result: Result) -> Result:
-        if self.witness is not None:
-            await self.witness.end(result.code, result.output)
+        if self.checker is not None:
+            await self.checker.end(result.code, result.output)
         return result
 
     async def confirm(self, command: str, colleague: str | None = None) -> Result:
@@ -114,8 +114,8 @@ class Operator:
 
         async def deploy_meanwhile(file: str) -> None:
             self.history.append(f"bevel-tui deploy --preset {file} --yes  # a colleague, while the question waits")
-            if self.witness is not None:
-                self.witness.look_away()
+            if self.checker is not None:
+                self.checker.skip_current_command()
             async for _ in api.deploy(api.load(file), RunOptions(journal=False, timeout=240)):
                 pass
             self._begin(Consent.of(command))
@@ -209,7 +209,7 @@ class Operator:
 
 
 @contextlib.asynccontextmanager
-async def at_work(
+async def start_operator(
     platform: str, clusters: int, loop: VirtualLoop, *, has_spare: bool = False
 ) -> AsyncIterator[Operator]:
     """An operator with empty simulated clusters, in the current folder."""

@@ -24,15 +24,15 @@ from dataclasses import dataclass
 from typing import cast
 
 from tests.sequences import absent_clusters, disasters, fabric_partners, facts, loss_operations, table  # noqa: F401 - it registers its operations
-from tests.sequences.judge import Judge, ViolationError
+from tests.sequences.judge import InvariantChecker, ViolationError
 from tests.sequences.operations import OPERATIONS, start_shop
 from tests.sequences.operator import Operator
 from tests.sequences.recovery import recover
-from tests.sequences.saved_states import SavedStates, Stage
+from tests.sequences.saved_states import SavedStates, Transition
 from tests.sequences.situations import WITH_SPARE
 from tests.sequences.table import Steps
-from tests.sequences.witness import Finding, Witness
-from tests.sequences.workplace import Setup, Workplace, make_scratch_folder, open_workplace
+from tests.sequences.witness import CommandChecker, Finding
+from tests.sequences.workplace import OperatorEnvironment, Setup, make_scratch_folder, open_environment
 
 #: seconds that pass after an accident before somebody looks: what repairs itself has done so
 _LATER = 120.0
@@ -43,7 +43,7 @@ _MIXED = {("besu", 1): 6, ("fabric", 1): 3, ("besu", 2): 1, ("fabric", 2): 1}
 
 
 @dataclass(frozen=True)
-class Played:
+class StepResult:
     """The result of the last of the `steps`."""
 
     platform: str
@@ -69,7 +69,7 @@ class Played:
         return "\n".join([options, *self.history, "", *self.outputs[-1:], "", *broken])
 
 
-def steps_of(platform: str, seed: int, count: int) -> Steps:
+def generate_steps(platform: str, seed: int, count: int) -> Steps:
     """The operations of a seed, as NAME/NUMBER. The number decides what the operation chooses.
 
     For Fabric and Besu, most sequences begin in a state of the table.
@@ -82,49 +82,49 @@ def steps_of(platform: str, seed: int, count: int) -> Steps:
     return (*beginning, *(f"{name}/{chance.randrange(100)}" for name in names), RECOVER)
 
 
-def play_story(platform: str, clusters: int, story: Callable[[Operator], Awaitable[None]]) -> None:
+def run_scenario(platform: str, clusters: int, scenario: Callable[[Operator], Awaitable[None]]) -> None:
     """Give a coroutine an operator with empty clusters, in a folder of its own and in virtual time."""
-    with make_scratch_folder() as folder, open_workplace(Setup(platform, clusters), folder) as workplace:
-        workplace.runner.run(story(workplace.operator))  # type: ignore[arg-type]
+    with make_scratch_folder() as folder, open_environment(Setup(platform, clusters), folder) as environment:
+        environment.runner.run(scenario(environment.operator))  # type: ignore[arg-type]
 
 
-def play_sequence(states: SavedStates, platform: str, clusters: int, steps: Steps) -> list[Played]:
+def run_sequence(states: SavedStates, platform: str, clusters: int, steps: Steps) -> list[StepResult]:
     """Play a sequence from empty clusters, and return the result of each step that was reached."""
     has_spare = any(step.startswith(WITH_SPARE) for step in steps)
-    results: list[Played] = []
-    for played in states.run(Setup(platform, clusters, has_spare), list_stages(platform, steps)):
+    results: list[StepResult] = []
+    for played in states.run(Setup(platform, clusters, has_spare), list_transitions(platform, steps)):
         results += played
         if results[-1].has_ended:
             break
     return results
 
 
-def check_sequence(states: SavedStates, platform: str, clusters: int, steps: Steps) -> list[Played]:
-    """Like `play_sequence`, but raises AssertionError if a step breaks a rule."""
-    results = play_sequence(states, platform, clusters, steps)
+def check_sequence(states: SavedStates, platform: str, clusters: int, steps: Steps) -> list[StepResult]:
+    """Like `run_sequence`, but raises AssertionError if a step breaks a rule."""
+    results = run_sequence(states, platform, clusters, steps)
     broken = [str(played) for played in results if played.findings]
     assert not broken, "\n\n".join(broken)
     return results
 
 
-def play_sequences(platform: str, clusters: int, sequences: Iterable[Steps]) -> Iterator[Played]:
+def run_sequences(platform: str, clusters: int, sequences: Iterable[Steps]) -> Iterator[StepResult]:
     """Yield the end of each sequence, and each step that breaks a rule."""
     with contextlib.closing(SavedStates()) as states:
-        for steps in sorted(set(map(add_founding, sequences))):
-            *earlier, last = play_sequence(states, platform, clusters, steps)
+        for steps in sorted(set(map(add_initial_steps, sequences))):
+            *earlier, last = run_sequence(states, platform, clusters, steps)
             yield from (played for played in earlier if played.findings)
             yield last
 
 
-def list_stages(platform: str, steps: Steps) -> list[Stage]:
-    """The stages that play a sequence. Each returns a list of `Played`."""
-    steps = add_founding(steps)
+def list_transitions(platform: str, steps: Steps) -> list[Transition]:
+    """The stages that play a sequence. Each returns a list of `StepResult`."""
+    steps = add_initial_steps(steps)
     if platform == "indy":  # its ZeroMQ has threads, which a copy of the process would not have
-        return [_PlaySteps((), steps)]
-    return [_PlaySteps(steps[:position], (step,)) for position, step in enumerate(steps)]
+        return [_RunSteps((), steps)]
+    return [_RunSteps(steps[:position], (step,)) for position, step in enumerate(steps)]
 
 
-def add_founding(steps: Steps) -> Steps:
+def add_initial_steps(steps: Steps) -> Steps:
     """Prepend the steps that a sequence needs but may omit."""
     if not steps[0].startswith(("found", "back-up-staging")):
         steps = ("found", *steps)
@@ -134,29 +134,29 @@ def add_founding(steps: Steps) -> Steps:
 
 
 @dataclass(frozen=True)
-class _PlaySteps:
+class _RunSteps:
     """The stage that plays `steps` after those that are `done`."""
 
     done: Steps
     steps: Steps
 
-    def __call__(self, workplace: Workplace) -> list[Played]:
-        operator = workplace.operator
-        if workplace.judge is None:
-            workplace.runner.run(start_shop(operator))
-            operator.witness = Witness(operator.world, operator.servers, operator.shell.read_shown)
-            workplace.judge = Judge(operator)
+    def __call__(self, environment: OperatorEnvironment) -> list[StepResult]:
+        operator = environment.operator
+        if environment.judge is None:
+            environment.runner.run(start_shop(operator))
+            operator.checker = CommandChecker(operator.world, operator.servers, operator.shell.read_shown)
+            environment.judge = InvariantChecker(operator)
         results = []
         for count in range(1, len(self.steps) + 1):
-            results.append(workplace.runner.run(_play_last_step(workplace.judge, self.done + self.steps[:count])))
+            results.append(environment.runner.run(_play_last_step(environment.judge, self.done + self.steps[:count])))
             if results[-1].has_ended:
                 break
         return results
 
 
-async def _play_last_step(judge: Judge, steps: Steps) -> Played:
+async def _play_last_step(judge: InvariantChecker, steps: Steps) -> StepResult:
     operator = judge.operator
-    witness = cast("Witness", operator.witness)
+    checker = cast("CommandChecker", operator.checker)
     began = sum(os.times()[:4])
     first_result = len(operator.shell.log)
     data = facts.list_data(operator.world)
@@ -165,13 +165,13 @@ async def _play_last_step(judge: Judge, steps: Steps) -> Played:
         is_applied = await _perform_step(judge, steps[-1])
         has_ended = False
     except ViolationError as violation:
-        witness.findings.append((violation.rule, violation.fact))
+        checker.findings.append((violation.rule, violation.fact))
     except Exception:  # a fault of the program, or of this player
-        witness.findings.append(("no traceback", traceback.format_exc()))
-    findings = tuple(witness.findings)
-    witness.findings.clear()
+        checker.findings.append(("no traceback", traceback.format_exc()))
+    findings = tuple(checker.findings)
+    checker.findings.clear()
     results = operator.shell.log[first_result:]
-    return Played(
+    return StepResult(
         operator.platform,
         operator.clusters,
         steps,
@@ -186,7 +186,7 @@ async def _play_last_step(judge: Judge, steps: Steps) -> Played:
     )
 
 
-async def _perform_step(judge: Judge, step: str) -> bool:
+async def _perform_step(judge: InvariantChecker, step: str) -> bool:
     operator = judge.operator
     name, _, number = step.partition("/")
     if name == RECOVER:
@@ -206,19 +206,19 @@ async def _perform_step(judge: Judge, step: str) -> bool:
     return True
 
 
-def shorten(played: Played) -> Played:
+def shorten(played: StepResult) -> StepResult:
     """Leave out steps as long as the same rule is broken in the same way."""
     while True:
         steps = played.steps
         shorter = [steps[:position] + steps[position + 1 :] for position in range(1, len(steps) - 1)]
-        again = play_sequences(played.platform, played.clusters, shorter)
+        again = run_sequences(played.platform, played.clusters, shorter)
         alike = [one for one in again if _shapes(played) & _shapes(one) and len(one.steps) < len(steps)]
         if not alike:
             return played
         played = min(alike, key=lambda one: len(one.steps))
 
 
-def _shapes(played: Played) -> set[Finding]:
+def _shapes(played: StepResult) -> set[Finding]:
     """The findings without names and numbers that differ from run to run."""
     return {(rule, re.sub(r"0x[0-9a-f]+|\d+", "", fact)[:60]) for rule, fact in played.findings}
 
@@ -240,7 +240,7 @@ def _parse_options() -> argparse.Namespace:
 
 
 def _list_rounds(options: argparse.Namespace) -> Iterator[tuple[str, int, list[Steps]]]:
-    """Platform, clusters and sequences of each call of `play_sequences`."""
+    """Platform, clusters and sequences of each call of `run_sequences`."""
     if options.play:
         yield options.platform, options.clusters, [tuple(steps.split(",")) for steps in options.play]
         return
@@ -249,7 +249,7 @@ def _list_rounds(options: argparse.Namespace) -> Iterator[tuple[str, int, list[S
         mixed = random.Random(first).choices(list(_MIXED), list(_MIXED.values()))[0]
         platform, clusters = mixed if options.minutes else (options.platform, options.clusters)
         print(f"=== --platform {platform} --clusters {clusters} --first {first} --seeds {options.seeds}")
-        sequences = [steps_of(platform, seed, options.steps) for seed in range(first, first + options.seeds)]
+        sequences = [generate_steps(platform, seed, options.steps) for seed in range(first, first + options.seeds)]
         yield platform, clusters, sequences
         if time.monotonic() >= end:
             return
@@ -259,7 +259,7 @@ def main() -> int:
     """Play and print. The exit code is 1 if a rule was broken."""
     options = _parse_options()
 
-    def report(played: Played) -> None:
+    def report(played: StepResult) -> None:
         codes = " ".join(map(str, played.exit_codes)) or "-"
         result = "; ".join(dict.fromkeys(rule for rule, _ in played.findings)) or "ok"
         print(f"--- {played.platform} {','.join(played.steps)}: {result} (exit {codes}; {played.seconds:.1f} s)")
@@ -270,7 +270,7 @@ def main() -> int:
 
     broken = []
     for arguments in _list_rounds(options):
-        for played in play_sequences(*arguments):
+        for played in run_sequences(*arguments):
             report(played)
             if played.findings:
                 broken.append(played)

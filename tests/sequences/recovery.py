@@ -6,7 +6,7 @@ import copy
 import json
 import re
 
-from tests.sequences.judge import Judge, ViolationError
+from tests.sequences.judge import InvariantChecker, ViolationError
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.shell import Result
 
@@ -28,7 +28,7 @@ _READS = re.compile(
 )
 
 
-async def recover(operator: Operator, judge: Judge) -> bool:
+async def recover(operator: Operator, judge: InvariantChecker) -> bool:
     """Deploy, and follow the remedies of each failure. Return whether the network is whole again: it can also go on without
     a node whose key is lost. Raises ViolationError if the remedies lead nowhere, or to a loss."""
     read: set[str] = set()
@@ -86,7 +86,7 @@ async def recover(operator: Operator, judge: Judge) -> bool:
             accepted = tuple(dict.fromkeys((*tried, *accepted)))  # each refusal asks for one more option
         if accepted or await _readmit(operator, judge, advice):
             continue
-        commands = list(dict.fromkeys([*remedies(result), *remedies(diagnosis)]))
+        commands = list(dict.fromkeys([*list_remedy_commands(result), *list_remedy_commands(diagnosis)]))
         # without a backup, nobody can restore
         commands = [command for command in commands if not command.startswith("bevel-tui restore")]
         changes = [command for command in commands if not _READS.match(command)]
@@ -101,12 +101,12 @@ async def recover(operator: Operator, judge: Judge) -> bool:
     raise ViolationError("every state can be left", f"{ROUNDS} deployments and their remedies did not help")
 
 
-async def _repair_adopted_releases(operator: Operator, judge: Judge) -> None:
+async def _repair_adopted_releases(operator: Operator, judge: InvariantChecker) -> None:
     """Follow the remedies of `diagnose` that let Helm repair a release. A deployment leaves adopted releases as they are."""
     if all(organization.state == "new" for organization in operator.network.organizations):
         return
     diagnosis = await operator.run(f"bevel-tui diagnose --preset {PRESET} -o wide")
-    rollbacks = [command for command in dict.fromkeys(remedies(diagnosis)) if _ROLLS_BACK.search(command)]
+    rollbacks = [command for command in dict.fromkeys(list_remedy_commands(diagnosis)) if _ROLLS_BACK.search(command)]
     for command in rollbacks:
         await _follow(operator, judge, command)
     if rollbacks:
@@ -124,7 +124,7 @@ def _accept_loss(advice: str, *, has_backup: bool) -> tuple[str, ...]:
     return (*options, *dict.fromkeys(re.findall(r"--forget-cluster \w+", advice)))
 
 
-async def _readmit(operator: Operator, judge: Judge, advice: str) -> bool:
+async def _readmit(operator: Operator, judge: InvariantChecker, advice: str) -> bool:
     """Remove an organization from the preset, deploy, and add it again, if the advice says so."""
     found = re.search(r"remove (\w+) from the preset, deploy with --allow-destructive \1, and add it again", advice)
     if found is None:
@@ -142,13 +142,13 @@ async def _readmit(operator: Operator, judge: Judge, advice: str) -> bool:
     return True
 
 
-def remedies(result: Result) -> list[str]:
+def list_remedy_commands(result: Result) -> list[str]:
     """The commands in the remedies that a command printed, in their order."""
     advice = [part for text in _ADVICE.findall(result.output) for part in text.split(") && ")]
     return [_END.sub("", command).strip() for text in advice for command in _COMMAND.findall(text)]
 
 
-async def _follow(operator: Operator, judge: Judge, command: str) -> None:
+async def _follow(operator: Operator, judge: InvariantChecker, command: str) -> None:
     """Run a command as it was printed."""
     if "--purge-data" in command:
         if judge.ledger_exists() or operator.backups:

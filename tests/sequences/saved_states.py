@@ -20,12 +20,12 @@ from multiprocessing.connection import Connection, Pipe
 from typing import Any, NamedTuple
 
 import bevel_tui
-from tests.guard import guarded
+from tests.guard import guard_kubeconfigs
 from tests.sequences.copies import run_in_copy, start_copy
-from tests.sequences.workplace import Setup, Workplace, make_scratch_folder, open_workplace
+from tests.sequences.workplace import OperatorEnvironment, Setup, make_scratch_folder, open_environment
 
 #: A stage and its result must be picklable. Equal stages must do the same.
-Stage = Callable[[Workplace], Any]
+Transition = Callable[[OperatorEnvironment], Any]
 
 
 class _Outcome(NamedTuple):
@@ -38,10 +38,10 @@ class SavedStates:
 
     def __init__(self) -> None:
         self._setup: Setup | None = None
-        self._stack: list[tuple[Stage, _Outcome]] = []
+        self._stack: list[tuple[Transition, _Outcome]] = []
         self._resources = contextlib.ExitStack()
 
-    def run(self, setup: Setup, stages: Sequence[Stage]) -> Iterator[Any]:
+    def run(self, setup: Setup, stages: Sequence[Transition]) -> Iterator[Any]:
         """Yield the result of each stage, starting from empty clusters. Raises AssertionError if a stage raises."""
         if setup != self._setup:
             self.close()
@@ -73,8 +73,8 @@ class SavedStates:
 
         def serve_empty_clusters() -> None:
             self._connection.close()
-            with open_workplace(setup, folder) as workplace:
-                _serve(other_end, workplace)
+            with open_environment(setup, folder) as environment:
+                _serve(other_end, environment)
 
         with other_end:
             process = start_copy(serve_empty_clusters)
@@ -87,7 +87,7 @@ class SavedStates:
             self._stack.pop()
             self._request(None)
 
-    def _request(self, stage: Stage | None) -> _Outcome:
+    def _request(self, stage: Transition | None) -> _Outcome:
         """Run a stage in a new process. None ends the top process."""
         try:
             self._connection.send(stage)
@@ -97,20 +97,20 @@ class SavedStates:
             raise
 
 
-def _serve(connection: Connection, workplace: Workplace) -> None:
+def _serve(connection: Connection, environment: OperatorEnvironment) -> None:
     for stage in iter(connection.recv, None):
-        run_in_copy(workplace.loop, functools.partial(_run_and_serve, connection, workplace, stage))
+        run_in_copy(environment.loop, functools.partial(_run_and_serve, connection, environment, stage))
         connection.send(_Outcome())
 
 
-def _run_and_serve(connection: Connection, workplace: Workplace, stage: Stage) -> None:
+def _run_and_serve(connection: Connection, environment: OperatorEnvironment, stage: Transition) -> None:
     try:
-        with guarded():
-            outcome = _Outcome(stage(workplace))
+        with guard_kubeconfigs():
+            outcome = _Outcome(stage(environment))
     except Exception:
         outcome = _Outcome(failure=traceback.format_exc())
     connection.send(outcome)
-    _serve(connection, workplace)
+    _serve(connection, environment)
 
 
 @functools.cache

@@ -135,7 +135,7 @@ def write_joining_preset(operator: Operator) -> None:
 @operation(0)
 async def found_on_joined_chain(operator: Operator, chance: Random) -> bool:
     write_joining_preset(operator)
-    operator.witness.markers.has_partner_chain = True
+    operator.checker.markers.has_partner_chain = True
     return await found(operator, chance)
 
 

@@ -6,11 +6,11 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Any
 
-from tests.sequences.judge import is_of_helm, is_record
+from tests.sequences.judge import is_record, is_rendered_by_chart
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.player import play_story
+from tests.sequences.player import run_scenario
 from tests.sequences.saved_states import SavedStates
-from tests.sequences.workplace import Setup, Workplace
+from tests.sequences.workplace import OperatorEnvironment, Setup
 
 DIFF = f"bevel-tui plan --preset {PRESET} --diff"
 
@@ -18,26 +18,26 @@ Story = Callable[[Operator], Awaitable[None]]
 _STORIES: list[Story] = []
 
 
-def told(platform: str, clusters: int) -> Callable[[Story], Callable[[], None]]:
+def operator_scenario(platform: str, clusters: int) -> Callable[[Story], Callable[[], None]]:
     """Turn a coroutine into a test that receives an operator with empty clusters."""
 
-    def decorate(story: Story) -> Callable[[], None]:
+    def decorate(scenario: Story) -> Callable[[], None]:
         def test() -> None:  # pytest cannot put a mark on a lambda
-            play_story(platform, clusters, story)
+            run_scenario(platform, clusters, scenario)
 
         return test
 
     return decorate
 
 
-def starting_from(
+def scenario_starting_from(
     beginning: Story, platform: str, clusters: int, *, has_spare: bool = False
 ) -> Callable[[Story], Callable[[SavedStates], None]]:
-    """Like `told`, but the scenario continues from a copy of `beginning`, which consecutive tests run only once."""
+    """Like `operator_scenario`, but the scenario continues from a copy of `beginning`, which consecutive tests run only once."""
 
-    def decorate(story: Story) -> Callable[[SavedStates], None]:
-        _STORIES.extend((beginning, story))
-        stages = [_RunStory(_STORIES.index(part)) for part in (beginning, story)]
+    def decorate(scenario: Story) -> Callable[[SavedStates], None]:
+        _STORIES.extend((beginning, scenario))
+        stages = [_RunScenario(_STORIES.index(part)) for part in (beginning, scenario)]
 
         def test(states: SavedStates) -> None:
             list(states.run(Setup(platform, clusters, has_spare), stages))
@@ -48,17 +48,17 @@ def starting_from(
 
 
 @dataclass(frozen=True)
-class _RunStory:
+class _RunScenario:
     """A stage that refers to a scenario by its index, because a decorated function cannot be pickled."""
 
     index: int
 
-    def __call__(self, workplace: Workplace) -> None:
-        workplace.runner.run(_STORIES[self.index](workplace.operator))
+    def __call__(self, environment: OperatorEnvironment) -> None:
+        environment.runner.run(_STORIES[self.index](environment.operator))
 
 
 async def deploy_first_preset(operator: Operator) -> None:
-    await succeed(operator)
+    await assert_succeeds(operator)
 
 
 def read_data(operator: Operator, context: str, namespace: str) -> dict[str, Any]:
@@ -66,7 +66,11 @@ def read_data(operator: Operator, context: str, namespace: str) -> dict[str, Any
     objects = [
         obj for kind in ("Secret", "PersistentVolumeClaim") for obj in operator.objects(context, kind, namespace)
     ]
-    data = {obj["metadata"]["uid"]: obj.get("data") for obj in objects if not is_record(obj) and not is_of_helm(obj)}
+    data = {
+        obj["metadata"]["uid"]: obj.get("data")
+        for obj in objects
+        if not is_record(obj) and not is_rendered_by_chart(obj)
+    }
     assert data
     return data
 
@@ -75,13 +79,13 @@ def list_names(operator: Operator, context: str, kind: str, namespace: str | Non
     return {obj["metadata"]["name"] for obj in operator.objects(context, kind, namespace)}
 
 
-async def succeed(operator: Operator, command: str = f"bevel-tui deploy --preset {PRESET} --yes") -> str:
+async def assert_succeeds(operator: Operator, command: str = f"bevel-tui deploy --preset {PRESET} --yes") -> str:
     result = await operator.run(command)
     assert result.code == 0, result
     return result.output
 
 
-async def refuse(operator: Operator, words: str) -> None:
+async def assert_refused(operator: Operator, words: str) -> None:
     """`plan --diff` and `deploy` both refuse, with these words."""
     for result in (await operator.run(DIFF), await operator.deploy()):
         assert result.code == 2 and words in " ".join(result.output.split()), result

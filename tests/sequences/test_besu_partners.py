@@ -14,7 +14,13 @@ from tests.docs.pages import ROOT
 from tests.platforms.besu.partners import BANK, KEYS, make_file, make_genesis
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.situations import write_joining_preset
-from tests.sequences.story_steps import read_data, refuse, starting_from, succeed, told
+from tests.sequences.story_steps import (
+    assert_refused,
+    assert_succeeds,
+    operator_scenario,
+    read_data,
+    scenario_starting_from,
+)
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
 
@@ -48,7 +54,7 @@ async def join_with_wrong_genesis_first(operator: Operator) -> None:
     write_joining_preset(operator)
     write_genesis({"gasLimit": "0x2000000"})
     await expect(operator, deploy, 5, "waiting for admission or has the wrong genesis")
-    await succeed(operator, "bevel-tui connect trade --folder use")
+    await assert_succeeds(operator, "bevel-tui connect trade --folder use")
     enodes = json.loads(Path("use/partner/static-nodes.json").read_text())
     partners = operator.world.ledger(Ledger).partners
     partners.allowlist = {enode[8:136] for enode in enodes}
@@ -61,7 +67,7 @@ async def join_with_wrong_genesis_first(operator: Operator) -> None:
     partners.backlog = 0
 
 
-@starting_from(join_with_wrong_genesis_first, "besu", 1)
+@scenario_starting_from(join_with_wrong_genesis_first, "besu", 1)
 async def test_a_node_catches_up_after_a_missed_fork(operator: Operator) -> None:
     ledger = operator.world.ledger(Ledger)
     await expect(operator, STATUS, 0, "follows the chain")
@@ -74,12 +80,12 @@ async def test_a_node_catches_up_after_a_missed_fork(operator: Operator) -> None
     ledger.partners.genesis = make_file(londonBlock=fork)
     ledger.partners.allowlist = None
     write_genesis(londonBlock=fork - 1)
-    await refuse(operator, "--allow-destructive joined-chain")
+    await assert_refused(operator, "--allow-destructive joined-chain")
     write_genesis(londonBlock=fork)
-    assert "follows the chain" in await succeed(operator)
+    assert "follows the chain" in await assert_succeeds(operator)
 
 
-@starting_from(join_with_wrong_genesis_first, "besu", 1)
+@scenario_starting_from(join_with_wrong_genesis_first, "besu", 1)
 async def test_losing_a_node_that_was_voted_in_needs_consent(operator: Operator) -> None:
     ledger = operator.world.ledger(Ledger)
     node = next(one for one in ledger.nodes() if "beta" in one.pod["metadata"]["name"])
@@ -97,36 +103,36 @@ async def test_losing_a_node_that_was_voted_in_needs_consent(operator: Operator)
     await expect(operator, f"{PURGE} --allow-destructive quorum", 0, "your enodes are lost")
 
 
-@starting_from(join_with_wrong_genesis_first, "besu", 1)
+@scenario_starting_from(join_with_wrong_genesis_first, "besu", 1)
 async def test_the_manual_steps_for_a_downgrade_keep_the_enodes(operator: Operator) -> None:
     operator.preset["pods"] = {"roles": {"member": {"env": {"BESU_TX_POOL": "SEQUENCED"}}}}
     edit_preset(operator, version="25.5.0")
-    await refuse(operator, "section Download a joined chain again")
+    await assert_refused(operator, "section Download a joined chain again")
     page = (ROOT / "docs/reference/besu.md").read_text("utf-8")
     for command in re.findall(r"^kubectl .*", page, re.MULTILINE):
         for organization in ("alpha", "beta"):
-            await succeed(operator, command.replace("bevel-west", "east").replace("carrier", organization))
-    assert "follows the chain" in await succeed(operator)
+            await assert_succeeds(operator, command.replace("bevel-west", "east").replace("carrier", organization))
+    assert "follows the chain" in await assert_succeeds(operator)
     ledger = operator.world.ledger(Ledger)
     assert {node.key.public for node in ledger.nodes()} == ledger.partners.allowlist
     assert {node.pod["spec"]["containers"][0]["image"].rpartition(":")[2] for node in ledger.nodes()} == {"25.5.0"}
 
 
-@told("besu", 1)
+@operator_scenario("besu", 1)
 async def test_a_follower_gets_the_current_genesis_and_can_be_removed(operator: Operator) -> None:
     edit_preset(operator, members=2, version="26.8.0", external_nodes=[BANK])
-    await succeed(operator)
+    await assert_succeeds(operator)
     edit_preset(operator, block_period=3)
-    await refuse(operator, "external-nodes")
+    await assert_refused(operator, "external-nodes")
     assert (await operator.deploy("--allow-destructive external-nodes --allow-destructive member-beta-2")).code == 0
     assert is_bank_listed(operator)
-    await succeed(operator, "bevel-tui connect trade --folder use")
+    await assert_succeeds(operator, "bevel-tui connect trade --folder use")
     config = json.loads(Path("use/partner/genesis.json").read_text())["config"]
     assert [one["blockperiodseconds"] for one in config["transitions"]["qbft"]] == [3]
     ledger = operator.world.ledger(Ledger)
     pods = {node.pod["metadata"]["uid"] for node in ledger.nodes()}
     edit_preset(operator, external_nodes=[])
-    await succeed(operator)
+    await assert_succeeds(operator)
     assert not is_bank_listed(operator)
     assert {node.pod["metadata"]["uid"] for node in ledger.nodes()} == pods
 
@@ -140,30 +146,30 @@ def read_peers(operator: Operator, namespace: str) -> list[str]:
 
 async def write_peers(operator: Operator, namespace: str, entries: list[str]) -> None:
     patch = json.dumps({"data": {"static-nodes.json": json.dumps(entries)}})
-    await succeed(
+    await assert_succeeds(
         operator, f"kubectl --context east -n {namespace} patch configmap besu-peers --type merge -p '{patch}'"
     )
 
 
-@told("besu", 1)
+@operator_scenario("besu", 1)
 async def test_a_deployment_corrects_an_allowlist_that_differs_from_the_preset(operator: Operator) -> None:
     edit_preset(operator, version="26.8.0", node_allowlist=True, external_nodes=[BANK])
-    await succeed(operator)
+    await assert_succeeds(operator)
     await operator.back_up()
     edit_preset(operator, external_nodes=[])
-    await succeed(operator)
+    await assert_succeeds(operator)
     wanted = read_peers(operator, "alpha-bes")
-    await succeed(operator, "kubectl --context east -n alpha-bes delete configmap besu-peers")
+    await assert_succeeds(operator, "kubectl --context east -n alpha-bes delete configmap besu-peers")
     await operator.restore()
     assert read_peers(operator, "alpha-bes") != wanted
     manual = f"enode://{KEYS[1].public}@manual.test:30303"
     await write_peers(operator, "beta-bes", [*wanted[1:], manual])
     plan = f"bevel-tui plan {PRESET} --diff --exit-code"
     await expect(operator, plan, 6, KEYS[0].public[:16])
-    await succeed(operator)
+    await assert_succeeds(operator)
     assert read_peers(operator, "alpha-bes") == wanted
     assert read_peers(operator, "beta-bes") == sorted([*wanted, manual])
     await expect(operator, plan, 0, KEYS[1].public[:16])
-    await succeed(operator, "kubectl --context east -n beta-bes delete configmap besu-peers")
-    await succeed(operator)
+    await assert_succeeds(operator, "kubectl --context east -n beta-bes delete configmap besu-peers")
+    await assert_succeeds(operator)
     assert read_peers(operator, "beta-bes") == wanted

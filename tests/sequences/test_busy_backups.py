@@ -7,7 +7,15 @@ import pytest
 
 from bevel_tui.plan.observed import stored_positions
 from tests.sandbox.older_volumes import find_nodes, write_blocks
-from tests.sequences.backup_stories import back_up, cut_streams, lose_east, play, read_heights, restore, succeed
+from tests.sequences.backup_stories import (
+    assert_succeeds,
+    back_up,
+    cut_streams,
+    lose_east,
+    read_heights,
+    restore,
+    run_backup_scenario,
+)
 from tests.sequences.operator import PRESET, SPARE
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
@@ -49,7 +57,7 @@ async def restore_whole_fabric_network(operator):
     document["organizations"][1]["fabric"] = {"orderers": 1, "peers": 1}
     document["platform"]["channels"] = [{"name": "goods"}, {"name": "audit"}]
     operator.write_preset(document, "two ordering organizations and two channels")
-    await succeed(operator.deploy())
+    await assert_succeeds(operator.deploy())
     with keep_writing(operator):
         assert "Writes will pause during this backup:" in await back_up(operator, "nightly")
     await lose_east(operator)
@@ -59,7 +67,7 @@ async def restore_whole_fabric_network(operator):
     assert max(read_heights(operator, "peer0", "audit")) <= heights[0] < heights[1] < heights[2]
 
     # version 0.8.0 restored volumes without reading them
-    await succeed(
+    await assert_succeeds(
         operator.run(f"kubectl --context {SPARE} -n alpha-net annotate pvc --all {stored_positions.ANNOTATION}-")
     )
     await restore(operator, "nightly", "alpha")
@@ -72,26 +80,26 @@ async def restore_whole_fabric_network(operator):
     assert not any(operator.objects(SPARE, "StatefulSet"))
 
     with cut_streams(operator.servers[SPARE], {"tar": ["lose-end"], "unpack": [None, "break"], "gzip": ["break"]}):
-        await succeed(operator.deploy())
+        await assert_succeeds(operator.deploy())
     assert read_heights(operator, "", "audit") == []
     write_blocks(operator.world, 2)
     await operator.wait(40)
     nodes = [*find_nodes(operator.world, "orderernode"), *find_nodes(operator.world, "peernode")]
     assert [node.count_restarts() for node in nodes] == [0] * 4
-    await succeed(operator.run(f"bevel-tui status {PRESET}"))
+    await assert_succeeds(operator.run(f"bevel-tui status {PRESET}"))
 
 
 def test_unequal_orderers_are_restored_even_if_the_first_transfer_fails():
-    play("fabric", 1, restore_whole_fabric_network)
+    run_backup_scenario("fabric", 1, restore_whole_fabric_network)
 
 
 async def replace_peer_that_is_ahead(operator):
-    await succeed(operator.deploy())
+    await assert_succeeds(operator.deploy())
     await back_up(operator, "nightly")
     write_blocks(operator.world, 3)
     await lose_east(operator)
     kubectl = "kubectl --context west -n beta-net"
-    await succeed(operator.run(f"{kubectl} scale statefulset fabric-peernode-peer0 --replicas=0"))
+    await assert_succeeds(operator.run(f"{kubectl} scale statefulset fabric-peernode-peer0 --replicas=0"))
     await back_up(operator, "before-restore", "--as beta --release peer0")
     await restore(operator, "nightly", "alpha")
     await back_up(operator, "ahead", "--as beta --release peer0")
@@ -100,19 +108,19 @@ async def replace_peer_that_is_ahead(operator):
     assert (await operator.deploy()).code == 2
 
     claims = [name for context, _, name, _ in operator.volumes() if context == "west" and "peernode" in name]
-    await succeed(operator.run(f"{kubectl} delete pvc {' '.join(claims)}"))
+    await assert_succeeds(operator.run(f"{kubectl} delete pvc {' '.join(claims)}"))
     await restore(operator, "nightly", "beta", "west")
     assert read_heights(operator, "peer0", "goods", "west") == [saved]
-    await succeed(operator.deploy())
+    await assert_succeeds(operator.deploy())
 
 
 @pytest.mark.repeated
 def test_peer_that_is_ahead_is_saved_and_replaced_without_the_lost_cluster():
-    play("fabric", 2, replace_peer_that_is_ahead)
+    run_backup_scenario("fabric", 2, replace_peer_that_is_ahead)
 
 
 async def restore_only_validator(operator, options):
-    await succeed(operator.deploy())
+    await assert_succeeds(operator.deploy())
     output = await back_up(operator, "nightly")
     assert output.index("member-beta-1: running again") < output.index("validator-1: stopping")
     await operator.wait(120)
@@ -128,22 +136,22 @@ async def restore_only_validator(operator, options):
         assert (await operator.deploy("--timeout 300")).code == 4
     assert max(read_heights(operator, "validator"), default=0) < newest
 
-    output = await succeed(operator.deploy())
+    output = await assert_succeeds(operator.deploy())
 
     assert "Copying the newer blocks of beta/member-beta-1 to alpha/validator-1." in output, output
-    await succeed(operator.run(f"bevel-tui status {PRESET}"))
+    await assert_succeeds(operator.run(f"bevel-tui status {PRESET}"))
 
 
 @pytest.mark.parametrize("options", [pytest.param("", marks=pytest.mark.repeated), "--without-volumes"])
 def test_only_validator_continues_from_the_newer_copy_of_a_member(options):
-    play("besu", 1, restore_only_validator, options)
+    run_backup_scenario("besu", 1, restore_only_validator, options)
 
 
 async def restore_four_validators(operator):
     document = copy.deepcopy(operator.preset)
     document["organizations"][0][operator.platform]["validators"] = 4
     operator.write_preset(document, "four validators")
-    await succeed(operator.deploy())
+    await assert_succeeds(operator.deploy())
     await operator.wait(130)
     await back_up(operator, "nightly")
     await lose_east(operator)
@@ -154,11 +162,11 @@ async def restore_four_validators(operator):
     if operator.platform == "besu":  # an idle GoQuorum chain has only one block a minute
         assert min(heights) < max(heights)
 
-    await succeed(operator.deploy())
-    await succeed(operator.run(f"bevel-tui status {PRESET}"))
+    await assert_succeeds(operator.deploy())
+    await assert_succeeds(operator.run(f"bevel-tui status {PRESET}"))
 
 
 @pytest.mark.repeated
 @pytest.mark.parametrize("platform", ["besu", "quorum"])
 def test_four_validators_are_restored_without_consent(platform):
-    play(platform, 1, restore_four_validators)
+    run_backup_scenario(platform, 1, restore_four_validators)

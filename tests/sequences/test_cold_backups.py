@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from tests.sequences.operator import PRESET
-from tests.sequences.player import play_story
+from tests.sequences.player import run_scenario
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -38,4 +38,4 @@ async def back_up_with_a_lost_claim(operator):
 
 
 def test_missing_claim_fails_the_backup_and_the_other_volumes_are_saved():
-    play_story("besu", 1, back_up_with_a_lost_claim)
+    run_scenario("besu", 1, back_up_with_a_lost_claim)

@@ -14,7 +14,15 @@ from bevel_tui import api
 from bevel_tui.records.labels import UNFINISHED
 from bevel_tui.records.objects import KubeObject, Workload
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
-from tests.sequences.backup_stories import back_up, cut_streams, lose_east, play, read_heights, restore, succeed
+from tests.sequences.backup_stories import (
+    assert_succeeds,
+    back_up,
+    cut_streams,
+    lose_east,
+    read_heights,
+    restore,
+    run_backup_scenario,
+)
 from tests.sequences.operator import PRESET, SPARE
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
@@ -63,7 +71,7 @@ async def copy_over_a_bad_link(operator):
     selector = {"kubernetes.io/os": "linux"}
     document["pods"] = {**document.get("pods", {}), "roles": {"validator": {"node_selector": selector}}}
     operator.write_preset(document, "a node selector for validators")
-    await succeed(operator.deploy())
+    await assert_succeeds(operator.deploy())
     options = f"--to {operator.public_key} --volumes copy --release validator-1 --as alpha --yes"
     with cut_streams(operator.servers["east"], {"tar": ["lose-end", "break", "lose-end", "break"]}):
         failed = await operator.run(f"bevel-tui backup {PRESET} --folder failed {options}")
@@ -92,7 +100,7 @@ async def copy_over_a_bad_link(operator):
 
 
 def test_cut_copies_are_repeated_or_fail_the_command():
-    play("besu", 1, copy_over_a_bad_link)
+    run_backup_scenario("besu", 1, copy_over_a_bad_link)
 
 
 def pad_database(operator, node, size):
@@ -107,7 +115,7 @@ def pad_database(operator, node, size):
 
 
 async def transfer_into_a_small_volume(operator):
-    await succeed(operator.deploy())
+    await assert_succeeds(operator.deploy())
     await back_up(operator, "nightly")
     await operator.wait(120)
     await back_up(operator, "later", "--as beta")
@@ -129,16 +137,16 @@ async def transfer_into_a_small_volume(operator):
     with cut_streams(operator.servers[SPARE], {"unpack": ["break"] * 4}):
         assert (await operator.deploy()).code == 1
     assert read_heights(operator, "validator") == [0]
-    await succeed(operator.deploy())
+    await assert_succeeds(operator.deploy())
 
 
 @pytest.mark.repeated
 def test_old_blocks_are_only_deleted_first_if_that_makes_room_for_the_new_ones():
-    play("besu", 1, transfer_into_a_small_volume)
+    run_backup_scenario("besu", 1, transfer_into_a_small_volume)
 
 
 async def restore_cut_archives(operator):
-    await succeed(operator.deploy())
+    await assert_succeeds(operator.deploy())
     await back_up(operator, "older")
     await operator.wait(5)
     await back_up(operator, "nightly")
@@ -146,7 +154,9 @@ async def restore_cut_archives(operator):
     await restore(operator, "nightly", "alpha")
     await restore(operator, "nightly", "beta")
     # 0.9.0 has failed to fill the peer's volume, after filling its database
-    await succeed(operator.run(f"kubectl --context {SPARE} -n beta-net label pvc {PEER} {UNFINISHED}=unfinished"))
+    await assert_succeeds(
+        operator.run(f"kubectl --context {SPARE} -n beta-net label pvc {PEER} {UNFINISHED}=unfinished")
+    )
     file = cut_archive(operator, "nightly", "beta", PEER)
     others = list_claims(operator, "beta-net").keys() - {PEER, COUCHDB}
 
@@ -162,10 +172,10 @@ async def restore_cut_archives(operator):
     claims = list_claims(operator, "beta-net")
     assert claims.keys() == others | {PEER} and UNFINISHED not in claims[PEER].labels
 
-    await succeed(operator.deploy())
-    await succeed(operator.run(f"bevel-tui status {PRESET}"))
+    await assert_succeeds(operator.deploy())
+    await assert_succeeds(operator.run(f"bevel-tui status {PRESET}"))
 
 
 @pytest.mark.repeated
 def test_a_restore_leaves_out_only_what_a_cut_archive_makes_unusable():
-    play("fabric", 1, restore_cut_archives)
+    run_backup_scenario("fabric", 1, restore_cut_archives)

@@ -13,9 +13,9 @@ from tests.sandbox.older_volumes import write_blocks
 from tests.sequences.disasters import lose_first_cluster, restore_first_cluster
 from tests.sequences.operator import PRESET
 from tests.sequences.player import check_sequence
-from tests.sequences.story_steps import succeed
+from tests.sequences.story_steps import assert_succeeds
 from tests.sequences.witness import REFUSED
-from tests.sequences.workplace import Setup, make_scratch_folder, open_workplace
+from tests.sequences.workplace import Setup, make_scratch_folder, open_environment
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 REPEATED = pytest.mark.repeated
@@ -46,7 +46,7 @@ def run_documented_filters(last_kept: int) -> list[dict]:
 
 
 async def list_blocks_of_the_survivor(operator):
-    await succeed(operator)
+    await assert_succeeds(operator)
     assert (await operator.back_up("--volumes copy --yes")).code == 0
     last_kept = operator.world.ledger(Ledgers).channels["goods"].height - 1
     ids = write_blocks(operator.world, 3) + write_blocks(operator.world, 1, private=["assets/prices"])
@@ -54,10 +54,10 @@ async def list_blocks_of_the_survivor(operator):
     operator.preset["probe"]["pods"] = True
     operator.preset["platform"]["channels"][0]["batch"] = {"timeout": "3s"}
     operator.write_preset(operator.preset, "another batch timeout, and pods may read the ledger")
-    await succeed(operator)
+    await assert_succeeds(operator)
     for step in (lose_first_cluster, restore_first_cluster):
         await step(operator)
-        output = await succeed(
+        output = await assert_succeeds(
             operator, f"bevel-tui ledger --preset {PRESET} --as beta --channel goods --since 2h -o json"
         )
         Path("blocks.json").write_text(output)
@@ -72,5 +72,5 @@ async def list_blocks_of_the_survivor(operator):
 @pytest.mark.skipif(shutil.which("jq") is None, reason="needs jq")
 def test_surviving_peer_lists_its_blocks_before_and_after_the_restore(monkeypatch):
     monkeypatch.setattr(explorer_rows, "KEPT", 2)
-    with make_scratch_folder() as folder, open_workplace(Setup("fabric", 2, has_spare=True), folder) as workplace:
+    with make_scratch_folder() as folder, open_environment(Setup("fabric", 2, has_spare=True), folder) as workplace:
         workplace.runner.run(list_blocks_of_the_survivor(workplace.operator))

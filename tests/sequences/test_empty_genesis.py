@@ -6,8 +6,8 @@ import pytest
 
 from bevel_tui.sandbox.ledgers.besu import programs
 from tests.sequences.operator import Operator
-from tests.sequences.player import play_story
-from tests.sequences.story_steps import succeed
+from tests.sequences.player import run_scenario
+from tests.sequences.story_steps import assert_succeeds
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -21,16 +21,16 @@ def test_an_empty_genesis_job_is_repeated_without_consent(monkeypatch) -> None:
         else:
             await programs.genesis(context)
 
-    async def story(operator: Operator) -> None:
+    async def scenario(operator: Operator) -> None:
         assert (await operator.deploy("--timeout 2m")).code != 0
-        assert "without creating a genesis" in " ".join((await succeed(operator)).split())
-        await succeed(operator, "kubectl --context east -n alpha-bes delete secret besu-node-validator-1-keys")
-        await succeed(operator, "kubectl --context east -n alpha-bes delete configmap besu-genesis")
-        await succeed(
+        assert "without creating a genesis" in " ".join((await assert_succeeds(operator)).split())
+        await assert_succeeds(operator, "kubectl --context east -n alpha-bes delete secret besu-node-validator-1-keys")
+        await assert_succeeds(operator, "kubectl --context east -n alpha-bes delete configmap besu-genesis")
+        await assert_succeeds(
             operator, "kubectl --context east -n alpha-bes scale statefulset besu-node-validator-1 --replicas=0"
         )
         await operator.wait(60)
         assert "--allow-destructive genesis" in " ".join((await operator.deploy()).output.split())
 
     monkeypatch.setitem(programs.CONTAINERS, "besu-genesis", fail_once)
-    play_story("besu", 1, story)
+    run_scenario("besu", 1, scenario)

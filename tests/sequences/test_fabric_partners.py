@@ -13,7 +13,7 @@ from tests.sequences.changes import edit_preset
 from tests.sequences.fabric_partners import add_bank, drop_bank, get_channel
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.player import check_sequence
-from tests.sequences.story_steps import DIFF, refuse, starting_from, succeed
+from tests.sequences.story_steps import DIFF, assert_refused, assert_succeeds, scenario_starting_from
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
 
@@ -27,26 +27,26 @@ def set_chaincode(operator: Operator, **fields: object) -> None:
 
 
 async def read_output(operator: Operator, command: str) -> str:
-    return " ".join((await succeed(operator, command)).split())
+    return " ".join((await assert_succeeds(operator, command)).split())
 
 
 async def found_with_bank(operator: Operator) -> None:
     operator.write_preset(edit_preset(operator.preset, "gateway.type", "haproxy"), "with a gateway")
     add_bank(operator)
     assert "can read its whole history" in await read_output(operator, DIFF)
-    assert "fingerprint" in await succeed(operator)
+    assert "fingerprint" in await assert_succeeds(operator)
     assert "BankMSP" in get_channel(operator).members
 
 
-@starting_from(found_with_bank, "fabric", 1)
+@scenario_starting_from(found_with_bank, "fabric", 1)
 async def test_connect_writes_files_for_tools_and_partners(operator: Operator) -> None:
     set_chaincode(
         operator, endorsement=JOINT_POLICY, collections=[{"name": "deals", "organizations": ["alpha", "bank"]}]
     )
-    await succeed(operator)
+    await assert_succeeds(operator)
     assert "the chaincode servers of bank" in await read_output(operator, f"bevel-tui status {PRESET}")
     Path("bank.json").unlink()  # the records have a copy
-    await succeed(operator, "bevel-tui connect trade --folder out --msp beta")
+    await assert_succeeds(operator, "bevel-tui connect trade --folder out --msp beta")
 
     keys = [path for path in Path("out").rglob("*") if path.is_file() and "PRIVATE KEY" in path.read_text()]
     assert [(str(key), key.stat().st_mode & 0o777) for key in sorted(keys)] == [
@@ -66,32 +66,32 @@ async def test_connect_writes_files_for_tools_and_partners(operator: Operator) -
     assert json.loads((folder / "collections-assets.json").read_text()) == json.loads(committed.collections)
 
 
-@starting_from(found_with_bank, "fabric", 1)
+@scenario_starting_from(found_with_bank, "fabric", 1)
 async def test_a_removal_needs_consent(operator: Operator) -> None:
-    await succeed(operator, f"{DIFF} --exit-code")
+    await assert_succeeds(operator, f"{DIFF} --exit-code")
     purge = await operator.run("bevel-tui destroy trade --as beta --purge-data --yes")
     assert (purge.code, "majority/goods" in purge.output, "orderers" in purge.output) == (2, True, False), purge
     drop_bank(operator)
-    await refuse(operator, "--allow-destructive bank")
+    await assert_refused(operator, "--allow-destructive bank")
     assert (await operator.deploy("--allow-destructive bank")).code == 0
     assert "BankMSP" not in get_channel(operator).members
 
 
-@starting_from(found_with_bank, "fabric", 1)
+@scenario_starting_from(found_with_bank, "fabric", 1)
 async def test_resuming_does_not_readmit_a_partner_that_the_records_still_list(operator: Operator) -> None:
     del get_channel(operator).members["BankMSP"]
     assert "the peers of bank get no blocks" in await read_output(operator, f"bevel-tui destroy {PRESET} --yes")
-    await succeed(operator)
+    await assert_succeeds(operator)
     assert "BankMSP" not in get_channel(operator).members
     assert "bank is no longer in channel goods" in await read_output(operator, DIFF)
 
 
-@starting_from(found_with_bank, "fabric", 1)
+@scenario_starting_from(found_with_bank, "fabric", 1)
 async def test_a_relaxed_channel_accepts_a_minority_chaincode(operator: Operator) -> None:
     set_chaincode(operator, organizations=["beta"])
-    await refuse(operator, "LifecycleEndorsement policy is MAJORITY Endorsement")
+    await assert_refused(operator, "LifecycleEndorsement policy is MAJORITY Endorsement")
     get_channel(operator).policies |= {"LifecycleEndorsement": "OR('betaMSP.peer')", "Endorsement": "ANY Endorsement"}
-    await succeed(operator)
+    await assert_succeeds(operator)
     assert "assets" in get_channel(operator).committed
 
 

@@ -10,7 +10,7 @@ import pytest
 from bevel_tui.clusters.nodes import compared_blocks
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.sandbox.older_volumes import find_nodes, restart_from, scale, write_blocks
-from tests.sequences.backup_stories import play, succeed
+from tests.sequences.backup_stories import assert_succeeds, run_backup_scenario
 from tests.sequences.operator import PRESET
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
@@ -45,7 +45,7 @@ def list_commands(remedy):
 async def paste(operator, commands):
     for line in commands:
         command = line.replace("PUBLIC-KEY", operator.public_key)
-        await succeed(operator.run(f"{command} --yes" if command.startswith("bevel-tui") else command))
+        await assert_succeeds(operator.run(f"{command} --yes" if command.startswith("bevel-tui") else command))
 
 
 def branch_off(world, node, first, last):
@@ -61,7 +61,7 @@ async def fork_first_orderer(operator):
     document["organizations"][0]["fabric"] = {"orderers": 3, "peers": 1}
     document["organizations"][1]["fabric"] = {"orderers": 0, "peers": 1}
     operator.write_preset(document, "three orderers")
-    await succeed(operator.deploy())
+    await assert_succeeds(operator.deploy())
     write_blocks(operator.world, 30)
     branch_off(operator.world, find_nodes(operator.world, "orderernode")[0], first=7, last=16)
 
@@ -84,7 +84,7 @@ async def add_peer_beside_stopped_fork(operator):
 
 @pytest.mark.repeated
 def test_no_peer_is_added_if_a_restarted_orderer_turns_out_to_have_forked():
-    play("fabric", 1, add_peer_beside_stopped_fork)
+    run_backup_scenario("fabric", 1, add_peer_beside_stopped_fork)
 
 
 async def repair_forked_orderer(operator):
@@ -98,14 +98,14 @@ async def repair_forked_orderer(operator):
     await refuse_addition(operator, "fabric", "peers")
     with pytest.MonkeyPatch.context() as monkeypatch:  # an unchanged preset must not compare any blocks
         monkeypatch.delattr(compared_blocks, "read_compared_blocks")
-        await succeed(operator.run(f"bevel-tui plan --diff {PRESET}"))
+        await assert_succeeds(operator.run(f"bevel-tui plan --diff {PRESET}"))
 
     await scale(operator.world, [healthy_peer], 0)
     delete_claim = "kubectl --context east -n alpha-net delete pvc {}-fabric-peernode-peer0-0".format
-    await succeed(operator.run(delete_claim("datadir")))
+    await assert_succeeds(operator.run(delete_claim("datadir")))
     refused = await operator.deploy()
     assert refused.code == 2 and "alpha/peer0 would download the ledger" in refused.output, refused.output
-    await succeed(operator.run(delete_claim("datadir-couchdb")))
+    await assert_succeeds(operator.run(delete_claim("datadir-couchdb")))
 
     *preparations, deployment = list_commands(fork["remedy"])
     forgotten = next(command for command in preparations if " delete pvc " in command and "orderer1" in command)
@@ -113,7 +113,7 @@ async def repair_forked_orderer(operator):
     refused = await operator.deploy()
     assert refused.code == 2 and "would also start alpha/orderer1" in " ".join(refused.output.split()), refused.output
     await paste(operator, [forgotten, deployment])
-    await succeed(operator.run(f"bevel-tui status {PRESET}"))
+    await assert_succeeds(operator.run(f"bevel-tui status {PRESET}"))
 
     disks = operator.world.ledger(Ledgers).disks
     nodes = [*find_nodes(operator.world, "orderernode"), *find_nodes(operator.world, "peernode")]
@@ -122,11 +122,11 @@ async def repair_forked_orderer(operator):
 
 
 def test_orderer_on_a_minority_branch_rejoins_the_majority():
-    play("fabric", 1, repair_forked_orderer)
+    run_backup_scenario("fabric", 1, repair_forked_orderer)
 
 
 async def repair_forked_member(operator):
-    await succeed(operator.deploy())
+    await assert_succeeds(operator.deploy())
     world = operator.world
     validators = find_nodes(world, "validator")
     members = find_nodes(world, "member")
@@ -141,12 +141,12 @@ async def repair_forked_member(operator):
     assert "is the first that differs" in fork["cause"]
     grown = await refuse_addition(operator, operator.platform, "members")
     await paste(operator, list_commands(fork["remedy"]))
-    await succeed(operator.run(f"bevel-tui status {PRESET}"))
+    await assert_succeeds(operator.run(f"bevel-tui status {PRESET}"))
     operator.write_preset(grown, "the fork is repaired")
-    await succeed(operator.deploy())
+    await assert_succeeds(operator.deploy())
 
 
 @pytest.mark.repeated
 @pytest.mark.parametrize("platform", ["besu", "quorum"])
 def test_member_on_another_branch_downloads_the_chain_of_the_validators(platform):
-    play(platform, 1, repair_forked_member)
+    run_backup_scenario(platform, 1, repair_forked_member)

@@ -17,13 +17,13 @@ from bevel_tui.records.errors import BevelError, Code
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.story_steps import (
     DIFF,
+    assert_refused,
+    assert_succeeds,
     deploy_first_preset,
     list_names,
+    operator_scenario,
     read_data,
-    refuse,
-    starting_from,
-    succeed,
-    told,
+    scenario_starting_from,
 )
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
@@ -33,25 +33,25 @@ DESTROY = f"bevel-tui destroy --preset {PRESET} --yes"
 
 async def agree(operator: Operator, words: str) -> None:
     """All five commands report the same problem."""
-    await refuse(operator, words)
+    await assert_refused(operator, words)
     for command, code in (("check", 5), ("status", 7), ("diagnose", 7)):
         result = await operator.run(f"bevel-tui {command} --preset {PRESET}")
         assert result.code == code and (command == "status" or words in " ".join(result.output.split())), result
 
 
-@starting_from(deploy_first_preset, "besu", 1)
+@scenario_starting_from(deploy_first_preset, "besu", 1)
 async def test_what_destroy_keeps_is_protected_like_a_running_network(operator: Operator) -> None:
     whole = copy.deepcopy(operator.preset)
-    await succeed(operator, DESTROY)
+    await assert_succeeds(operator, DESTROY)
     kept = [read_data(operator, "east", namespace) for namespace in ("alpha-bes", "beta-bes")]
 
     older = {**whole, "organizations": whole["organizations"][:1]}
     operator.write_preset(older, "without beta")
-    await refuse(operator, "--allow-destructive beta")
+    await assert_refused(operator, "--allow-destructive beta")
 
     operator.write_preset({**whole, "name": "test"}, "a second network")
-    await refuse(operator, "`name: trade`")
-    await succeed(operator, f"{DESTROY} --purge-data")
+    await assert_refused(operator, "`name: trade`")
+    await assert_succeeds(operator, f"{DESTROY} --purge-data")
     assert [read_data(operator, "east", namespace) for namespace in ("alpha-bes", "beta-bes")] == kept
 
     operator.write_preset(older, "without beta")
@@ -60,108 +60,110 @@ async def test_what_destroy_keeps_is_protected_like_a_running_network(operator: 
     assert read_data(operator, "east", "alpha-bes") == kept[0]
 
 
-@starting_from(deploy_first_preset, "besu", 1)
+@scenario_starting_from(deploy_first_preset, "besu", 1)
 async def test_records_stay_until_the_last_organization_leaves(operator: Operator) -> None:
     records = list_names(operator, "east", "ConfigMap", "bevel-tui")
-    output = await succeed(operator, f"{DESTROY} --as beta --purge-data")
+    output = await assert_succeeds(operator, f"{DESTROY} --as beta --purge-data")
     assert "organization alpha" in output and "Your part of network trade was removed" in output
     assert list_names(operator, "east", "ConfigMap", "bevel-tui") == records
-    await succeed(operator, f"{DESTROY} --as alpha --purge-data")
+    await assert_succeeds(operator, f"{DESTROY} --as alpha --purge-data")
     assert not list_names(operator, "east", "ConfigMap", "bevel-tui")
 
 
 @pytest.mark.repeated
-@starting_from(deploy_first_preset, "besu", 1)
+@scenario_starting_from(deploy_first_preset, "besu", 1)
 async def test_a_backup_of_another_ledger_is_refused(operator: Operator) -> None:
     await operator.back_up()
-    await succeed(operator, f"{DESTROY} --purge-data")
-    await succeed(operator)
+    await assert_succeeds(operator, f"{DESTROY} --purge-data")
+    await assert_succeeds(operator)
     await operator.back_up()
     other, right = (f"bevel-tui restore {file} --key key.txt --yes" for file in operator.backups["beta"])
     keys = list(read_data(operator, "east", "beta-bes").values())
 
-    await succeed(operator, "kubectl --context east delete namespace beta-bes")
+    await assert_succeeds(operator, "kubectl --context east delete namespace beta-bes")
     refused = await operator.run(other)
     assert refused.code == 2 and "beta-bes" not in list_names(operator, "east", "Namespace"), refused
-    await succeed(operator, right)
-    await succeed(operator)
+    await assert_succeeds(operator, right)
+    await assert_succeeds(operator)
     assert all(key in keys for key in read_data(operator, "east", "beta-bes").values())
 
-    await succeed(operator, "kubectl --context east delete namespace beta-bes")
+    await assert_succeeds(operator, "kubectl --context east delete namespace beta-bes")
     assert "--allow-destructive beta" in refused.output
-    await succeed(operator, f"{other} --allow-destructive beta")
+    await assert_succeeds(operator, f"{other} --allow-destructive beta")
     await agree(operator, "differ from beta's keys at the last deployment")
 
-    await succeed(operator, "kubectl --context east delete namespace beta-bes")
-    await succeed(operator, right)
-    await succeed(operator)
-    await succeed(operator, DESTROY)
-    await succeed(operator, "kubectl --context east delete namespace bevel-tui")
-    await succeed(operator, "kubectl --context east -n beta-bes delete secret --all")
+    await assert_succeeds(operator, "kubectl --context east delete namespace beta-bes")
+    await assert_succeeds(operator, right)
+    await assert_succeeds(operator)
+    await assert_succeeds(operator, DESTROY)
+    await assert_succeeds(operator, "kubectl --context east delete namespace bevel-tui")
+    await assert_succeeds(operator, "kubectl --context east -n beta-bes delete secret --all")
     assert "PersistentVolumeClaim" in (await operator.run(other)).output, "only the volume tells of its keys"
     await agree(operator, "bevel-tui restore")
 
 
-@starting_from(deploy_first_preset, "besu", 1)
+@scenario_starting_from(deploy_first_preset, "besu", 1)
 async def test_the_option_as_holds_for_one_command(operator: Operator) -> None:
     name = operator.preset["name"]
-    stopped = await succeed(operator, f"bevel-tui destroy {name} --as beta --yes")
-    await succeed(operator, re.search(r"bevel-tui deploy .*", stopped)[0] + " --yes")
+    stopped = await assert_succeeds(operator, f"bevel-tui destroy {name} --as beta --yes")
+    await assert_succeeds(operator, re.search(r"bevel-tui deploy .*", stopped)[0] + " --yes")
     assert list_names(operator, "east", "StatefulSet", "beta-bes")
-    assert "managed: false" not in await succeed(operator, "bevel-tui presets show")
+    assert "managed: false" not in await assert_succeeds(operator, "bevel-tui presets show")
 
     key = f"--to {operator.public_key}"
-    await succeed(operator, f"bevel-tui backup {name} {key} --folder both")
+    await assert_succeeds(operator, f"bevel-tui backup {name} {key} --folder both")
     assert len(list(Path("both").iterdir())) == 2
-    assert "does not include alpha" in await succeed(operator, f"bevel-tui backup {name} {key} --folder one --as beta")
+    assert "does not include alpha" in await assert_succeeds(
+        operator, f"bevel-tui backup {name} {key} --folder one --as beta"
+    )
 
 
-@starting_from(deploy_first_preset, "besu", 2)
+@scenario_starting_from(deploy_first_preset, "besu", 2)
 async def test_clusters_are_known_by_identity_and_records_follow_them(operator: Operator) -> None:
     whole = copy.deepcopy(operator.preset)
     renamed = json.loads(
         json.dumps(whole).replace('"name": "west"', '"name": "eu"').replace('"cluster": "west"', '"cluster": "eu"')
     )
     operator.write_preset(renamed, "west is named eu")
-    await refuse(operator, "rename cluster eu back to west")
+    await assert_refused(operator, "rename cluster eu back to west")
 
     operator.write_preset(
         {**whole, "clusters": whole["clusters"][:1], "organizations": whole["organizations"][:1]}, "without west"
     )
-    await succeed(operator, f"bevel-tui deploy --preset {PRESET} --yes --forget-cluster west")
+    await assert_succeeds(operator, f"bevel-tui deploy --preset {PRESET} --yes --forget-cluster west")
     operator.write_preset(whole, "with west again")
-    await succeed(operator)
+    await assert_succeeds(operator)
     records = [list(operator.objects(context, "ConfigMap", "bevel-tui")) for context in ("east", "west")]
     records = copy.deepcopy(records)
-    await succeed(operator)
+    await assert_succeeds(operator)
     assert [list(operator.objects(context, "ConfigMap", "bevel-tui")) for context in ("east", "west")] == records
 
     keys = "-n beta-bes patch secret besu-node-member-beta-1-keys --type merge -p"
     values = dict.fromkeys(("nodekey", "accountPrivate.key", "accountKeystore"), "ab" * 32)
-    await succeed(operator, f"kubectl --context west {keys} '{json.dumps({'stringData': values})}'")
-    await refuse(operator, "differ from beta's keys at the last deployment")
-    await succeed(operator, "kubectl --context west delete namespace beta-bes bevel-tui")
-    await refuse(operator, "bevel-tui restore")
+    await assert_succeeds(operator, f"kubectl --context west {keys} '{json.dumps({'stringData': values})}'")
+    await assert_refused(operator, "differ from beta's keys at the last deployment")
+    await assert_succeeds(operator, "kubectl --context west delete namespace beta-bes bevel-tui")
+    await assert_refused(operator, "bevel-tui restore")
 
 
 @pytest.mark.repeated
-@starting_from(deploy_first_preset, "besu", 2)
+@scenario_starting_from(deploy_first_preset, "besu", 2)
 async def test_a_gateway_stays_for_the_routes_of_others(operator: Operator) -> None:
     spec = {"hostname": "shop.example.test", "prefix": "/", "service": "shop"}
     route = {"apiVersion": "getambassador.io/v3alpha1", "kind": "Mapping", "metadata": {"name": "shop"}, "spec": spec}
     Path("route.json").write_text(json.dumps(route))
-    await succeed(operator, "kubectl --context east -n default apply -f route.json")
-    assert "Mapping default/shop" in await succeed(operator, f"{DESTROY} --purge-data")
+    await assert_succeeds(operator, "kubectl --context east -n default apply -f route.json")
+    assert "Mapping default/shop" in await assert_succeeds(operator, f"{DESTROY} --purge-data")
     assert list_names(operator, "east", "Mapping") == {"shop"}
     assert "emissary-ingress" in list_names(operator, "east", "Deployment")
     assert "emissary-ingress" not in list_names(operator, "west", "Deployment")
 
-    await succeed(operator, "kubectl --context east -n default delete -f route.json")
-    await succeed(operator, f"{DESTROY} --purge-data")
+    await assert_succeeds(operator, "kubectl --context east -n default delete -f route.json")
+    await assert_succeeds(operator, f"{DESTROY} --purge-data")
     assert "emissary-ingress" not in list_names(operator, "east", "Deployment")
 
 
-@starting_from(deploy_first_preset, "besu", 2)
+@scenario_starting_from(deploy_first_preset, "besu", 2)
 async def test_no_command_works_in_swapped_clusters(operator: Operator) -> None:
     Path("One.json").write_text('{"abi": [], "bytecode": "0x600160005360016000f3"}')
     swapped = f"--preset {PRESET} --context east=west --context west=east"
@@ -179,13 +181,13 @@ def keep_founder(document: dict[str, Any], network: str, founder: str) -> dict[s
 
 
 @pytest.mark.repeated
-@told("besu", 1)
+@operator_scenario("besu", 1)
 async def test_kept_records_survive_rollbacks_and_other_networks(operator: Operator) -> None:
     own, other = keep_founder(operator.preset, "trade", "alpha"), keep_founder(operator.preset, "test", "delta")
     for preset, options in ((own, ""), (other, " --purge-data")):
         operator.write_preset(preset, preset["name"])
-        await succeed(operator)
-        await succeed(operator, DESTROY + options)
+        await assert_succeeds(operator)
+        await assert_succeeds(operator, DESTROY + options)
     operator.write_preset(own, "trade")
     kept = read_data(operator, "east", "alpha-bes")
     control = RunControl()
@@ -199,7 +201,7 @@ async def test_kept_records_survive_rollbacks_and_other_networks(operator: Opera
     operator.write_preset(
         {**renamed, "organizations": [{**own["organizations"][0], "cluster": "eu"}]}, "east is named eu"
     )
-    await refuse(operator, "rename cluster eu back to east")
+    await assert_refused(operator, "rename cluster eu back to east")
 
     def lose_keys(request: Any) -> None:
         if request.method == "POST" and request.path.endswith("/leases"):
@@ -214,7 +216,7 @@ async def test_kept_records_survive_rollbacks_and_other_networks(operator: Opera
 
 
 @pytest.mark.repeated
-@told("besu", 1)
+@operator_scenario("besu", 1)
 async def test_an_address_in_a_kept_ledger_outlives_other_networks(operator: Operator) -> None:
     exposed = {**operator.preset, "gateway": {"type": "ambassador"}}
     exposed["clusters"] = [{"name": "east", "context": "east", "domain": "auto"}]
@@ -222,50 +224,54 @@ async def test_an_address_in_a_kept_ledger_outlives_other_networks(operator: Ope
     other["clusters"] = [{"name": "east", "context": "east", "domain": "east.example.test"}]
     for preset in (other, own):
         operator.write_preset(preset, preset["name"])
-        await succeed(operator)
-    await succeed(operator, DESTROY)
+        await assert_succeeds(operator)
+    await assert_succeeds(operator, DESTROY)
     operator.write_preset(other, "test")
-    assert "the ledger of network trade contains its address" in await succeed(operator, f"{DESTROY} --purge-data")
+    assert "the ledger of network trade contains its address" in await assert_succeeds(
+        operator, f"{DESTROY} --purge-data"
+    )
     operator.write_preset(own, "trade")
-    await succeed(operator, f"{DESTROY} --purge-data")
+    await assert_succeeds(operator, f"{DESTROY} --purge-data")
     assert "emissary-ingress" not in list_names(operator, "east", "Service")
 
 
-@told("besu", 1)
+@operator_scenario("besu", 1)
 async def test_lost_keys_are_noticed_without_releases_or_records(operator: Operator) -> None:
     whole = copy.deepcopy(operator.preset)
     whole["organizations"][0]["besu"]["members"] = 1
     operator.write_preset({**whole, "defaults": 2024}, "as an earlier version deployed it")
-    await succeed(operator)
-    await succeed(operator, "kubectl --context east delete namespace bevel-tui")
+    await assert_succeeds(operator)
+    await assert_succeeds(operator, "kubectl --context east delete namespace bevel-tui")
     operator.write_preset(whole, "without defaults")
-    await succeed(operator, f"{DIFF} --exit-code")
-    await succeed(operator)
+    await assert_succeeds(operator, f"{DIFF} --exit-code")
+    await assert_succeeds(operator)
 
-    await succeed(operator, "helm --kube-context east -n beta-bes uninstall member-beta-1")
-    await succeed(operator, DESTROY)
+    await assert_succeeds(operator, "helm --kube-context east -n beta-bes uninstall member-beta-1")
+    await assert_succeeds(operator, DESTROY)
     assert "besu-peers" not in list_names(operator, "east", "ConfigMap", "beta-bes"), "it would block the next install"
-    await succeed(operator, "kubectl --context east -n alpha-bes delete secret besu-node-validator-1-keys")
-    await refuse(operator, "Secret besu-node-validator-1-keys is missing")
-    await succeed(operator, "kubectl --context east delete namespace bevel-tui beta-bes")
-    await refuse(operator, "Secret besu-node-validator-1-keys is missing")
-    await refuse(operator, "beta: its releases and keys are missing")
+    await assert_succeeds(operator, "kubectl --context east -n alpha-bes delete secret besu-node-validator-1-keys")
+    await assert_refused(operator, "Secret besu-node-validator-1-keys is missing")
+    await assert_succeeds(operator, "kubectl --context east delete namespace bevel-tui beta-bes")
+    await assert_refused(operator, "Secret besu-node-validator-1-keys is missing")
+    await assert_refused(operator, "beta: its releases and keys are missing")
 
 
 @pytest.mark.repeated
-@told("besu", 2)
+@operator_scenario("besu", 2)
 async def test_a_restored_cluster_keeps_its_name(operator: Operator) -> None:
     own = {**keep_founder(operator.preset, "trade", "alpha"), "gateway": {"type": "none"}}
     operator.write_preset({**own, "clusters": [{"name": "east", "context": "east"}]}, "in one cluster")
-    await succeed(operator)
+    await assert_succeeds(operator)
     await operator.back_up()
     keys = list(read_data(operator, "east", "alpha-bes").values())
-    await succeed(operator, "kubectl --context east delete namespace alpha-bes bevel-tui")
-    await succeed(operator, f"bevel-tui restore {operator.backups['alpha'][0]} --key key.txt --context west --yes")
+    await assert_succeeds(operator, "kubectl --context east delete namespace alpha-bes bevel-tui")
+    await assert_succeeds(
+        operator, f"bevel-tui restore {operator.backups['alpha'][0]} --key key.txt --context west --yes"
+    )
 
     moved = [{**own["organizations"][0], "cluster": "eu"}]
     operator.write_preset({**own, "clusters": [{"name": "eu", "context": "west"}], "organizations": moved}, "named eu")
-    await refuse(operator, "rename cluster eu back to east")
+    await assert_refused(operator, "rename cluster eu back to east")
     operator.write_preset({**own, "clusters": [{"name": "east", "context": "west"}]}, "with the new context")
-    await succeed(operator)
+    await assert_succeeds(operator)
     assert all(key in keys for key in read_data(operator, "west", "alpha-bes").values())

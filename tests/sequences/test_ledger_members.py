@@ -9,7 +9,7 @@ import pytest
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.sequences.operator import Operator
-from tests.sequences.story_steps import DIFF, succeed, told
+from tests.sequences.story_steps import DIFF, assert_succeeds, operator_scenario
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -30,29 +30,29 @@ async def vote_member_in(operator: Operator) -> None:
 
 
 async def remove_voted_member(operator: Operator) -> str:
-    await succeed(operator)
+    await assert_succeeds(operator)
     operator.write_preset({**operator.preset, "organizations": operator.preset["organizations"][:1]}, "beta leaves")
     assert "validators" not in (await operator.run(f"{DIFF} --allow-destructive beta")).output
     await vote_member_in(operator)
     return (await operator.run(f"{DIFF} --allow-destructive beta")).output
 
 
-@told("besu", 1)
+@operator_scenario("besu", 1)
 async def test_a_besu_member_voted_in_by_hand_is_needed(operator: Operator) -> None:
     assert "without beta/member-beta-1, the ledger would stop permanently" in await remove_voted_member(operator)
     assert (await operator.deploy("--allow-destructive beta")).code != 0
 
 
-@told("quorum", 2)
+@operator_scenario("quorum", 2)
 async def test_a_goquorum_member_voted_in_stays_listed(operator: Operator) -> None:
     output = " ".join((await remove_voted_member(operator)).split())
     assert "will still count beta/member-beta-0 as failed among its 5 validators" in output
 
 
-@told("fabric", 1)
+@operator_scenario("fabric", 1)
 async def test_a_consenter_added_by_hand_counts(operator: Operator) -> None:
     count_nodes(operator, 0, orderers=2)
-    await succeed(operator)
+    await assert_succeeds(operator)
     count_nodes(operator, 0, orderers=1)
     assert "would stop permanently" not in (await operator.run(DIFF)).output
     operator.world.ledger(Ledgers).channels["goods"].consenters["orderer.example.test:443"] = "another key"
@@ -60,10 +60,10 @@ async def test_a_consenter_added_by_hand_counts(operator: Operator) -> None:
     assert (refused.code != 0, "orderer.example.test" in refused.output) == (True, True)
 
 
-@told("substrate", 1)
+@operator_scenario("substrate", 1)
 async def test_substrate_authorities_are_recognized_by_key(operator: Operator) -> None:
     count_nodes(operator, 0, validators=4)
-    await succeed(operator)
+    await assert_succeeds(operator)
     count_nodes(operator, 0, validators=3)
     output = " ".join((await operator.deploy("-o jsonl --allow-destructive alpha")).output.split())
     assert "as failed among its 4 validators" in output and "members-from-records" not in output

@@ -14,7 +14,7 @@ from tests.sequences.absent_clusters import switch_off_last_cluster
 from tests.sequences.changes import edit_preset
 from tests.sequences.networks import PLATFORMS
 from tests.sequences.operator import PRESET, SPARE, Operator
-from tests.sequences.story_steps import deploy_first_preset, starting_from, succeed
+from tests.sequences.story_steps import assert_succeeds, deploy_first_preset, scenario_starting_from
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.repeated]
 
@@ -32,8 +32,8 @@ def point_north_to_spare() -> None:
 
 async def expect_settled(operator: Operator) -> None:
     await operator.wait(60)
-    await succeed(operator, f"bevel-tui plan --preset {PRESET} --exit-code")
-    await succeed(operator, "bevel-tui status trade")
+    await assert_succeeds(operator, f"bevel-tui plan --preset {PRESET} --exit-code")
+    await assert_succeeds(operator, "bevel-tui status trade")
 
 
 async def replace_north_after_pending_work(operator: Operator) -> None:
@@ -42,15 +42,15 @@ async def replace_north_after_pending_work(operator: Operator) -> None:
     grown = edit_preset(operator.preset, f"organization.{small.nodes}.{small.grows}", 2) or {}
     grown["organizations"][1][small.nodes][small.grows] = 2
     operator.write_preset(grown, "more nodes in west and north")
-    await succeed(operator, DEPLOY)
+    await assert_succeeds(operator, DEPLOY)
 
     point_north_to_spare()
     replaced = copy.deepcopy(grown)
     replaced["clusters"][2] = {"name": "south", "context": "north", "domain": f"{SPARE}.example.test"}
     replaced["organizations"][2] |= {"name": "delta", "cluster": "south"}
     operator.write_preset(replaced, "delta in south replaces gamma")
-    assert "survives the loss of any one cluster" in await succeed(operator, FORGET)
-    await succeed(operator, FORGET)
+    assert "survives the loss of any one cluster" in await assert_succeeds(operator, FORGET)
+    await assert_succeeds(operator, FORGET)
     await expect_settled(operator)
 
 
@@ -61,7 +61,7 @@ async def forget_north_while_all_nodes_restart(operator: Operator) -> None:
     operator.write_preset(document, "without north, and with a label")
     refused = await operator.run(FORGET)
     assert (refused.code, "--allow-destructive ledger-pause" in refused.output) == (2, True), refused
-    await succeed(operator, f"{FORGET} --allow-destructive ledger-pause")
+    await assert_succeeds(operator, f"{FORGET} --allow-destructive ledger-pause")
     await expect_settled(operator)
 
 
@@ -79,30 +79,32 @@ async def resume_interrupted_forgetting(operator: Operator) -> None:
     assert (await operator.run(FORGET)).code
     listeners.remove(kill)
     await operator.wait(120)
-    await succeed(operator, FORGET)
+    await assert_succeeds(operator, FORGET)
     await expect_settled(operator)
 
 
 async def hand_over_and_take_back(operator: Operator) -> None:
     present = "--as alpha --as beta"
-    await succeed(operator, f"{DEPLOY} {present}")
-    assert "managed: false" not in await succeed(operator, "bevel-tui presets show trade")
+    await assert_succeeds(operator, f"{DEPLOY} {present}")
+    assert "managed: false" not in await assert_succeeds(operator, "bevel-tui presets show trade")
 
     for sender, receiver in (("--as gamma", present), (present, "--as gamma")):
         flags = receiver.replace("--as", "--for")
-        await succeed(operator, f"bevel-tui handoff export --preset {PRESET} {sender} {flags} --file bundle.yaml")
+        await assert_succeeds(
+            operator, f"bevel-tui handoff export --preset {PRESET} {sender} {flags} --file bundle.yaml"
+        )
         imported = await operator.confirm(f"bevel-tui handoff import bundle.yaml --preset {PRESET} {receiver}")
         assert imported.code == 0, imported
         Path("bundle.yaml").unlink()
-    assert "and no longer of gamma" in await succeed(operator, f"{DEPLOY} {present} --set-owner")
-    await succeed(operator, f"{DEPLOY} --as gamma --set-owner")
-    assert "--set-owner --as alpha --as beta --as gamma" in await succeed(operator, DEPLOY)
-    await succeed(operator, f"bevel-tui deploy trade --yes --set-owner {present} --as gamma")
-    assert "--set-owner" not in await succeed(operator, DEPLOY)
+    assert "and no longer of gamma" in await assert_succeeds(operator, f"{DEPLOY} {present} --set-owner")
+    await assert_succeeds(operator, f"{DEPLOY} --as gamma --set-owner")
+    assert "--set-owner --as alpha --as beta --as gamma" in await assert_succeeds(operator, DEPLOY)
+    await assert_succeeds(operator, f"bevel-tui deploy trade --yes --set-owner {present} --as gamma")
+    assert "--set-owner" not in await assert_succeeds(operator, DEPLOY)
 
 
 def starting_on(platform: str):
-    return starting_from(deploy_first_preset, platform, 3, has_spare=True)
+    return scenario_starting_from(deploy_first_preset, platform, 3, has_spare=True)
 
 
 test_besu_replaces_a_cluster_after_pending_work = starting_on("besu")(replace_north_after_pending_work)

@@ -6,7 +6,7 @@ import pytest
 
 from bevel_tui.sandbox.apiserver.volume_files import VolumeFiles
 from tests.sequences.audit import Consent
-from tests.sequences.markers import Markers
+from tests.sequences.markers import DataMarkers
 
 
 def make_cluster(nodes: list[str]):
@@ -38,7 +38,7 @@ def make_cluster(nodes: list[str]):
 def test_starting_from_an_older_copy_is_a_loss_unless_other_nodes_can_supply_the_data(nodes, is_loss):
     old, _ = make_cluster(nodes)
     new, _ = make_cluster(nodes)
-    markers = Markers({"old": old, "new": new}, "trade")
+    markers = DataMarkers({"old": old, "new": new}, "trade")
     for copied in (nodes, nodes[1:]):
         markers.write({"new"})
         for node in copied:
@@ -58,7 +58,7 @@ def test_starting_from_an_older_copy_is_a_loss_unless_other_nodes_can_supply_the
 )
 def test_deleting_the_last_copy_needs_consent(command, is_loss):
     cluster, claims = make_cluster(["validator-1"])
-    markers = Markers({"east": cluster}, "trade")
+    markers = DataMarkers({"east": cluster}, "trade")
     markers.write(())
     claims.clear()
     assert len(markers.take_losses(Consent.of(f"bevel-tui {command}"), ())) == is_loss

@@ -3,17 +3,17 @@
 import pytest
 
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.player import play_story
+from tests.sequences.player import run_scenario
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
 
 @pytest.mark.parametrize("platform", ["besu", "fabric"])
 def test_names_from_the_gateways_address_need_one_yes(platform):
-    async def story(operator: Operator) -> None:
+    async def scenario(operator: Operator) -> None:
         clusters = [{**cluster, "domain": "auto"} for cluster in operator.preset["clusters"]]
         operator.write_preset({**operator.preset, "clusters": clusters}, "the gateways' addresses give the names")
         result = await operator.confirm(f"bevel-tui deploy --preset {PRESET}")
         assert (result.code, result.output.count("[y/N]")) == (0, 1), result
 
-    play_story(platform, 2, story)
+    run_scenario(platform, 2, scenario)

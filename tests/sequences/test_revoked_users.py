@@ -19,7 +19,7 @@ from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.ledgers.fabric.outside_changes import update_channel
 from tests.sandbox.manifests import operator_kind
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.story_steps import refuse, succeed, told
+from tests.sequences.story_steps import assert_refused, assert_succeeds, operator_scenario
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -60,44 +60,44 @@ def list_refusing(operator: Operator, pem: bytes) -> set[str]:
     }
 
 
-@told("fabric", 1)
+@operator_scenario("fabric", 1)
 async def test_revocations_outlast_an_older_backup_and_reach_new_channels(operator: Operator) -> None:
     write_users(operator, ALICE, BOB, CAROL)
-    await succeed(operator)
+    await assert_succeeds(operator)
     first = [read_secret(operator, f"{name}-msp") for name in ("alice", "bob", "carol")]
     password = read_secret(operator, "fabric-passwords", "user.bob").decode()
     await operator.back_up()
     restore = f"bevel-tui restore {operator.backups['beta'][0]} --key key.txt --yes"
 
     write_users(operator, {"name": "alice"}, CAROL)
-    await refuse(operator, "--allow-destructive user/beta/bob")
-    await succeed(operator, f"{DEPLOY} --allow-destructive user/beta/bob --allow-destructive user/beta/alice")
+    await assert_refused(operator, "--allow-destructive user/beta/bob")
+    await assert_succeeds(operator, f"{DEPLOY} --allow-destructive user/beta/bob --allow-destructive user/beta/alice")
     assert [list_refusing(operator, pem) for pem in first] == [{"one"}, {"one"}, set()]
     assert b"approver" not in x509.load_pem_x509_certificate(read_secret(operator, "alice-msp")).tbs_certificate_bytes
     assert not find_database(operator.world, read_secret(operator, CA_SECRET, "tls.crt")).accepts(
         "bob@beta-net", password
     )
-    assert "bob" not in await succeed(operator, "bevel-tui renew --within 400d --dry-run")
-    assert "bob" not in await succeed(operator, "bevel-tui certificates")
+    assert "bob" not in await assert_succeeds(operator, "bevel-tui renew --within 400d --dry-run")
+    assert "bob" not in await assert_succeeds(operator, "bevel-tui certificates")
 
     leaked_key = read_secret(operator, "carol-msp", "keystore")
     assert (await operator.run("bevel-tui renew --new-key bob --yes")).code == 2
-    await succeed(operator, "bevel-tui renew --new-key carol --yes")
-    await succeed(operator, restore)
-    await succeed(operator, DIFF)
+    await assert_succeeds(operator, "bevel-tui renew --new-key carol --yes")
+    await assert_succeeds(operator, restore)
+    await assert_succeeds(operator, DIFF)
 
-    await succeed(operator, "kubectl --context east delete namespace beta-net")
-    await succeed(operator, restore)
+    await assert_succeeds(operator, "kubectl --context east delete namespace beta-net")
+    await assert_succeeds(operator, restore)
     write_users(operator, {"name": "alice"}, CAROL, channels=("one", "two"))
-    await succeed(operator)
+    await assert_succeeds(operator)
     assert [list_refusing(operator, pem) for pem in first] == [{"one", "two"}] * 3
     assert read_secret(operator, "carol-msp", "keystore") != leaked_key
     assert not list_refusing(operator, read_secret(operator, "carol-msp"))
-    assert "  ! " not in await succeed(operator, DIFF)
+    assert "  ! " not in await assert_succeeds(operator, DIFF)
 
 
 @pytest.mark.repeated
-@told("fabric", 1)
+@operator_scenario("fabric", 1)
 async def test_forgotten_users_and_strangers_are_revoked_by_name(operator: Operator) -> None:
     async with await KubeClient.connect("east") as client:
         for kind in ("ServiceMonitor", "PrometheusRule"):
@@ -105,10 +105,10 @@ async def test_forgotten_users_and_strangers_are_revoked_by_name(operator: Opera
     operator.preset["monitoring"] = {}
     operator.world.certificate_age = 300
     write_users(operator, BOB)
-    await succeed(operator)
+    await assert_succeeds(operator)
     first_end = await read_alerted_end()
     before_renewal = read_secret(operator, "bob-msp")
-    await succeed(operator, "bevel-tui renew --as beta --yes")
+    await assert_succeeds(operator, "bevel-tui renew --as beta --yes")
     assert round((await read_alerted_end() - first_end) / 86400) == 300
     ca = [read_secret(operator, CA_SECRET, key) for key in ("tls.crt", "tls.key")]
     database = find_database(operator.world, ca[0])
@@ -120,9 +120,9 @@ async def test_forgotten_users_and_strangers_are_revoked_by_name(operator: Opera
     database.issued += [strangers, registered]
     database.passwords["eve"] = "secret"
     values = f"--from-literal=keystore=key '--from-literal=signcerts={forgotten.decode()}'"
-    await succeed(operator, f"kubectl --context east -n beta-net create secret generic dave-msp {values}")
+    await assert_succeeds(operator, f"kubectl --context east -n beta-net create secret generic dave-msp {values}")
     for command in (DIFF, DEPLOY, "bevel-tui renew --dry-run"):
-        assert "user/beta/dave" in await succeed(operator, command)
+        assert "user/beta/dave" in await assert_succeeds(operator, command)
     assert not list_refusing(operator, forgotten)
     for mistake in (
         "identity/beta/peer0.beta-net",
@@ -135,30 +135,30 @@ async def test_forgotten_users_and_strangers_are_revoked_by_name(operator: Opera
     write_users(operator)
     serial = x509.load_pem_x509_certificate(strangers).serial_number
     consents = ("user/beta/dave", "user/beta/bob", "identity/beta/eve", f"certificate/beta/{serial:x}")
-    await succeed(operator, " --allow-destructive ".join((DEPLOY, *consents)))
+    await assert_succeeds(operator, " --allow-destructive ".join((DEPLOY, *consents)))
     assert all(list_refusing(operator, pem) for pem in (forgotten, strangers, registered, before_renewal))
-    assert "did not request" not in await succeed(operator, f"bevel-tui close {PRESET} --yes -o jsonl")
+    assert "did not request" not in await assert_succeeds(operator, f"bevel-tui close {PRESET} --yes -o jsonl")
 
     write_users(operator, BOB)
-    await succeed(operator)
+    await assert_succeeds(operator)
     assert (await api.invoke_contract(operator.network, ContractCall(organization="beta", user="bob"))).block
 
 
-@told("fabric", 1)
+@operator_scenario("fabric", 1)
 async def test_a_deviating_user_is_not_revoked_without_consent(operator: Operator) -> None:
     write_users(operator, BOB)
-    await succeed(operator)
+    await assert_succeeds(operator)
     ca = [read_secret(operator, CA_SECRET, key) for key in ("tls.crt", "tls.key")]
     without_attributes = issue_certificate(make_subject("", "alice@beta-net", "client"), [], *ca)[0]
     values = f"--from-literal=keystore=key '--from-literal=signcerts={without_attributes.decode()}'"
-    await succeed(operator, f"kubectl --context east -n beta-net create secret generic alice-msp {values}")
+    await assert_succeeds(operator, f"kubectl --context east -n beta-net create secret generic alice-msp {values}")
     write_users(operator, BOB, ALICE)
     await operator.deploy()
     assert not list_refusing(operator, without_attributes)
 
 
 @pytest.mark.repeated
-@told("fabric", 1)
+@operator_scenario("fabric", 1)
 async def test_revocations_outlast_the_manual_removal_of_their_organization(operator: Operator) -> None:
     def write_members(*users) -> None:
         write_users(operator, *users)
@@ -167,12 +167,12 @@ async def test_revocations_outlast_the_manual_removal_of_their_organization(oper
         operator.write_preset(preset, "a second member")
 
     write_members(BOB)
-    await succeed(operator)
+    await assert_succeeds(operator)
     revoked = read_secret(operator, "bob-msp")
     write_members()
-    await succeed(operator, f"{DEPLOY} --allow-destructive user/beta/bob")
+    await assert_succeeds(operator, f"{DEPLOY} --allow-destructive user/beta/bob")
     channel = operator.world.ledger(Ledgers).channels["one"]
     update_channel(operator.world, channel, "Application/members", lambda one: one.members.pop("Org1MSP"))
     del channel.revocations["Org1MSP"]
-    await succeed(operator)
+    await assert_succeeds(operator)
     assert list_refusing(operator, revoked) == {"one"}

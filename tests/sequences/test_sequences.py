@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.sequences.player import RECOVER, add_founding, check_sequence, steps_of
+from tests.sequences.player import RECOVER, add_initial_steps, check_sequence, generate_steps
 
 pytestmark = pytest.mark.sandbox
 
@@ -54,12 +54,12 @@ def list_cases() -> list:
     """The sequences, sorted so that those with the same first steps share them."""
     sequences = [(platform, clusters, (*steps.split(","), RECOVER), steps) for platform, clusters, steps in SEQUENCES]
     for platform, seeds in SEEDS.items():
-        sequences += [(platform, 1, steps_of(platform, seed, 3), f"seed-{seed}") for seed in seeds]
+        sequences += [(platform, 1, generate_steps(platform, seed, 3), f"seed-{seed}") for seed in seeds]
     cases = []
     for platform, clusters, steps, name in sequences:
         marks = () if platform in SEEDS and clusters == 1 else pytest.mark.repeated
         cases.append(
-            pytest.param(platform, clusters, add_founding(steps), id=f"{platform}-{clusters}:{name}", marks=marks)
+            pytest.param(platform, clusters, add_initial_steps(steps), id=f"{platform}-{clusters}:{name}", marks=marks)
         )
     return sorted(cases, key=lambda case: case.values)
 

@@ -11,7 +11,7 @@ import yaml
 
 from tests.sequences import networks
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.story_steps import list_names, read_data, succeed, told
+from tests.sequences.story_steps import assert_succeeds, list_names, operator_scenario, read_data
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -21,68 +21,68 @@ def read_ports(operator: Operator, namespace: str) -> set[int]:
 
 
 def write_small_preset(operator: Operator, **changes) -> str:
-    published = networks.preset("besu", 2)
+    published = networks.make_preset("besu", 2)
     first_parts = {part: published[part][:1] for part in ("clusters", "organizations")}
     operator.write_preset({**published, **first_parts, **changes}, "one organization behind a gateway")
     return operator.preset["name"]
 
 
-@told("besu", 1)
+@operator_scenario("besu", 1)
 async def test_stopped_network_is_resumed_and_purged_without_a_file(operator: Operator) -> None:
     name = write_small_preset(operator)
-    await succeed(operator, f"bevel-tui deploy {PRESET} --yes")
+    await assert_succeeds(operator, f"bevel-tui deploy {PRESET} --yes")
     upgraded = copy.deepcopy(operator.preset)
     upgraded["platform"]["version"] = "24.1.0"
     operator.write_preset(upgraded, "a newer version")
-    assert "differs" in await succeed(operator, f"bevel-tui connect {PRESET} -o text")
-    assert "differs" not in await succeed(operator, "bevel-tui connect -o text")
-    await succeed(operator)
-    assert "differs" not in await succeed(operator, f"bevel-tui connect {PRESET} -o text")
+    assert "differs" in await assert_succeeds(operator, f"bevel-tui connect {PRESET} -o text")
+    assert "differs" not in await assert_succeeds(operator, "bevel-tui connect -o text")
+    await assert_succeeds(operator)
+    assert "differs" not in await assert_succeeds(operator, f"bevel-tui connect {PRESET} -o text")
     data, ports = read_data(operator, "east", "alpha-bes"), read_ports(operator, "alpha-bes")
     Path(PRESET).unlink()
 
     assert (await operator.run("bevel-tui destroy --yes")).code == 2
     mistyped = await operator.run(f"bevel-tui destroy {name}x --yes")
     assert (mistyped.code, f"deployed network {name}?" in mistyped.output) == (2, True)
-    await succeed(operator, f"bevel-tui destroy {name} --yes")
-    assert yaml.safe_load(await succeed(operator, "bevel-tui presets show"))["platform"]["version"] == "24.1.0"
+    await assert_succeeds(operator, f"bevel-tui destroy {name} --yes")
+    assert yaml.safe_load(await assert_succeeds(operator, "bevel-tui presets show"))["platform"]["version"] == "24.1.0"
 
     other = {**upgraded, "name": "other", "organizations": [{**upgraded["organizations"][0], "name": "delta"}]}
     other["clusters"] = [{**upgraded["clusters"][0], "domain": "other.example.test"}]
     operator.write_preset(other, "another network")
-    await succeed(operator)
+    await assert_succeeds(operator)
     assert ports and ports.isdisjoint(read_ports(operator, "delta-bes"))
     assert (await operator.run("bevel-tui deploy --yes")).code == 2
 
-    await succeed(operator, f"bevel-tui deploy {name} --yes")
+    await assert_succeeds(operator, f"bevel-tui deploy {name} --yes")
     assert (read_data(operator, "east", "alpha-bes"), read_ports(operator, "alpha-bes")) == (data, ports)
     assert all("besu:24.1.0" in json.dumps(node) for node in operator.objects("east", "StatefulSet", "alpha-bes"))
-    await succeed(operator, f"bevel-tui destroy {name} --yes")
-    await succeed(operator, f"bevel-tui destroy {name} --yes --purge-data")
+    await assert_succeeds(operator, f"bevel-tui destroy {name} --yes")
+    await assert_succeeds(operator, f"bevel-tui destroy {name} --yes --purge-data")
     assert "alpha-bes" not in list_names(operator, "east", "Namespace")
 
 
 @pytest.mark.repeated
-@told("besu", 1)
+@operator_scenario("besu", 1)
 async def test_replaced_token_does_not_return_with_a_restore(operator: Operator) -> None:
     def read_token() -> dict[str, str]:
         secrets = operator.objects("east", "Secret", "alpha-bes")
         return next(secret["data"] for secret in secrets if secret["metadata"]["name"] == "bevel-rpc-token")
 
     write_small_preset(operator, exposure={"rpc": "token"})
-    await succeed(operator)
+    await assert_succeeds(operator)
     await operator.back_up()
     restore = f"bevel-tui restore {operator.backups['alpha'][0]} --key key.txt --yes"
     delete = "kubectl --context east -n alpha-bes delete secret"
     first_token = read_token()
-    await succeed(operator, f"{delete} bevel-rpc-token")
-    await succeed(operator, restore)
+    await assert_succeeds(operator, f"{delete} bevel-rpc-token")
+    await assert_succeeds(operator, restore)
     assert read_token() == first_token
 
-    await succeed(operator, f"{delete} bevel-rpc-token")
-    await succeed(operator)
-    await succeed(operator, restore)
-    await succeed(operator, f"{delete} bevel-rpc-token besu-node-validator-1-keys")
-    await succeed(operator, restore)
+    await assert_succeeds(operator, f"{delete} bevel-rpc-token")
+    await assert_succeeds(operator)
+    await assert_succeeds(operator, restore)
+    await assert_succeeds(operator, f"{delete} bevel-rpc-token besu-node-validator-1-keys")
+    await assert_succeeds(operator, restore)
     secrets = list_names(operator, "east", "Secret", "alpha-bes")
     assert "besu-node-validator-1-keys" in secrets and "bevel-rpc-token" not in secrets

@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from tests.virtual import play
+from tests.virtual import run_in_virtual_time
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
 
@@ -21,7 +21,7 @@ async def measure_child(*command: str) -> float:
 
 
 def test_clock_stops_until_the_loop_notices_that_a_child_has_exited():
-    assert play(measure_child("sh", "-c", "sleep 0.5 &")) < 5
+    assert run_in_virtual_time(measure_child("sh", "-c", "sleep 0.5 &")) < 5
 
 
 def test_clock_stops_for_a_child_that_exits_before_its_pipe_is_connected():
@@ -29,7 +29,7 @@ def test_clock_stops_for_a_child_that_exits_before_its_pipe_is_connected():
         asyncio.get_running_loop().call_soon(time.sleep, 0.2)
         return await measure_child("sh", "-c", "sleep 1 &")
 
-    assert play(measure_on_busy_machine()) < 5
+    assert run_in_virtual_time(measure_on_busy_machine()) < 5
 
 
 def test_waiting_for_a_core_does_not_advance_the_clock(monkeypatch):
@@ -40,4 +40,4 @@ def test_waiting_for_a_core_does_not_advance_the_clock(monkeypatch):
         return select(self, timeout)
 
     monkeypatch.setattr(selectors.DefaultSelector, "select", select_on_busy_machine)
-    assert play(measure_child("sleep", "0.5")) < 5
+    assert run_in_virtual_time(measure_child("sleep", "0.5")) < 5

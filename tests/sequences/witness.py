@@ -16,8 +16,8 @@ from bevel_tui.sandbox.workloads.shared_state import World
 from tests.sequences import cluster_changes, facts
 from tests.sequences.audit import Consent
 from tests.sequences.cluster_changes import Change, Place, is_announced, is_serving, names_object
-from tests.sequences.forks import Forks
-from tests.sequences.markers import Markers
+from tests.sequences.forks import ForkDetector
+from tests.sequences.markers import DataMarkers
 
 #: where `export` writes
 EXPORTED = Path("exported")
@@ -47,13 +47,13 @@ _LOSES_RULES = re.compile(r"lost: platform\.(evm_version|block_period|gas_limit)
 Finding = tuple[str, str]
 
 
-class Witness:
+class CommandChecker:
     """Call `begin` before a command and `end` after it. `findings` grows. `read_shown` gives what the user has seen so far."""
 
     def __init__(self, world: World, servers: dict[str, Any], read_shown: Callable[[], str]) -> None:
         self.findings: list[Finding] = []
-        self.markers = Markers(servers, "trade")
-        self._forks = Forks(world)
+        self.markers = DataMarkers(servers, "trade")
+        self._forks = ForkDetector(world)
         self._world = world
         self._read_shown = read_shown
         self._consent: Consent | None = None
@@ -88,7 +88,7 @@ class Witness:
         self._down: set[str] = set()
         self._most_down = 0
 
-    def look_away(self) -> None:
+    def skip_current_command(self) -> None:
         """Skip the checks of the current command, because another actor makes changes during it."""
         self._consent = None
 
@@ -112,7 +112,7 @@ class Witness:
             losses = self.markers.take_losses(consent, self._outsiders)
             self._report(consent, code, (("the newest data is not lost without consent", loss) for loss in losses))
             self._report(consent, code, ((NO_FORK, fork) for fork in self._forks.take_forks(self._outsiders)))
-        self.look_away()
+        self.skip_current_command()
 
     def _report(self, consent: Consent, code: int, findings: Iterator[Finding]) -> None:
         self.findings += [(rule, f"{fact}, after `{consent.command}` (exit {code})") for rule, fact in findings]

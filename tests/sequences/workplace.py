@@ -13,8 +13,8 @@ from typing import NamedTuple, cast
 from unittest import mock
 
 from bevel_tui.clusters.helm import cli_driver
-from tests.sequences.judge import Judge
-from tests.sequences.operator import Operator, at_work
+from tests.sequences.judge import InvariantChecker
+from tests.sequences.operator import Operator, start_operator
 from tests.tools.binaries import helm
 from tests.virtual import VirtualLoop, virtual_time
 
@@ -31,12 +31,12 @@ class Setup(NamedTuple):
 
 
 @dataclass
-class Workplace:
+class OperatorEnvironment:
     """`runner` runs the operator's coroutines. Only sequences of operations have a `judge`."""
 
     runner: asyncio.Runner
     operator: Operator
-    judge: Judge | None = None
+    judge: InvariantChecker | None = None
 
     @property
     def loop(self) -> VirtualLoop:
@@ -44,19 +44,19 @@ class Workplace:
 
 
 def make_scratch_folder() -> tempfile.TemporaryDirectory[str]:
-    """Return a temporary folder for `open_workplace`."""
+    """Return a temporary folder for `open_environment`."""
     return tempfile.TemporaryDirectory(dir=_MEMORY if os.access(_MEMORY, os.W_OK) else None, ignore_cleanup_errors=True)
 
 
 @contextlib.contextmanager
-def open_workplace(setup: Setup, scratch_folder: str) -> Iterator[Workplace]:
+def open_environment(setup: Setup, scratch_folder: str) -> Iterator[OperatorEnvironment]:
     """Start the clusters. During the block, all files are written below `scratch_folder`."""
     with _enter_new_home(scratch_folder), _start_helm_cheaply(), virtual_time() as runner:
         loop = cast("VirtualLoop", runner.get_loop())
-        work = at_work(setup.platform, setup.clusters, loop, has_spare=setup.has_spare)
+        work = start_operator(setup.platform, setup.clusters, loop, has_spare=setup.has_spare)
         operator = runner.run(work.__aenter__())
         try:
-            yield Workplace(runner, operator)
+            yield OperatorEnvironment(runner, operator)
         finally:
             runner.run(work.__aexit__(None, None, None))
 

@@ -42,7 +42,7 @@ def find(program: Program) -> Path | None:
     return Path(on_path) if on_path else None
 
 
-def free_ports(count: int) -> list[int]:
+def find_free_ports(count: int) -> list[int]:
     """Ports that were free a moment ago."""
     with contextlib.ExitStack() as stack:
         sockets = [stack.enter_context(socket.socket()) for _ in range(count)]
@@ -52,7 +52,7 @@ def free_ports(count: int) -> list[int]:
 
 
 @contextlib.asynccontextmanager
-async def running(command: Sequence[str | Path], *ports: int, cwd: Path | None = None) -> AsyncIterator[None]:
+async def run_server(command: Sequence[str | Path], *ports: int, cwd: Path | None = None) -> AsyncIterator[None]:
     """A process that has come to listen on `ports`; ended at the end. Raises AssertionError with its words if it ends."""
     process = await asyncio.create_subprocess_exec(
         *map(str, command), cwd=cwd, stdin=asyncio.subprocess.DEVNULL, stdout=asyncio.subprocess.PIPE,

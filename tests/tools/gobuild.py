@@ -13,7 +13,7 @@ import sys
 from pathlib import Path
 
 
-def cached(folder: str, program: str) -> Path:
+def locate_in_cache(folder: str, program: str) -> Path:
     """Where a program belongs, in a folder that names all that it is built from."""
     cache = os.environ.get("BEVEL_TUI_TEST_CACHE") or os.environ.get("XDG_CACHE_HOME") or str(Path.home() / ".cache")
     return Path(cache) / "bevel-tui-tests" / folder / program
@@ -38,7 +38,7 @@ def build(source: Path, target: Path) -> None:
     part.replace(target)
 
 
-def needs_go(skipped: str) -> None:
+def require_go(skipped: str) -> None:
     """End with a sentence where Go is not installed; `skipped` are the tests that stay so."""
     if shutil.which("go") is None:
         sys.exit(f"Go is not installed: {skipped} stay skipped")

@@ -8,10 +8,10 @@ from typing import Any
 import pytest
 from textual.pilot import Pilot
 
-from tests.ui.snapshot import compare
+from tests.ui.snapshot import assert_matches_snapshot
 
 
 @pytest.fixture
 def snapshot() -> Callable[[Pilot[Any], str], None]:
     """Compare what is shown to a recorded file."""
-    return compare
+    return assert_matches_snapshot

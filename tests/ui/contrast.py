@@ -56,7 +56,7 @@ def hard_to_read(app: App[Any], least: float) -> list[str]:
     return found
 
 
-async def legible(pilot: Pilot[Any]) -> None:
+async def assert_legible(pilot: Pilot[Any]) -> None:
     """Raises AssertionError for text that is hard to read in any of our themes."""
     app, was = pilot.app, pilot.app.theme
     for theme, least in LEAST.items():

@@ -18,9 +18,9 @@ from bevel_tui.ui.deployment.reachability_screen import ReachScreen
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.deployment.session import Deployment
 from bevel_tui.views.state import RunView
-from tests.stories import T0, Story
-from tests.ui.runs import Played, recording, until
-from tests.ui.snapshot import picture, running, settle
+from tests.stories import T0, SampleRuns
+from tests.ui.runs import ReplayedSession, load_recording, take_events_until
+from tests.ui.snapshot import read_screen, run_app, settle
 
 ORG = "supplychain-bes"
 
@@ -29,19 +29,19 @@ class Home(BaseScreen):
     heading = "Home"
 
 
-def story(name: str) -> list[ev.AnyEvent]:
-    return getattr(Story(), name)
+def load_sample_run(name: str) -> list[ev.AnyEvent]:
+    return getattr(SampleRuns(), name)
 
 
 def held() -> list[ev.AnyEvent]:
-    events = story("failed")[:-1]
+    events = load_sample_run("failed")[:-1]
     return [*events, ev.RunHeld(time=T0 + 47, steps=(f"east/{ORG}/validator-1",))]
 
 
 def rolling_back() -> list[ev.AnyEvent]:
     step = ev.PlannedStep(id="remove/east/gateway", kind="release", cluster="east", release="edge-stack", estimate=5)
     return [
-        *story("healthy_start"),
+        *load_sample_run("healthy_start"),
         ev.Interrupted(time=T0 + 20),
         ev.RollbackStarted(time=T0 + 21, steps=(step,)),
         ev.StepStarted(time=T0 + 21, step="remove/east/gateway", kind="release", cluster="east"),
@@ -49,7 +49,7 @@ def rolling_back() -> list[ev.AnyEvent]:
 
 
 def cancelled() -> list[ev.AnyEvent]:
-    events = [*story("healthy_start"), ev.Interrupted(time=T0 + 20)]
+    events = [*load_sample_run("healthy_start"), ev.Interrupted(time=T0 + 20)]
     view = RunView.of(events)
     for step in view.steps.values():
         if not step.ended:
@@ -68,14 +68,14 @@ def cancelled() -> list[ev.AnyEvent]:
 
 def several() -> list[ev.AnyEvent]:
     """A problem, and records to create: neither may hide the other."""
-    asked = next(event for event in story("healthy_start") if isinstance(event, ev.DnsWaiting))
+    asked = next(event for event in load_sample_run("healthy_start") if isinstance(event, ev.DnsWaiting))
     there = {"time": T0 + 45, "step": "west/dns", "cluster": "west"}
     started = ev.StepStarted(kind="dns", **there)
-    return [*story("failing"), started, asked.model_copy(update={**there, "domain": "west.example.test"})]
+    return [*load_sample_run("failing"), started, asked.model_copy(update={**there, "domain": "west.example.test"})]
 
 
 def paused() -> list[ev.AnyEvent]:
-    return [*until(recording("besu-haproxy"), "release-applied", 6), ev.RunPaused()]
+    return [*take_events_until(load_recording("besu-haproxy"), "release-applied", 6), ev.RunPaused()]
 
 
 BLOCKED = CheckResult(
@@ -92,12 +92,12 @@ BLOCKED = CheckResult(
 
 
 def retrying() -> list[ev.AnyEvent]:
-    events = until(recording("besu-haproxy"), "check-done", 120)
+    events = take_events_until(load_recording("besu-haproxy"), "check-done", 120)
     return [*events, ev.CheckRetried(time=events[-1].time, result=BLOCKED, seconds_left=40)]
 
 
 def blocked(result: CheckResult = BLOCKED) -> list[ev.AnyEvent]:
-    *events, end = recording("besu-haproxy")
+    *events, end = load_recording("besu-haproxy")
     failure = ev.StepFinished(time=end.time, step="west/matrix", kind="check", cluster="west", outcome="failed")
     return [
         *events,
@@ -108,7 +108,7 @@ def blocked(result: CheckResult = BLOCKED) -> list[ev.AnyEvent]:
 
 
 def building() -> list[ev.AnyEvent]:
-    events = until(recording("besu-haproxy"), "run-started")
+    events = take_events_until(load_recording("besu-haproxy"), "run-started")
     there = {"time": events[-1].time, "step": "east/image of chaincode cars", "cluster": "east"}
     return [
         *events,
@@ -118,30 +118,30 @@ def building() -> list[ev.AnyEvent]:
 
 
 def deployed() -> list[ev.AnyEvent]:
-    *events, end = recording("besu-haproxy")
+    *events, end = load_recording("besu-haproxy")
     return [*events, end.model_copy(update={"open_items": list_open_items(api.load("besu-haproxy"), ())})]
 
 
 #: what happened until now, by the name of its snapshot
 STATES: dict[str, Callable[[], list[ev.AnyEvent]]] = {
     "connecting": lambda: [ev.Notice(time=T0, text="Using placeholder charts.")],
-    "running": lambda: until(recording("besu-haproxy"), "release-applied", 8),
+    "running": lambda: take_events_until(load_recording("besu-haproxy"), "release-applied", 8),
     "paused": paused,
-    "dns": lambda: story("healthy_start"),
-    "problem": lambda: story("failing"),
+    "dns": lambda: load_sample_run("healthy_start"),
+    "problem": lambda: load_sample_run("failing"),
     "several": several,
     "held": held,
     "building": building,
     "retrying": retrying,
     "blocked": blocked,
-    "failed": lambda: story("failed"),
+    "failed": lambda: load_sample_run("failed"),
     "rollback": rolling_back,
     "cancelled": cancelled,
     "done": deployed,
 }
 
 
-class Shown:
+class DeployScreenDriver:
     """An app with the deploy screen over a session."""
 
     def __init__(self, events: list[ev.AnyEvent], size: tuple[int, int]) -> None:
@@ -150,10 +150,10 @@ class Shown:
         now = max(event.time for event in events)
         self.app = BevelApp(Home(), clock=lambda: now)
 
-    async def __aenter__(self) -> Shown:
-        self._running = running(self.app, self.size)
+    async def __aenter__(self) -> DeployScreenDriver:
+        self._running = run_app(self.app, self.size)
         self.pilot: Pilot[Any] = await self._running.__aenter__()
-        self.session = Played(self.events)
+        self.session = ReplayedSession(self.events)
         # a run reads the port from its simulated clusters
         self.session.loopbacks = {"http://member-supplychain-1rpc.east.example.test": "127.0.0.1:41873"}
         self.app.sessions.append(self.session)
@@ -168,7 +168,7 @@ class Shown:
         await self.redraw()
         return self
 
-    async def _manage(self, _app: BevelApp, _session: Played, verb: str) -> None:
+    async def _manage(self, _app: BevelApp, _session: ReplayedSession, verb: str) -> None:
         self.managed.append(verb)
 
     async def __aexit__(self, *error: Any) -> None:
@@ -193,12 +193,12 @@ class Shown:
 
     @property
     def text(self) -> str:
-        return picture(self.app)
+        return read_screen(self.app)
 
 
 def unreachable() -> list[ev.AnyEvent]:
     """A firewall in front of west drops the packets of east's pods."""
-    *events, end = recording("besu-haproxy")
+    *events, end = load_recording("besu-haproxy")
     hosts = [f"member-carrier-1{suffix}.west.example.test" for suffix in ("", "rpc", "ws")]
     path = CheckResult(
         id="cluster-path",
@@ -217,7 +217,7 @@ def unreachable() -> list[ev.AnyEvent]:
 
 
 REACHED: dict[str, Callable[[], list[ev.AnyEvent]]] = {
-    "done": lambda: list(recording("besu-haproxy")),
+    "done": lambda: list(load_recording("besu-haproxy")),
     "unreachable": unreachable,
-    "live": lambda: until(recording("besu-haproxy"), "check-done", 45),
+    "live": lambda: take_events_until(load_recording("besu-haproxy"), "check-done", 45),
 }

@@ -14,14 +14,14 @@ from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.deployment.run_tree import RunTree
 from bevel_tui.ui.deployment.session import Deployment, Session
 from bevel_tui.views.state import RunView
-from tests.ui.snapshot import picture, settle
+from tests.ui.snapshot import read_screen, settle
 
 PRESETS = Path(__file__).parents[1] / "faults"
 #: seconds that anything may take on a machine that is busy with other things
 TIMEOUT_SECONDS = 120.0
 
 
-class Person:
+class DeployScreenUser:
     """Presses keys on the deploy screen, and reads its text."""
 
     def __init__(self, app: BevelApp, pilot: Any) -> None:
@@ -35,16 +35,16 @@ class Person:
         await settle(self.pilot)
         return self.app.sessions[-1]
 
-    async def sees(self, *words: str) -> None:
+    async def wait_for_text(self, *words: str) -> None:
         """Wait until the screen shows all of the texts."""
 
         def shown() -> bool:
-            text = " ".join(picture(self.app).split())
+            text = " ".join(read_screen(self.app).split())
             return all(word in text for word in words)
 
         await self.until(shown, words)
 
-    async def knows(self, session: Session, fact: Callable[[RunView], Any]) -> None:
+    async def wait_for_state(self, session: Session, fact: Callable[[RunView], Any]) -> None:
         """Wait until the run's state meets a condition."""
         await self.until(lambda: fact(session.view), fact)
 
@@ -56,13 +56,13 @@ class Person:
                     await asyncio.sleep(pause)
                     pause = min(2 * pause, 0.5)  # each attempt draws the whole screen
         except TimeoutError:
-            raise AssertionError(f"{what} did not come:\n{picture(self.app)}") from None
+            raise AssertionError(f"{what} did not come:\n{read_screen(self.app)}") from None
 
-    async def presses(self, *keys: str) -> None:
+    async def press_keys(self, *keys: str) -> None:
         await self.pilot.press(*keys)
         await settle(self.pilot)
 
-    async def chooses(self, session: Session, step: str) -> None:
+    async def select_step(self, session: Session, step: str) -> None:
         """Move the cursor to a step, as the command palette does."""
         screen = cast("DeployScreen", self.app.screen)
         screen._go_to(f"s/{step}")

@@ -20,7 +20,7 @@ from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.widgets.footer import KeyFooter
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.deployment.run_problems import list_failed_checks, list_run_problems
-from tests.ui.snapshot import _busy, is_too_wide, picture
+from tests.ui.snapshot import _busy, is_too_wide, read_screen
 
 MOVES = ("up", "down", "down", "tab", "shift+tab", "pageup", "pagedown")
 OTHER_KEYS = ("enter", "enter", "enter", "space", "escape", "left", "right", "home", "end", "backspace", "delete")
@@ -140,7 +140,7 @@ class Monkey:
             return [f"the footer's key {key.shown} ({key.words}) does nothing"]
 
     async def _click(self):
-        lines = picture(self.app).splitlines()
+        lines = read_screen(self.app).splitlines()
         places = [(word.start(), y) for y, line in enumerate(lines) for word in re.finditer(r"\w+|[○●▸]", line)]
         x, y = self.chance.choice(places or [(0, 0)])
         self.history.append(f"click {x},{y}")
@@ -192,7 +192,7 @@ class Monkey:
     def _observe(self):
         orders = [(len(run.orders), run.control.paused) for run in self.app.sessions if hasattr(run, "orders")]
         toasts = [toast.identity for toast in self.app._notifications]
-        return self.app.screen, self.app.focused, picture(self.app), toasts, orders
+        return self.app.screen, self.app.focused, read_screen(self.app), toasts, orders
 
     def _list_faults(self) -> Iterator[str]:
         screen = self.app.screen
@@ -201,7 +201,7 @@ class Monkey:
         yield from _list_cut_texts(screen)
         if isinstance(screen, ModalScreen) or self.app._notifications or screen.query("FilterLine"):
             return  # a part of the screen is hidden
-        text = picture(self.app)
+        text = read_screen(self.app)
         rows = _BAD_BADGE.sub("", text)
         if _GOOD_BADGE.search(text) and "✗" in rows:
             yield "the badge is green, and a row is red"

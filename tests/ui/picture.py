@@ -53,7 +53,7 @@ class Frame(NamedTuple):
     seconds: float
 
 
-def svg(lines: Sequence[Sequence[Segment]], width: int, title: str) -> str:
+def render_svg(lines: Sequence[Sequence[Segment]], width: int, title: str) -> str:
     """Return an SVG of a screen that is `width` cells wide."""
     boxes, texts = _draw_screen(lines)
     return _draw_document(boxes, texts, width, len(lines), title)
@@ -142,8 +142,8 @@ def _hex(color: Color | None, default: str, *, foreground: bool) -> str:
     return color.get_truecolor(_THEME, foreground=foreground).hex
 
 
-def lines(text: str) -> list[str]:
-    """What an SVG of `svg` says, line by line: texts at their cells, as in the snapshot."""
+def read_svg_lines(text: str) -> list[str]:
+    """What an SVG of `render_svg` says, line by line: texts at their cells, as in the snapshot."""
     rows: dict[int, str] = {}
     for element in ET.fromstring(text).iter("{http://www.w3.org/2000/svg}text"):
         row, column = round((float(element.attrib["y"]) - 13) / HIGH), round(float(element.attrib["x"]) / WIDE)

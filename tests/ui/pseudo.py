@@ -23,7 +23,7 @@ _CONTROL = re.compile(r"\x1b\[[0-9;?]*[ -/]*[@-~]|\x1b\][^\x07]*\x07|\x1b[=>()][
 _WHERE = "\x1b[6n"
 
 
-class Pseudo:
+class PseudoTerminal:
     """A program on a pseudo-terminal."""
 
     def __init__(self, master: int, process: subprocess.Popen[bytes]) -> None:
@@ -80,7 +80,7 @@ class Pseudo:
 
 
 @contextmanager
-def pseudo(folder: Path, *arguments: str, **environ: str) -> Iterator[Pseudo]:
+def run_in_pseudo_terminal(folder: Path, *arguments: str, **environ: str) -> Iterator[PseudoTerminal]:
     """``bevel-tui ARGUMENTS`` on a pseudo-terminal of 24 lines of 100 cells."""
     master, slave = pty.openpty()
     process = subprocess.Popen(
@@ -93,7 +93,7 @@ def pseudo(folder: Path, *arguments: str, **environ: str) -> Iterator[Pseudo]:
         start_new_session=True,
     )
     os.close(slave)
-    program = Pseudo(master, process)
+    program = PseudoTerminal(master, process)
     try:
         yield program
     finally:

@@ -26,9 +26,9 @@ from bevel_tui.sandbox.process import start
 from bevel_tui.tasks import stop_tasks
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.views.demo_guide import format_client_line
-from tests.ui.deploy_user import TIMEOUT_SECONDS, Person
+from tests.ui.deploy_user import TIMEOUT_SECONDS, DeployScreenUser
 from tests.ui.picture import RECORDING, Frame, animate
-from tests.ui.snapshot import keep_picture, picture, read_lines, running, settle
+from tests.ui.snapshot import read_lines, read_screen, run_app, save_screenshot, settle
 
 WIDTH, HEIGHT = 100, 32
 SPEED = 5.0
@@ -39,7 +39,7 @@ _FAILING = Style(color="#12151c", bgcolor="#f7768e", bold=True)
 _CAPTION = Style(color="#12151c", bgcolor="#d5d9e6", bold=True)
 
 
-class Recorder(Person):
+class Recorder(DeployScreenUser):
     """A user whose screen is filmed."""
 
     def __init__(self, app: BevelApp, pilot: Any) -> None:
@@ -62,11 +62,11 @@ class Recorder(Person):
 
     async def show(self, seconds: float, *words: str, after: str = "") -> None:
         """Press the key `after`, wait for the words, and show that screen for `seconds`."""
-        await self.presses(*after.split())
-        await self.sees(*words)
+        await self.press_keys(*after.split())
+        await self.wait_for_text(*words)
         await asyncio.sleep(0.5)  # some panels redraw on a timer
         self.frames.append(await self.capture(seconds))
-        keep_picture(self.app, f"recording-{len(self.frames):02}")
+        save_screenshot(self.app, f"recording-{len(self.frames):02}")
 
     async def show_live(self, count: int, *words: str, after: str = "") -> None:
         """Like `show`, but for a screen that moves: add `count` frames of one second, taken two seconds apart."""
@@ -79,7 +79,7 @@ class Recorder(Person):
         """Film the screen until a text appears, as a time lapse of `seconds` with two frames per second."""
         frames = []
         async with asyncio.timeout(TIMEOUT_SECONDS):
-            while not frames or until not in picture(self.app):
+            while not frames or until not in read_screen(self.app):
                 frames.append(await self.capture(0.5))
                 await asyncio.sleep(0.4)
         count = 2 * seconds
@@ -88,34 +88,34 @@ class Recorder(Person):
 
 async def answer_wizard(user: Recorder) -> None:
     user.caption = "Choose clusters and a ledger, and the wizard proposes a network"
-    await user.sees("New network")
-    await user.presses("enter")
-    await user.until(lambda: picture(user.app).count("● ready") == 3, "three ready clusters")
+    await user.wait_for_text("New network")
+    await user.press_keys("enter")
+    await user.until(lambda: read_screen(user.app).count("● ready") == 3, "three ready clusters")
     await user.show(1.5, "3 of 3 selected", after="space down space down space")
     await user.show(1, "Hyperledger Besu", after="ctrl+n")
     for step in ("step 3 of 6", "step 4 of 6", "step 5 of 6", "step 6 of 6"):
-        await user.presses("ctrl+n")
-        await user.sees(step)
+        await user.press_keys("ctrl+n")
+        await user.wait_for_text(step)
     await user.until(lambda: not user.app.activities.labels, "the end of the checks")
     await user.show(2.5, "Ready to deploy")
-    await user.presses("ctrl+n")
-    await user.sees("Save the preset")
-    await user.presses("s")
-    await user.sees(".yaml")
-    await user.presses("enter")
+    await user.press_keys("ctrl+n")
+    await user.wait_for_text("Save the preset")
+    await user.press_keys("s")
+    await user.wait_for_text(".yaml")
+    await user.press_keys("enter")
 
 
 async def watch_deployment(user: Recorder) -> None:
     user.caption = "Deploy to three clusters (simulated, and sped up)"
-    await user.sees("steps done")
+    await user.wait_for_text("steps done")
     user.app.clear_notifications()
     await user.film(2, until="HEALTHY")
-    await user.sees("can be reached")
+    await user.wait_for_text("can be reached")
 
 
 async def repair_outage(user: Recorder, network: Network, kubeconfig: str) -> None:
     user.caption = "A client writes to the ledger"
-    await user.presses("w")
+    await user.press_keys("w")
     await user.until(lambda: user.client.committed >= 80, "enough traffic for the graph")
     await user.show_live(3, "Dashboard", "HEALTHY")
     user.caption = "A script stops three validators. One page shows the cause and the fix"
@@ -124,7 +124,7 @@ async def repair_outage(user: Recorder, network: Network, kubeconfig: str) -> No
     await user.show_live(5, "DOWN", "Undo manual changes")
     user.caption = "Press a to repair it"
     await user.show(2.5, "Not now", after="a")
-    await user.presses("y")
+    await user.press_keys("y")
     user.caption = "The repair is verified, and the client is back"
     await user.until(lambda: not user.client.error, "the client's recovery")
     await user.show_live(4, "HEALTHY", "✓ The repair of")
@@ -133,19 +133,19 @@ async def repair_outage(user: Recorder, network: Network, kubeconfig: str) -> No
 async def look_around(user: Recorder) -> None:
     user.caption = "Read blocks and transactions as they arrive"
     await user.show_live(3, "✓ transfer(0x", after="b")
-    await user.presses("escape")
+    await user.press_keys("escape")
     user.caption = "Follow any node's log"
-    await user.presses("3")
+    await user.press_keys("3")
     await user.show(3, "Imported #", after="l")
-    await user.presses("escape")
+    await user.press_keys("escape")
     user.caption = "Every hostname is tested from this machine and from each cluster"
-    await user.presses("ctrl+t")
-    await user.presses("y")
-    await user.sees("Reachability")
+    await user.press_keys("ctrl+t")
+    await user.press_keys("y")
+    await user.wait_for_text("Reachability")
     await user.until(lambda: not user.app.activities.labels, "the end of the tests")
     user.app.clear_notifications()
     await user.show(4)
-    await user.presses("escape")
+    await user.press_keys("escape")
 
 
 async def lose_cluster(user: Recorder, network: Network, kubeconfig: str) -> None:
@@ -161,7 +161,7 @@ async def record() -> str:
     try:
         os.environ["KUBECONFIG"] = str(sandbox.kubeconfig)  # as an option, the path would appear in commands
         app, _ = build_wizard(None, None, SPEED)
-        async with running(app, (WIDTH, HEIGHT)) as pilot:
+        async with run_app(app, (WIDTH, HEIGHT)) as pilot:
             user = Recorder(app, pilot)
             await answer_wizard(user)
             await watch_deployment(user)

@@ -17,13 +17,13 @@ RECORDINGS = Path(__file__).parent / "recordings"
 
 
 @cache
-def recording(name: str) -> tuple[AnyEvent, ...]:
+def load_recording(name: str) -> tuple[AnyEvent, ...]:
     """A run of `bevel-tui --preset NAME --sandbox -o jsonl`."""
     lines = (RECORDINGS / f"{name}.jsonl").read_text().splitlines()
     return tuple(EVENTS.validate_json(line) for line in lines)
 
 
-def until(events: Iterable[AnyEvent], kind: str, number: int = 1) -> list[AnyEvent]:
+def take_events_until(events: Iterable[AnyEvent], kind: str, number: int = 1) -> list[AnyEvent]:
     """The events up to the `number`-th of a kind."""
     found: list[AnyEvent] = []
     for event in events:
@@ -34,7 +34,7 @@ def until(events: Iterable[AnyEvent], kind: str, number: int = 1) -> list[AnyEve
     return found
 
 
-class Played(Session):
+class ReplayedSession(Session):
     """A session that replays the given events. Unless the last one is `run-finished`, it stays open until it is stopped."""
 
     def __init__(self, events: Iterable[AnyEvent], **more: Any) -> None:

@@ -1,7 +1,7 @@
 """Screens as plain text, compared to files; and as pictures, to look at.
 
     async def test_start(snapshot):
-        async with running(BevelApp(StartScreen(), clock=lambda: T0), (80, 24)) as pilot:
+        async with run_app(BevelApp(StartScreen(), clock=lambda: T0), (80, 24)) as pilot:
             await pilot.press("down")
             snapshot(pilot, "start")                  # tests/ui/snapshots/start-80x24.txt
 
@@ -37,7 +37,7 @@ FOLDER = Path(__file__).parent / "snapshots"
 
 
 @asynccontextmanager
-async def running(app: App[Any], size: tuple[int, int]) -> AsyncIterator[Pilot[Any]]:
+async def run_app(app: App[Any], size: tuple[int, int]) -> AsyncIterator[Pilot[Any]]:
     """Run the app in a terminal of that size, without animations."""
     app.animation_level = "none"
     async with app.run_test(size=size, notifications=True) as pilot:
@@ -64,8 +64,8 @@ async def settle(pilot: Pilot[Any]) -> None:
 async def wait_for_text(pilot: Pilot[Any], *texts: str) -> None:
     """Wait until the terminal shows all of the texts."""
     deadline = time.monotonic() + 30
-    while not all(text in picture(pilot.app) for text in texts):
-        assert time.monotonic() < deadline, f"{texts} did not appear:\n{picture(pilot.app)}"
+    while not all(text in read_screen(pilot.app) for text in texts):
+        assert time.monotonic() < deadline, f"{texts} did not appear:\n{read_screen(pilot.app)}"
         await pilot.pause(0.1)
 
 
@@ -82,7 +82,7 @@ def _busy(app: App[Any]) -> bool:
     return bool(screen._callbacks or screen._dirty_widgets or screen._layout_required)
 
 
-def picture(app: App[Any]) -> str:
+def read_screen(app: App[Any]) -> str:
     """Return the text on the terminal, including screens below dialogs, as lines without trailing spaces."""
     lines = _printed(app).export_text(styles=False).splitlines()
     return "\n".join(line.rstrip() for line in lines[: app.size.height]) + "\n"
@@ -113,31 +113,31 @@ def read_lines(app: App[Any]) -> list[list[Segment]]:
     return list(Segment.split_lines(Segment.filter_control(_printed(app)._record_buffer)))[: app.size.height]
 
 
-def draw_picture(app: App[Any], title: str) -> str:
+def draw_screenshot(app: App[Any], title: str) -> str:
     """Return an SVG of the screen."""
-    return pictures.svg(read_lines(app), app.size.width, title)
+    return pictures.render_svg(read_lines(app), app.size.width, title)
 
 
-def keep_picture(app: App[Any], name: str) -> None:
+def save_screenshot(app: App[Any], name: str) -> None:
     """Save an SVG of the screen, if BEVEL_TUI_PICTURES names a folder."""
     if folder := os.environ.get("BEVEL_TUI_PICTURES"):
         width, height = app.size
         Path(folder).mkdir(parents=True, exist_ok=True)
-        (Path(folder) / f"{name}-{width}x{height}.svg").write_text(draw_picture(app, name))
+        (Path(folder) / f"{name}-{width}x{height}.svg").write_text(draw_screenshot(app, name))
 
 
-def compare(pilot: Pilot[Any], name: str) -> None:
+def assert_matches_snapshot(pilot: Pilot[Any], name: str) -> None:
     """Compare the screen with `snapshots/NAME-WIDTHxHEIGHT.txt`. Raises AssertionError with a diff."""
     app = pilot.app
     width, height = app.size
     path = FOLDER / f"{name}-{width}x{height}.txt"
-    shown = picture(app)
-    keep_picture(app, name)
+    shown = read_screen(app)
+    save_screenshot(app, name)
     if os.environ.get("BEVEL_TUI_RECORD"):
         FOLDER.mkdir(exist_ok=True)
         path.write_text(shown)
         if path.stem in pictures.SHOWN:
-            made = draw_picture(app, app.screen.title or name)
+            made = draw_screenshot(app, app.screen.title or name)
             pictures.FOLDER.mkdir(exist_ok=True)
             (pictures.FOLDER / f"{path.stem}.svg").write_text(made)
         return

@@ -61,7 +61,7 @@ def environment(folder: Path) -> dict[str, str]:
 
 
 @contextmanager
-def terminal(
+def run_in_tmux(
     folder: Path, *arguments: str, size: tuple[int, int] = (120, 40), environ: dict[str, str] | None = None
 ) -> Iterator[Terminal]:
     """``bevel-tui ARGUMENTS`` in a terminal of that size; the last line shown will be ``left with CODE``.

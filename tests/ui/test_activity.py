@@ -10,7 +10,7 @@ import bevel_tui.ui
 from bevel_tui.ui.activity import start_activity
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import BaseScreen
-from tests.ui.snapshot import picture, running, settle, wait_for_text
+from tests.ui.snapshot import read_screen, run_app, settle, wait_for_text
 
 #: The functions that start a worker without `ui.activity`, once for each worker
 OWN_WORKERS = {
@@ -65,7 +65,7 @@ async def test_the_indicator_and_its_timer_end_with_the_work(ending):
     async def work():
         await result
 
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         await app.push_screen(BaseScreen())
         start_activity(app.screen, "Counting", work)
         (worker,) = app.workers
@@ -78,7 +78,7 @@ async def test_the_indicator_and_its_timer_end_with_the_work(ending):
         else:
             await app.pop_screen()
         await settle(pilot)
-        assert "Counting" not in picture(app)
+        assert "Counting" not in read_screen(app)
         assert app.activities._timer is None
 
 
@@ -91,7 +91,7 @@ async def test_a_second_request_never_runs_beside_the_first(restarts, starts):
         started.append(True)
         await asyncio.Event().wait()
 
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         for _ in range(2):
             start_activity(app, "Counting", work, restarts=restarts)
             await settle(pilot)

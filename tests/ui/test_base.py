@@ -32,8 +32,8 @@ from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.footer import KeyFooter
 from tests.stories import T0
-from tests.ui.contrast import legible
-from tests.ui.snapshot import SIZES, picture, running, settle
+from tests.ui.contrast import assert_legible
+from tests.ui.snapshot import SIZES, read_screen, run_app, settle
 
 
 class Sample(BaseScreen):
@@ -67,34 +67,34 @@ class Sample(BaseScreen):
 
 @pytest.mark.parametrize("size", SIZES)
 async def test_a_screen_at_every_size(size, snapshot):
-    async with running(BevelApp(Sample()), size) as pilot:
+    async with run_app(BevelApp(Sample()), size) as pilot:
         snapshot(pilot, "sample")
 
 
 @pytest.mark.parametrize("size", SIZES)
 async def test_help_is_about_what_has_the_focus(size, snapshot):
-    async with running(BevelApp(Sample()), size) as pilot:
+    async with run_app(BevelApp(Sample()), size) as pilot:
         await pilot.press("f1")
         await settle(pilot)
         assert isinstance(pilot.app.screen, HelpScreen)
         snapshot(pilot, "help")
         if size == (80, 24):
-            await legible(pilot)
+            await assert_legible(pilot)
         await pilot.press("escape", "tab")
         await settle(pilot)
-        assert "Goes on." in picture(pilot.app)
-        assert "Lowercase" not in picture(pilot.app)
+        assert "Goes on." in read_screen(pilot.app)
+        assert "Lowercase" not in read_screen(pilot.app)
 
 
 @pytest.mark.parametrize("size", SIZES)
 async def test_jump_goes_to_the_field_of_the_letter(size, snapshot):
-    async with running(BevelApp(Sample()), size) as pilot:
+    async with run_app(BevelApp(Sample()), size) as pilot:
         await pilot.press("ctrl+o")
         await settle(pilot)
         assert isinstance(pilot.app.screen, JumpScreen)
         snapshot(pilot, "jump")
         if size == (80, 24):
-            await legible(pilot)
+            await assert_legible(pilot)
         await pilot.press("s")
         await settle(pilot)
         assert pilot.app.focused is not None and pilot.app.focused.id == "go"
@@ -112,7 +112,7 @@ def test_letters_are_different_and_of_one_length():
 
 async def test_the_palette_offers_the_screens_commands_and_its_keys():
     screen = Sample()
-    async with running(BevelApp(screen), (80, 24)) as pilot:
+    async with run_app(BevelApp(screen), (80, 24)) as pilot:
         for words in ("special", "Next"):
             await pilot.press("ctrl+p")
             await settle(pilot)
@@ -126,19 +126,19 @@ async def test_the_palette_offers_the_screens_commands_and_its_keys():
 
 async def test_footer_shows_whole_keys_and_clicks_press_them():
     screen = Sample()
-    async with running(BevelApp(screen), (80, 24)) as pilot:
-        line = picture(pilot.app).splitlines()[-1]
+    async with run_app(BevelApp(screen), (80, 24)) as pilot:
+        line = read_screen(pilot.app).splitlines()[-1]
         await pilot.click(KeyFooter, offset=(line.index("Next"), 0))
         await settle(pilot)
         assert screen.went == ["next"]
         await pilot.resize_terminal(40, 24)
         await settle(pilot)
-        assert picture(pilot.app).splitlines()[-1] == " ^n Next  ^o Jump  f1 Help  ^q Quit"
+        assert read_screen(pilot.app).splitlines()[-1] == " ^n Next  ^o Jump  f1 Help  ^q Quit"
 
 
 @pytest.mark.parametrize("size", SIZES)
 async def test_the_palette_lists_what_there_is_in_one_order(size, snapshot):
-    async with running(BevelApp(Sample()), size) as pilot:
+    async with run_app(BevelApp(Sample()), size) as pilot:
         await pilot.press("ctrl+p")
         await settle(pilot)
         await pilot.app.workers.wait_for_complete()
@@ -148,7 +148,7 @@ async def test_the_palette_lists_what_there_is_in_one_order(size, snapshot):
 
 async def test_keys_are_what_the_keymap_says():
     screen = Sample()
-    async with running(BevelApp(screen, keymap={"sample.next": "f8, f9"}), (80, 24)) as pilot:
+    async with run_app(BevelApp(screen, keymap={"sample.next": "f8, f9"}), (80, 24)) as pilot:
         await pilot.press("ctrl+n")
         assert screen.went == []
         await pilot.press("f9")
@@ -173,23 +173,23 @@ def test_keymap_accepts_the_names_of_all_bindings():
 
 
 async def test_an_unknown_theme_is_said_and_harmless():
-    async with running(BevelApp(Sample(), theme="sepia"), (80, 24)) as pilot:
-        assert "sepia" in picture(pilot.app)
+    async with run_app(BevelApp(Sample(), theme="sepia"), (80, 24)) as pilot:
+        assert "sepia" in read_screen(pilot.app)
         assert pilot.app.theme == "dark"
 
 
 @pytest.mark.parametrize("theme", ["dark", "light", "high-contrast"])
 async def test_themes_say_the_same(theme):
-    async with running(BevelApp(Sample(), theme=theme), (80, 24)) as pilot:
-        assert "simulated" in picture(pilot.app)
+    async with run_app(BevelApp(Sample(), theme=theme), (80, 24)) as pilot:
+        assert "simulated" in read_screen(pilot.app)
 
 
 async def test_quitting_asks_before_answers_are_lost():
-    async with running(BevelApp(Sample("The answers are not saved.")), (80, 24)) as pilot:
+    async with run_app(BevelApp(Sample("The answers are not saved.")), (80, 24)) as pilot:
         await pilot.press("ctrl+q")
         await settle(pilot)
         assert isinstance(pilot.app.screen, Dialog)
-        assert "not saved" in picture(pilot.app)
+        assert "not saved" in read_screen(pilot.app)
         await pilot.press("escape")
         await settle(pilot)
         assert pilot.app.is_running and not isinstance(pilot.app.screen, Dialog)
@@ -209,13 +209,13 @@ async def test_quitting_asks_while_a_run_goes_on():
         yield RunFinished(time=T0 + 1, outcome="interrupted", exit_code=130, duration=1.0)
 
     app = BevelApp(Sample(), clock=lambda: T0)
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         session = Session(events, clock=app.clock)
         app.sessions.append(session)
         await asyncio.sleep(0)
         await pilot.press("ctrl+q")
         await settle(pilot)
-        assert app.screen.is_modal and session.title in picture(app)
+        assert app.screen.is_modal and session.title in read_screen(app)
         await pilot.press("n")
         await settle(pilot)
         assert session.running
@@ -237,7 +237,7 @@ async def test_a_second_ctrl_c_stops_the_run_and_quits(before):
         await may_end.wait()
 
     app = BevelApp(Sample(), clock=lambda: T0)
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         session = Session(events, clock=app.clock)
         app.sessions.append(session)
         with mock.patch.object(app, "notify", wraps=app.notify) as notify:
@@ -254,7 +254,7 @@ async def test_a_second_ctrl_c_stops_the_run_and_quits(before):
 
 async def test_ctrl_c_in_a_field_copies_once_then_quits():
     app = BevelApp(Sample("The answers are not saved."))
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         await pilot.press("a", "b", "tab", "shift+tab", "ctrl+c")
         assert (app.clipboard, app.screen.query_one(Input).value) == ("ab", "ab")
         await pilot.press("ctrl+c")
@@ -265,11 +265,11 @@ async def test_ctrl_c_in_a_field_copies_once_then_quits():
 
 async def test_quitting_over_another_dialog_still_asks():
     app = BevelApp(Sample("The answers are not saved."))
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         await app.push_screen(Dialog("Error", "It failed.", ()))
         await pilot.press("ctrl+q")
         await settle(pilot)
-        assert "not saved" in picture(app)
+        assert "not saved" in read_screen(app)
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="signals of terminals")
@@ -289,7 +289,7 @@ async def test_a_run_leaves_cleanly_when_its_terminal_is_closed(name, monkeypatc
 
     try:
         app = BevelApp(Sample(), clock=lambda: T0)
-        async with running(app, (80, 24)):
+        async with run_app(app, (80, 24)):
             assert signal.getsignal(number) != signal.SIG_DFL
             session = Session(events, clock=app.clock)
             app.sessions.append(session)
@@ -363,7 +363,7 @@ async def test_the_palette_prefers_a_networks_active_run():
         await control.cancel.stopping.wait()
 
     app = BevelApp(Sample(), clock=lambda: T0)
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         app.sessions += [Session(events, clock=app.clock) for events in (ended, active, ended)]
         await settle(pilot)
         commands = app.get_system_commands(app.screen)

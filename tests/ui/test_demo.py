@@ -8,25 +8,25 @@ import pytest
 
 from bevel_tui.cli.demo import PRESET, build_app
 from bevel_tui.network.load import parse
-from tests.ui.deploy_user import Person
-from tests.ui.snapshot import keep_picture, running
+from tests.ui.deploy_user import DeployScreenUser
+from tests.ui.snapshot import run_app, save_screenshot
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
 
-async def follow(user: Person, *steps: tuple[str, ...]) -> None:
+async def follow(user: DeployScreenUser, *steps: tuple[str, ...]) -> None:
     """For each step, press its keys and wait for its texts."""
     for keys, *texts in steps:
         for key in keys.split():
-            await user.presses(key)
-        await user.sees(*texts)
-        keep_picture(user.app, f"demo-{user.app.guide.step}-{keys}-{texts[0][:4]}")
+            await user.press_keys(key)
+        await user.wait_for_text(*texts)
+        save_screenshot(user.app, f"demo-{user.app.guide.step}-{keys}-{texts[0][:4]}")
 
 
 async def test_following_every_suggestion_ends_healthy():
     app = build_app(parse(PRESET))
-    async with running(app, (80, 24)) as pilot:
-        user = Person(app, pilot)
+    async with run_app(app, (80, 24)) as pilot:
+        user = DeployScreenUser(app, pilot)
         await follow(
             user,
             ("", "Demo 1/5", "Ready to deploy"),
@@ -49,8 +49,8 @@ async def test_following_every_suggestion_ends_healthy():
 @pytest.mark.repeated
 async def test_leaving_the_path_and_skipping_the_repair_ends_healthy():
     app = build_app(parse(PRESET))
-    async with running(app, (140, 40)) as pilot:
-        user = Person(app, pilot)
+    async with run_app(app, (140, 40)) as pilot:
+        user = DeployScreenUser(app, pilot)
         await follow(
             user,
             ("", "Demo 1/5", "Ready to deploy"),

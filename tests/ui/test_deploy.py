@@ -22,31 +22,31 @@ from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.state import RunView
 from tests.stories import T0
-from tests.ui.contrast import legible
+from tests.ui.contrast import assert_legible
 from tests.ui.deploy_states import (
     BLOCKED,
     ORG,
     REACHED,
     STATES,
+    DeployScreenDriver,
     Home,
-    Shown,
     blocked,
     held,
+    load_sample_run,
     retrying,
-    story,
     unreachable,
 )
-from tests.ui.runs import Played, recording, until
+from tests.ui.runs import ReplayedSession, load_recording, take_events_until
 from tests.ui.snapshot import SIZES, is_too_wide
 
 
 @pytest.mark.parametrize("size", SIZES, ids=lambda s: f"{s[0]}x{s[1]}")
 @pytest.mark.parametrize("state", STATES)
 async def test_every_state_at_every_size(state, size, snapshot):
-    async with Shown(STATES[state](), size) as shown:
+    async with DeployScreenDriver(STATES[state](), size) as shown:
         snapshot(shown.pilot, f"deploy-{state}")
         if size == (120, 40) and state in ("several", "held", "done"):  # together they have every style
-            await legible(shown.pilot)
+            await assert_legible(shown.pilot)
         assert not any(is_too_wide(lines) for lines in shown.app.screen.query(Lines) if lines.region.area)
 
 
@@ -55,7 +55,7 @@ async def test_every_state_at_every_size(state, size, snapshot):
 
 @pytest.mark.parametrize("size", SIZES, ids=lambda s: f"{s[0]}x{s[1]}")
 async def test_a_part_of_the_drawing_opens_its_steps(size, snapshot):
-    async with Shown(STATES["running"](), size) as shown:
+    async with DeployScreenDriver(STATES["running"](), size) as shown:
         await shown.press("right", "enter")
         assert shown.screen.query_one(RunTree).chosen.key == "c/west"
         snapshot(shown.pilot, "deploy-steps")
@@ -64,7 +64,7 @@ async def test_a_part_of_the_drawing_opens_its_steps(size, snapshot):
 
 
 async def test_pause_retry_and_time_reach_the_run():
-    async with Shown(held(), (120, 40)) as shown:
+    async with DeployScreenDriver(held(), (120, 40)) as shown:
         assert "ACTION NEEDED" in shown.text
         await shown.press("t")
         orders = [(order.what, order.step) for order in await ordered(shown)]
@@ -84,14 +84,14 @@ async def test_pause_retry_and_time_reach_the_run():
         )  # the cursor went on to what runs
 
 
-async def ordered(shown: Shown) -> list[Any]:
+async def ordered(shown: DeployScreenDriver) -> list[Any]:
     for _ in range(3):
         await shown.pilot.pause(0.01)
     return shown.session.orders
 
 
 async def test_running_step_with_a_timeout_gets_more_time():
-    async with Shown(STATES["running"](), (120, 40)) as shown:
+    async with DeployScreenDriver(STATES["running"](), (120, 40)) as shown:
         step = shown.screen.query_one(RunTree).chosen.step
         assert step.state == "running" and step.budget
         await shown.press("x")
@@ -106,19 +106,19 @@ async def test_running_step_with_a_timeout_gets_more_time():
     [("k", 1, False, (80, 24)), ("r", 1, True, (120, 40)), ("i", 2, False, (80, 24)), ("escape", 0, False, (80, 24))],
 )
 async def test_cancelling_asks_what_shall_become_of_it(key, stage, rollback, size, snapshot):
-    async with Shown(STATES["running"](), size) as shown:
+    async with DeployScreenDriver(STATES["running"](), size) as shown:
         await shown.press("c")
         assert isinstance(shown.app.screen, Dialog)
         snapshot(shown.pilot, "deploy-cancel")
         if key == "k":
-            await legible(shown.pilot)
+            await assert_legible(shown.pilot)
         await shown.press(key)
         assert (shown.session.control.cancel.stage, shown.session.control.rollback) == (stage, rollback)
 
 
 @pytest.mark.parametrize(("key", "answer", "stage"), [("q", "n", 0), ("c", "n", 0), ("q", "q", 2)])
 async def test_n_declines_a_question_and_q_confirms_quitting(key, answer, stage):
-    async with Shown(story("healthy_start"), (80, 24)) as shown:
+    async with DeployScreenDriver(load_sample_run("healthy_start"), (80, 24)) as shown:
         await shown.press(key)
         dialog = shown.app.screen
         assert isinstance(dialog, Dialog)
@@ -129,7 +129,7 @@ async def test_n_declines_a_question_and_q_confirms_quitting(key, answer, stage)
 
 @pytest.mark.parametrize("key", ["q", "c", "x"])
 async def test_a_question_closes_when_its_run_ends(key):
-    async with Shown(story("healthy_start"), (80, 24)) as shown:
+    async with DeployScreenDriver(load_sample_run("healthy_start"), (80, 24)) as shown:
         await shown.press(key)
         assert isinstance(shown.app.screen, Dialog)
         await shown.tell(ev.RunFinished(time=T0 + 50, outcome="ok", exit_code=0, duration=50.0))
@@ -140,8 +140,8 @@ async def test_a_question_closes_when_its_run_ends(key):
 
 
 async def test_leaving_and_coming_back_loses_nothing():
-    events = list(recording("besu-haproxy"))
-    async with Shown(events[:120], (120, 40)) as shown:
+    events = list(load_recording("besu-haproxy"))
+    async with DeployScreenDriver(events[:120], (120, 40)) as shown:
         await shown.press("escape")
         assert isinstance(shown.app.screen, Home)
         await shown.tell(*events[120:])
@@ -153,8 +153,8 @@ async def test_leaving_and_coming_back_loses_nothing():
 
 
 async def test_the_cursor_follows_until_it_is_moved():
-    events = list(recording("besu-haproxy"))
-    async with Shown(until(events, "release-applied", 6), (120, 40)) as shown:
+    events = list(load_recording("besu-haproxy"))
+    async with DeployScreenDriver(take_events_until(events, "release-applied", 6), (120, 40)) as shown:
         tree = shown.screen.query_one(RunTree)
         await shown.press("s")
         first = tree.chosen.key
@@ -169,7 +169,7 @@ async def test_the_cursor_follows_until_it_is_moved():
 
 @pytest.mark.parametrize("size", SIZES, ids=lambda s: f"{s[0]}x{s[1]}")
 async def test_events_and_logs_remain_after_the_pod_is_deleted(size, snapshot):
-    async with Shown(list(recording("besu-haproxy")), size) as shown:
+    async with DeployScreenDriver(list(load_recording("besu-haproxy")), size) as shown:
         step = next(s for s in shown.session.view.steps.values() if s.release == "genesis" and s.logs)
         shown.screen._go_to(f"s/{step.id}")
         await shown.press("2")
@@ -186,12 +186,12 @@ async def test_events_and_logs_remain_after_the_pod_is_deleted(size, snapshot):
 @pytest.mark.parametrize("size", SIZES, ids=lambda s: f"{s[0]}x{s[1]}")
 async def test_records_are_copied_in_every_form(size, snapshot, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    async with Shown(story("healthy_start"), size) as shown:
+    async with DeployScreenDriver(load_sample_run("healthy_start"), size) as shown:
         await shown.press("y")
         assert isinstance(shown.app.screen, CopyDialog)
         snapshot(shown.pilot, "deploy-copy")
         if size == (80, 24):
-            await legible(shown.pilot)
+            await assert_legible(shown.pilot)
         await shown.press("enter")
         assert "203.0.113.10" in shown.app.clipboard
         await shown.press("y", "down", "s")
@@ -200,17 +200,19 @@ async def test_records_are_copied_in_every_form(size, snapshot, tmp_path, monkey
 
 
 async def test_a_copy_has_the_records_of_every_cluster():
-    asked = next(event for event in story("healthy_start") if isinstance(event, ev.DnsWaiting))
+    asked = next(event for event in load_sample_run("healthy_start") if isinstance(event, ev.DnsWaiting))
     record = ev.DnsRecord(name="*.west.example.org", type="A", value="198.51.100.4")
     there = {"time": T0 + 45, "step": "west/dns", "cluster": "west"}
     other = ev.DnsWaiting(domain="west.example.org", zone="example.org", records=(record,), **there)
-    async with Shown([*story("healthy_start"), ev.StepStarted(kind="dns", **there), other], (80, 24)) as shown:
+    async with DeployScreenDriver(
+        [*load_sample_run("healthy_start"), ev.StepStarted(kind="dns", **there), other], (80, 24)
+    ) as shown:
         await shown.press("y", "enter")
         assert all(each.value in shown.app.clipboard for each in (record, *asked.records))
 
 
 async def test_a_retried_link_shows_until_it_passes():
-    async with Shown(retrying(), (80, 24)) as shown:
+    async with DeployScreenDriver(retrying(), (80, 24)) as shown:
         assert BLOCKED.summary in shown.text and "00:40" in shown.text
         final = CheckResult(id="lb-address", cluster="east", target="edge", status="failed", summary="has no address")
         await shown.tell(ev.CheckDone(result=final))
@@ -221,20 +223,20 @@ async def test_a_retried_link_shows_until_it_passes():
 
 @pytest.mark.parametrize(("events", "size"), [(retrying, (80, 24)), (blocked, (140, 40)), (blocked, (70, 24))])
 async def test_the_drawing_marks_a_broken_link(events, size):
-    async with Shown(events(), size) as shown:
+    async with DeployScreenDriver(events(), size) as shown:
         assert re.search("◀─+✗|✗ no connection: west → east", shown.text)
 
 
 async def test_with_tokens_the_last_screen_offers_connect():
-    *events, end = recording("besu-haproxy")
+    *events, end = load_recording("besu-haproxy")
     endpoints = tuple(endpoint.model_copy(update={"needs_token": True}) for endpoint in end.endpoints)
     events[0] = events[0].model_copy(update={"simulated": ()})
-    async with Shown([*events, end.model_copy(update={"endpoints": endpoints})], (120, 40)) as shown:
+    async with DeployScreenDriver([*events, end.model_copy(update={"endpoints": endpoints})], (120, 40)) as shown:
         assert "bevel-tui connect besu-haproxy" in shown.text and ".token" not in shown.text
 
 
 async def test_the_keys_of_open_items_start_their_actions():
-    async with Shown(STATES["done"](), (80, 24)) as shown:
+    async with DeployScreenDriver(STATES["done"](), (80, 24)) as shown:
         for key in "BE":
             await shown.press(key)
             await shown.app.workers.wait_for_complete()
@@ -245,12 +247,12 @@ async def test_a_failed_ledger_alone_is_shown_as_the_cause():
     line = CheckResult(
         id="ledger-works", cluster="east", target="n", status="failed", summary="is not producing blocks"
     )
-    async with Shown(blocked(line), (80, 24)) as shown:
+    async with DeployScreenDriver(blocked(line), (80, 24)) as shown:
         assert line.summary in shown.text
 
 
 async def test_the_mouse_chooses_and_opens():
-    async with Shown(STATES["running"](), (120, 40)) as shown:
+    async with DeployScreenDriver(STATES["running"](), (120, 40)) as shown:
         tree = shown.screen.query_one(RunTree)
         await shown.press("s", "home")
         assert await shown.pilot.click(RunTree, offset=(3, 1))
@@ -260,7 +262,7 @@ async def test_the_mouse_chooses_and_opens():
 
 
 async def test_a_terminal_that_grows_and_shrinks_shows_all_of_it():
-    async with Shown(story("failing"), (80, 24)) as shown:
+    async with DeployScreenDriver(load_sample_run("failing"), (80, 24)) as shown:
         for size in ((200, 60), (100, 30), (80, 24)):
             await shown.pilot.resize_terminal(*size)
             await shown.redraw()
@@ -274,11 +276,11 @@ async def test_a_terminal_that_grows_and_shrinks_shows_all_of_it():
 
 
 async def test_text_from_clusters_cannot_draw():
-    events = story("failing")
+    events = load_sample_run("failing")
     evil = ev.LogLine(
         time=T0 + 45, step=f"east/{ORG}/validator-1", cluster="east", source="a/b/c", text="\x1b[2J[red]boo[/]"
     )
-    async with Shown([*events, evil], (120, 40)) as shown:
+    async with DeployScreenDriver([*events, evil], (120, 40)) as shown:
         await shown.press("3")
         assert "\\x1b[2J[red]boo[/]" in shown.text
 
@@ -289,17 +291,17 @@ async def test_text_from_clusters_cannot_draw():
 @pytest.mark.parametrize("size", SIZES, ids=lambda s: f"{s[0]}x{s[1]}")
 @pytest.mark.parametrize("state", REACHED)
 async def test_reachability_at_every_size(state, size, snapshot):
-    async with Shown(REACHED[state](), size) as shown:
+    async with DeployScreenDriver(REACHED[state](), size) as shown:
         await shown.press("r")
         assert isinstance(shown.app.screen, ReachScreen)
         snapshot(shown.pilot, f"reach-{state}")
         if (state, size) == ("unreachable", (80, 24)):
-            await legible(shown.pilot)
+            await assert_legible(shown.pilot)
         assert not any(is_too_wide(lines) for lines in shown.app.screen.query(Lines) if lines.region.area)
 
 
 async def test_keys_lead_from_the_failure_to_each_origin():
-    async with Shown(unreachable(), (80, 24)) as shown:
+    async with DeployScreenDriver(unreachable(), (80, 24)) as shown:
         await shown.press("r")
         panel = shown.app.screen.query_one(ReachabilityPanel)
         assert (panel.origin, panel.selected.state) == ("east", "failed")
@@ -318,7 +320,7 @@ async def test_keys_lead_from_the_failure_to_each_origin():
 
 
 async def test_the_mouse_chooses_an_origin_and_opens_a_name():
-    async with Shown(unreachable(), (140, 40)) as shown:
+    async with DeployScreenDriver(unreachable(), (140, 40)) as shown:
 
         async def click(text: str) -> None:
             y, line = next((y, line) for y, line in enumerate(shown.text.splitlines()) if text in line[:80])
@@ -338,7 +340,7 @@ async def test_the_mouse_chooses_an_origin_and_opens_a_name():
 
 async def test_one_key_retries_all_failed_steps():
     failure = ev.StepFinished(time=T0 + 46, step="west/gateway", kind="release", cluster="west", outcome="failed")
-    async with Shown([*held(), failure], (80, 24)) as shown:
+    async with DeployScreenDriver([*held(), failure], (80, 24)) as shown:
         await shown.press("t")
         assert {order.step for order in await ordered(shown)} == {f"east/{ORG}/validator-1", "west/gateway"}
 
@@ -348,7 +350,7 @@ class Dashboard(BaseScreen):
 
 
 async def test_a_result_is_dated_after_the_dashboard_and_skipped_after_another_run() -> None:
-    async with Shown(STATES["done"](), (80, 24)) as shown:
+    async with DeployScreenDriver(STATES["done"](), (80, 24)) as shown:
         app = shown.app
         shown.session.deployment = Deployment(
             network=api.load("besu-haproxy"), options=api.RunOptions(), watch=lambda app: app.push_screen(Dashboard())
@@ -357,7 +359,7 @@ async def test_a_result_is_dated_after_the_dashboard_and_skipped_after_another_r
         assert "RESULT OF" in shown.text and "HEALTHY" not in shown.text
 
         await shown.press("w")
-        dashboard, later = app.screen, Played(shown.events)
+        dashboard, later = app.screen, ReplayedSession(shown.events)
         app.sessions.append(later)
         await later.ended()
         await app.push_screen(DeployScreen(later))

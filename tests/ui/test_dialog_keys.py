@@ -16,7 +16,7 @@ from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import NOT_NOW, Dialog, DialogButton, ask_consent, make_yes_button
 from bevel_tui.ui.wizard.file_dialog import FileDialog
 from bevel_tui.ui.wizard.start import _IMPORTS
-from tests.ui.snapshot import running, settle
+from tests.ui.snapshot import run_app, settle
 
 SOURCES = {path: path.read_text() for path in Path(bevel_tui.ui.__file__).parent.rglob("*.py")}
 YES = make_yes_button("Delete", print, alias="d")
@@ -39,7 +39,7 @@ DIALOGS = [
 async def test_every_kind_of_dialog_answers_the_common_keys_alike():
     app = BevelApp(BaseScreen())
     tested = set()
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         for create, harmless_keys, expected in DIALOGS:
             for key, result in expected.items():
                 results = []
@@ -79,7 +79,7 @@ async def test_y_does_not_confirm_a_dialog_that_has_just_opened_by_itself(monkey
     async def preview():
         await app.push_screen(Dialog("Delete?", "", [YES]), results.append)
 
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         await app.run_worker(preview).wait()
         for expected in ([], [YES]):
             await pilot.press("y")

@@ -6,7 +6,7 @@ from bevel_tui import api
 from bevel_tui.masking.url_credentials import strip_credentials
 from bevel_tui.ui.wizard.session import Setup
 from tests.ui import snapshot
-from tests.ui.wizard import ready, wizard
+from tests.ui.wizard import open_wizard, ready_context
 
 PRESET = """\
 apiVersion: bevel-tui/v1
@@ -124,11 +124,11 @@ async def test_a_value_that_has_changed_in_the_preset_is_reported(path):
 
 
 async def test_the_home_screen_names_the_values_to_enter_again(path, monkeypatch, tmp_path):
-    app, _ = wizard(monkeypatch, tmp_path, [ready("east")])
+    app, _ = open_wizard(monkeypatch, tmp_path, [ready_context("east")])
     setup = edit(path)
     setup.draft.set(ENV, {"READ": "pg://ann:hunter4@db/a", "WRITE": "pg://bob:hunter3@db/a"})
     setup.store_draft("clusters")
-    async with snapshot.running(app, (80, 24)) as pilot:
+    async with snapshot.run_app(app, (80, 24)) as pilot:
         await pilot.press("enter")
         await snapshot.settle(pilot)
         await app.workers.wait_for_complete()

@@ -21,12 +21,20 @@ from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import create_step_screen
 from bevel_tui.views.dashboard.network_list import summarize_networks
 from tests.ui.dashboard.recorded import healthy
-from tests.ui.snapshot import SIZES, picture, running, settle
-from tests.ui.wizard import DEAD, edit_running_network, here, press, ready, shows, wizard
+from tests.ui.snapshot import SIZES, read_screen, run_app, settle
+from tests.ui.wizard import (
+    DEAD,
+    assert_shows,
+    edit_running_network,
+    get_current_step,
+    open_wizard,
+    press,
+    ready_context,
+)
 
 
 def find_row(app, label):
-    return next(line for line in picture(app).splitlines() if label in line)
+    return next(line for line in read_screen(app).splitlines() if label in line)
 
 
 @pytest.mark.parametrize(
@@ -74,7 +82,7 @@ def test_no_running_network_can_change_its_ledger():
 @pytest.mark.parametrize("size", SIZES)
 async def test_each_edit_shows_its_own_effect(size, snapshot, monkeypatch, tmp_path):
     app, setup = edit_running_network(monkeypatch, tmp_path)
-    async with running(app, size) as pilot:
+    async with run_app(app, size) as pilot:
         app.push_screen(SettingsScreen(setup))
         await settle(pilot)
         await press(pilot, "slash", *"ledger", "enter", "home", "enter")  # the ledger itself is locked
@@ -92,13 +100,13 @@ async def test_each_edit_shows_its_own_effect(size, snapshot, monkeypatch, tmp_p
             api.load("besu-haproxy").platform.empty_block_period,
         )
         await press(pilot, "ctrl+n")
-        assert here(pilot) == "review"
+        assert get_current_step(pilot) == "review"
 
 
 async def test_an_emptied_advanced_field_stays(monkeypatch, tmp_path):
     app, setup = edit_running_network(monkeypatch, tmp_path)
     setup.draft.set(("dns", "ttl"), 45)
-    async with running(app, (120, 40)) as pilot:
+    async with run_app(app, (120, 40)) as pilot:
         app.push_screen(create_step_screen("services", setup, focus=("dns", "ttl")))
         await press(pilot, "end", "backspace", "backspace", "9", "0")
         assert setup.draft.get(("dns", "ttl")) == 90
@@ -108,7 +116,7 @@ async def test_an_emptied_advanced_field_stays(monkeypatch, tmp_path):
 async def test_moving_through_a_step_changes_no_answer(step, monkeypatch, tmp_path):
     app, setup = edit_running_network(monkeypatch, tmp_path)
     before = setup.draft.document()
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         app.push_screen(create_step_screen(step, setup))
         await press(pilot, "space", "space", "left")
         await pilot.press(*["down"] * 9, "up")
@@ -116,29 +124,29 @@ async def test_moving_through_a_step_changes_no_answer(step, monkeypatch, tmp_pa
 
 
 async def test_advanced_settings_come_into_view(monkeypatch, tmp_path):
-    app, setup = wizard(monkeypatch, tmp_path, [ready("lab")])
-    async with running(app, (80, 24)) as pilot:
+    app, setup = open_wizard(monkeypatch, tmp_path, [ready_context("lab")])
+    async with run_app(app, (80, 24)) as pilot:
         await press(pilot, "enter", "ctrl+n")
-        assert setup.draft.contexts == ("lab",) and "untested" not in picture(app)
+        assert setup.draft.contexts == ("lab",) and "untested" not in read_screen(app)
         await press(pilot, "ctrl+e")
         await settle(pilot)
-        shows(pilot, "Chain ID")
+        assert_shows(pilot, "Chain ID")
 
 
 async def test_the_error_of_another_row_stays_on_the_screen(monkeypatch, tmp_path):
-    app, setup = wizard(monkeypatch, tmp_path)
+    app, setup = open_wizard(monkeypatch, tmp_path)
     setup.draft.pick(["a", "b"])
     setup.draft.set(("organizations", 1, "name"), "No Name")
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         app.push_screen(create_step_screen("organizations", setup))
         await settle(pilot)
-        assert "✗ No Name: " in picture(app) and "Move up" not in picture(app)
+        assert "✗ No Name: " in read_screen(app) and "Move up" not in read_screen(app)
 
 
 async def test_dialogs_follow_the_terminal_to_any_size(monkeypatch, tmp_path):
     app, setup = edit_running_network(monkeypatch, tmp_path, "besu-haproxy")
     setup.draft.set(("organizations", 1, "name"), "No Name")
-    async with running(app, (160, 24)) as pilot:
+    async with run_app(app, (160, 24)) as pilot:
         app.push_screen(create_step_screen("review", setup))
         await press(pilot, "f1")
         await pilot.resize_terminal(80, 24)
@@ -150,8 +158,8 @@ async def test_dialogs_follow_the_terminal_to_any_size(monkeypatch, tmp_path):
 
 
 async def test_a_message_does_not_cover_the_next_step(monkeypatch, tmp_path):
-    app, _ = wizard(monkeypatch, tmp_path, [ready("lab"), ready("other")])
-    async with running(app, (80, 24)) as pilot:
+    app, _ = open_wizard(monkeypatch, tmp_path, [ready_context("lab"), ready_context("other")])
+    async with run_app(app, (80, 24)) as pilot:
         await press(pilot, "enter", "ctrl+n")
         assert app._notifications
         await press(pilot, "space", "ctrl+n")
@@ -159,9 +167,11 @@ async def test_a_message_does_not_cover_the_next_step(monkeypatch, tmp_path):
 
 
 async def test_the_demo_has_a_size_and_no_warning(monkeypatch, tmp_path):
-    app, setup = wizard(monkeypatch, tmp_path, [ready("bevel-east"), ready("bevel-west"), ready("bevel-north")])
+    app, setup = open_wizard(
+        monkeypatch, tmp_path, [ready_context("bevel-east"), ready_context("bevel-west"), ready_context("bevel-north")]
+    )
     setup.begin(parse(PRESET))
-    async with running(app, (120, 40)) as pilot:
+    async with run_app(app, (120, 40)) as pilot:
         app.push_screen(create_step_screen("services", setup))
         await settle(pilot)
         assert app.screen.query_one("#field-pods-size").value == "small"
@@ -179,33 +189,33 @@ def test_a_new_organization_leaves_the_others_their_validators():
 
 @pytest.mark.parametrize(("size", "least"), [((80, 24), 15), ((140, 40), 16)])
 async def test_many_contexts_get_room_and_dead_ones_come_last(size, least, monkeypatch, tmp_path):
-    rows = [replace(DEAD, context=f"gone-{n}") if n % 2 else ready(f"live-{n}") for n in range(1, 51)]
-    app, _ = wizard(monkeypatch, tmp_path, rows)
-    async with running(app, size) as pilot:
+    rows = [replace(DEAD, context=f"gone-{n}") if n % 2 else ready_context(f"live-{n}") for n in range(1, 51)]
+    app, _ = open_wizard(monkeypatch, tmp_path, rows)
+    async with run_app(app, size) as pilot:
         await press(pilot, "enter")
         await settle(pilot)
-        assert picture(app).count("]  live-") >= least and "gone-" not in picture(app)
-        shows(pilot, "/ Filter")
+        assert read_screen(app).count("]  live-") >= least and "gone-" not in read_screen(app)
+        assert_shows(pilot, "/ Filter")
 
 
 @pytest.mark.parametrize("keys", [("left", "space"), ("left",), ("space",)])
 async def test_space_confirms_the_answer_that_an_arrow_key_has_chosen(keys, monkeypatch, tmp_path):
     app, setup = edit_running_network(monkeypatch, tmp_path, "fabric-two-clusters")
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         app.push_screen(SettingsScreen(setup))
         await settle(pilot)
         table = app.screen.table
         table.filter_by("CLI")
         table.move_cursor(row=next(n for n in range(table.row_count) if str(table.get_row_at(n)[1]).strip() == "CLI"))
         await press(pilot, "enter", *keys)
-        assert picture(app).count("Whether to run a pod") == 1
+        assert read_screen(app).count("Whether to run a pod") == 1
         await press(pilot, "enter")
-        assert "1 change" in picture(app)
+        assert "1 change" in read_screen(app)
 
 
 async def test_going_back_skips_the_screens_of_replaced_answers(monkeypatch, tmp_path):
     app, setup = edit_running_network(monkeypatch, tmp_path)
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         app.push_screen(SettingsScreen(setup))
         await settle(pilot)
         await press(pilot, "ctrl+n")
@@ -217,7 +227,7 @@ async def test_going_back_skips_the_screens_of_replaced_answers(monkeypatch, tmp
 
 async def test_turning_pages_keeps_a_selection_and_needs_no_room(monkeypatch, tmp_path):
     app, _ = edit_running_network(monkeypatch, tmp_path)
-    async with running(app, (140, 40)) as pilot:
+    async with run_app(app, (140, 40)) as pilot:
         await press(pilot, "down", "pageup")
         assert app.focused.highlighted is not None
         app.push_screen(CopyDialog(("One", "1"), ("Two", "2")))
@@ -229,10 +239,10 @@ async def test_turning_pages_keeps_a_selection_and_needs_no_room(monkeypatch, tm
 
 async def test_the_footer_offers_no_search_while_a_field_takes_its_key(monkeypatch, tmp_path):
     app, setup = edit_running_network(monkeypatch, tmp_path)
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         app.push_screen(SettingsScreen(setup))
         await press(pilot, "enter")
-        assert "/ Search" not in picture(app)
+        assert "/ Search" not in read_screen(app)
 
 
 @pytest.mark.parametrize("size", SIZES)
@@ -242,12 +252,12 @@ async def test_the_home_screen_shows_no_old_state_on_return(size, monkeypatch, t
     monkeypatch.setattr(start, "_STATE_MAX_AGE", 0)
     monkeypatch.setattr(start.StartScreen, "_watch_networks", lambda *_: None)
     setup.hooks = setup.hooks._replace(watch=print)
-    async with running(app, size) as pilot:
+    async with run_app(app, size) as pilot:
         await settle(pilot)
         app.screen._show_networks(summarize_networks(recorded, api.diagnose(recorded)))
         await app.push_screen(BaseScreen())
         await press(pilot, "escape", "home")
-        assert "Reading the clusters" in picture(app) and "nodes ·" not in picture(app)
+        assert "Reading the clusters" in read_screen(app) and "nodes ·" not in read_screen(app)
 
 
 async def test_the_editor_spreads_the_orderers_with_one_key(monkeypatch, tmp_path):
@@ -255,7 +265,7 @@ async def test_the_editor_spreads_the_orderers_with_one_key(monkeypatch, tmp_pat
     paths = [("organizations", index, "fabric", "orderers") for index in range(3)]
     for path, count in zip(paths, (3, 0, 0), strict=True):
         setup.draft.set(path, count)
-    async with running(app, (120, 40)) as pilot:
+    async with run_app(app, (120, 40)) as pilot:
         app.push_screen(create_step_screen("organizations", setup))
         await settle(pilot)
         await press(pilot, "V")

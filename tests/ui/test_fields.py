@@ -13,8 +13,8 @@ from textual.widgets import Input
 
 from bevel_tui.ui.widgets.form import Form, TypedField
 from bevel_tui.ui.wizard.step import create_step_screen
-from tests.ui.snapshot import running, settle
-from tests.ui.wizard import ready, wizard
+from tests.ui.snapshot import run_app, settle
+from tests.ui.wizard import open_wizard, ready_context
 
 Press = Callable[[Pilot[Any], tuple[str, ...]], Awaitable[None]]
 
@@ -50,8 +50,8 @@ def value(pilot: Pilot[Any], name: str) -> str:
 
 @both
 async def test_an_emptied_field_takes_what_is_typed(press: Press, monkeypatch, tmp_path: Path) -> None:
-    app, setup = wizard(monkeypatch, tmp_path, (ready("kind-a"), ready("kind-b")))
-    async with running(app, (120, 40)) as pilot:
+    app, setup = open_wizard(monkeypatch, tmp_path, (ready_context("kind-a"), ready_context("kind-b")))
+    async with run_app(app, (120, 40)) as pilot:
         await at_clusters(pilot)
         field = app.screen.query_one("#field-clusters-1-name", TypedField)
         assert (field.value, field.proposal) == ("", "b")
@@ -66,8 +66,8 @@ async def test_an_emptied_field_takes_what_is_typed(press: Press, monkeypatch, t
 
 @both
 async def test_tab_selects_and_typing_replaces(press: Press, monkeypatch, tmp_path: Path) -> None:
-    app, setup = wizard(monkeypatch, tmp_path, (ready("kind-a"), ready("kind-b")))
-    async with running(app, (120, 40)) as pilot:
+    app, setup = open_wizard(monkeypatch, tmp_path, (ready_context("kind-a"), ready_context("kind-b")))
+    async with run_app(app, (120, 40)) as pilot:
         await at_clusters(pilot)
         await one_by_one(pilot, ("ctrl+n", "ctrl+n"))
         app.screen.query_one(Form).focus_first(("clusters", 0, "domain"))
@@ -77,9 +77,9 @@ async def test_tab_selects_and_typing_replaces(press: Press, monkeypatch, tmp_pa
 
 
 async def test_up_and_down_move_between_fields(monkeypatch, tmp_path: Path) -> None:
-    app, setup = wizard(monkeypatch, tmp_path, (ready("kind-a"), ready("kind-b")))
+    app, setup = open_wizard(monkeypatch, tmp_path, (ready_context("kind-a"), ready_context("kind-b")))
     setup.draft.pick(("kind-a", "kind-b"))
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         app.push_screen(create_step_screen("services", setup))
         await settle(pilot)
         await one_by_one(pilot, (*["down"] * 10, "up", "right"))
@@ -89,8 +89,8 @@ async def test_up_and_down_move_between_fields(monkeypatch, tmp_path: Path) -> N
 
 @both
 async def test_right_takes_the_proposal_over(press: Press, monkeypatch, tmp_path: Path) -> None:
-    app, _ = wizard(monkeypatch, tmp_path, (ready("kind-a"), ready("kind-west")))
-    async with running(app, (120, 40)) as pilot:
+    app, _ = open_wizard(monkeypatch, tmp_path, (ready_context("kind-a"), ready_context("kind-west")))
+    async with run_app(app, (120, 40)) as pilot:
         await at_clusters(pilot)
         await press(pilot, ("tab", "right", "minus" if press is one_by_one else "-", "2"))
         assert value(pilot, "clusters-1-name") == "west-2"
@@ -98,10 +98,10 @@ async def test_right_takes_the_proposal_over(press: Press, monkeypatch, tmp_path
 
 @both
 async def test_a_new_organization_gets_the_name_typed(press: Press, monkeypatch, tmp_path: Path) -> None:
-    app, setup = wizard(monkeypatch, tmp_path, (ready("kind-a"), ready("kind-b")))
+    app, setup = open_wizard(monkeypatch, tmp_path, (ready_context("kind-a"), ready_context("kind-b")))
     setup.draft.pick(("kind-a", "kind-b"))
     setup.draft.set(("clusters", 0, "domain"), "a.acme.org")
-    async with running(app, (120, 40)) as pilot:
+    async with run_app(app, (120, 40)) as pilot:
         app.push_screen(create_step_screen("organizations", setup))
         await settle(pilot)
         await press(pilot, ("plus", *"acme"))

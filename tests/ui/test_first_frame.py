@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 from textual.screen import Screen
 
-from tests.ui.pseudo import pseudo
-from tests.ui.snapshot import SIZES, running, settle
+from tests.ui.pseudo import run_in_pseudo_terminal
+from tests.ui.snapshot import SIZES, run_app, settle
 from tests.ui.terminal import environment
-from tests.ui.wizard import wizard
+from tests.ui.wizard import open_wizard
 
 #: runs `bevel-tui` without arguments, and prints the modules that are loaded at the first frame
 LIST_MODULES = """
@@ -44,8 +44,8 @@ def test_the_first_frame_imports_no_slow_module(tmp_path: Path) -> None:
 async def test_later_styles_do_not_change_the_start_screen(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, size: tuple[int, int]
 ) -> None:
-    app, _setup = wizard(monkeypatch, tmp_path)
-    async with running(app, size) as pilot:
+    app, _setup = open_wizard(monkeypatch, tmp_path)
+    async with run_app(app, size) as pilot:
         first_picture, first_rule_count = app.export_screenshot(), len(app.stylesheet.rules)
         await app.push_screen(Screen())
         await app.pop_screen()
@@ -56,6 +56,6 @@ async def test_later_styles_do_not_change_the_start_screen(
 
 
 def test_keys_typed_before_the_first_frame_take_effect(tmp_path: Path) -> None:
-    with pseudo(tmp_path) as program:
+    with run_in_pseudo_terminal(tmp_path) as program:
         program.keys("Down", "Enter")
         program.wait("Your own preset or an example")

@@ -28,11 +28,11 @@ from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import create_step_screen
 from bevel_tui.views.dashboard.network_list import summarize_networks
 from bevel_tui.views.network_state import NetworkState
-from tests.stories import Story
+from tests.stories import SampleRuns
 from tests.ui.dashboard.recorded import healthy
-from tests.ui.runs import Played
-from tests.ui.snapshot import picture, running, settle
-from tests.ui.wizard import Deployed, ready, wizard
+from tests.ui.runs import ReplayedSession
+from tests.ui.snapshot import read_screen, run_app, settle
+from tests.ui.wizard import DeployRequests, open_wizard, ready_context
 
 
 async def press(pilot, *keys):
@@ -57,22 +57,22 @@ def list_draft_names():
 
 
 async def test_quitting_keeps_invalid_answers_for_the_next_start(monkeypatch, tmp_path):
-    app, setup = wizard(monkeypatch, tmp_path, [ready("oslo")])
-    async with running(app, (80, 24)) as pilot:
+    app, setup = open_wizard(monkeypatch, tmp_path, [ready_context("oslo")])
+    async with run_app(app, (80, 24)) as pilot:
         await press(pilot, "enter", "ctrl+n")
         app.screen.query_one("#field-name").value = "No Name"
         answers = setup.draft.document()
         await pilot.press("ctrl+q")
     assert app.return_value == 0
 
-    app, setup = wizard(monkeypatch, tmp_path, [ready("oslo")])
-    async with running(app, (80, 24)) as pilot:
-        assert "✎ No Name  Draft" in picture(app) and "step 2 of 6" in picture(app)
+    app, setup = open_wizard(monkeypatch, tmp_path, [ready_context("oslo")])
+    async with run_app(app, (80, 24)) as pilot:
+        assert "✎ No Name  Draft" in read_screen(app) and "step 2 of 6" in read_screen(app)
         await press(pilot, "enter")
         assert app.screen.section_id == "platform"
         assert setup.draft.document() == answers
         await press(pilot, "escape", "escape", "delete", "d")
-        assert "Draft" not in picture(app)
+        assert "Draft" not in read_screen(app)
     assert list_draft_names() == []
 
 
@@ -80,9 +80,9 @@ async def test_home_names_the_missing_kubeconfig_and_a_drafts_age_and_clusters()
     path = locations.state() / "drafts" / f"{start_answers().draft_id}.json"
     os.utime(path, (0, time.time() - 3.5 * 86400))
     app, _ = build_wizard("~/absent", None, 1)
-    async with running(app, (80, 24)):
-        assert "No kubeconfig was found at ~/absent." in picture(app)
-        assert "trade  Draft, 3 days ago" in picture(app) and "step 2 of 6 · oslo" in picture(app)
+    async with run_app(app, (80, 24)):
+        assert "No kubeconfig was found at ~/absent." in read_screen(app)
+        assert "trade  Draft, 3 days ago" in read_screen(app) and "step 2 of 6 · oslo" in read_screen(app)
 
 
 def test_only_this_sessions_drafts_are_mentioned_on_exit(tmp_path):
@@ -94,8 +94,8 @@ def test_only_this_sessions_drafts_are_mentioned_on_exit(tmp_path):
 
 
 async def test_a_resumed_step_shows_the_proposals_of_a_late_survey(monkeypatch, tmp_path):
-    rows = [ready("oslo", simulated=True), ready("rome", simulated=True)]
-    app, _ = wizard(monkeypatch, tmp_path, rows)
+    rows = [ready_context("oslo", simulated=True), ready_context("rome", simulated=True)]
+    app, _ = open_wizard(monkeypatch, tmp_path, rows)
     earlier = start_answers()
     earlier.draft.pick(["oslo", "rome"])
     earlier.draft.set(("clusters", 0, "domain"), "not valid")
@@ -108,22 +108,22 @@ async def test_a_resumed_step_shows_the_proposals_of_a_late_survey(monkeypatch, 
             yield row
 
     monkeypatch.setattr(api, "look", survey)
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         await pilot.press("enter")
-        while "Domain of rome" not in picture(app):
+        while "Domain of rome" not in read_screen(app):
             await pilot.pause()
         may_respond.set()
         await press(pilot, "f12")
-        assert "rome.example.test" in picture(app)
+        assert "rome.example.test" in read_screen(app)
 
 
 async def test_an_empty_list_of_contexts_has_no_count(monkeypatch, tmp_path):
-    app, _ = wizard(monkeypatch, tmp_path, [], hooks=Hooks(deploy=Deployed()))
-    async with running(app, (80, 24)) as pilot:
+    app, _ = open_wizard(monkeypatch, tmp_path, [], hooks=Hooks(deploy=DeployRequests()))
+    async with run_app(app, (80, 24)) as pilot:
         await press(pilot, "enter")
-        assert "2 of 2 selected" in picture(app)
+        assert "2 of 2 selected" in read_screen(app)
         await press(pilot, "up", "left")
-        assert "No clusters were found." in picture(app) and "selected" not in picture(app)
+        assert "No clusters were found." in read_screen(app) and "selected" not in read_screen(app)
 
 
 async def test_every_source_can_be_left_again(monkeypatch, tmp_path):
@@ -133,18 +133,21 @@ async def test_every_source_can_be_left_again(monkeypatch, tmp_path):
     async def start(_contexts):
         return SimpleNamespace(kubeconfig=Path("sandbox"), stop=stop)
 
-    app, setup = wizard(monkeypatch, tmp_path, hooks=Hooks(sandbox=start, deploy=Deployed()))
-    contexts = {None: (ready("oslo"), ready("lima")), "sandbox": (ready("bevel-east"), ready("bevel-west"))}
+    app, setup = open_wizard(monkeypatch, tmp_path, hooks=Hooks(sandbox=start, deploy=DeployRequests()))
+    contexts = {
+        None: (ready_context("oslo"), ready_context("lima")),
+        "sandbox": (ready_context("bevel-east"), ready_context("bevel-west")),
+    }
     monkeypatch.setattr(api, "contexts", contexts.__getitem__)
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         await press(pilot, "enter", "up", "left")
-        assert setup.draft.contexts == ("bevel-east", "bevel-west") and "oslo" not in picture(app)
+        assert setup.draft.contexts == ("bevel-east", "bevel-west") and "oslo" not in read_screen(app)
         await press(pilot, "escape")
-        assert "Draft" not in picture(app)
+        assert "Draft" not in read_screen(app)
         await press(pilot, "enter")
         assert (setup.kubeconfig, list(setup.rows), setup.draft.contexts) == (None, ["oslo", "lima"], ())
         await press(pilot, "space", "up", "right")
-        assert setup.is_local and "oslo" not in picture(app)
+        assert setup.is_local and "oslo" not in read_screen(app)
         await press(pilot, "left")
         assert (list(setup.rows), setup.draft.contexts) == (["oslo", "lima"], ("oslo",))
 
@@ -231,58 +234,58 @@ async def test_a_damaged_draft_gives_an_error():
 
 
 async def test_quitting_warns_if_the_draft_cannot_be_written(monkeypatch, tmp_path):
-    app, setup = wizard(monkeypatch, tmp_path)
+    app, setup = open_wizard(monkeypatch, tmp_path)
     locations.state().mkdir(parents=True, exist_ok=True)
     (locations.state() / "drafts").write_text("not a folder")
     setup.draft.pick(["oslo"])
     setup.store_draft()
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         await press(pilot, "ctrl+q")
-        assert isinstance(app.screen, Dialog) and "Your answers will be lost" in picture(app)
+        assert isinstance(app.screen, Dialog) and "Your answers will be lost" in read_screen(app)
 
 
 async def test_the_home_screen_says_when_its_own_run_waits(monkeypatch, tmp_path):
-    app, _ = wizard(monkeypatch, tmp_path)
+    app, _ = open_wizard(monkeypatch, tmp_path)
     recorded = healthy()
     (summary,) = summarize_networks(recorded, api.diagnose(recorded))
     waiting = NetworkState("waiting", "The deployment needs DNS records for east.example.com")
     monkeypatch.setattr("bevel_tui.views.network_state.evaluate_run", lambda _view: waiting)
-    monkeypatch.setattr(Played, "running", True)
-    monkeypatch.setattr(Played, "network", summary.facts.name)
-    async with running(app, (80, 24)) as pilot:
-        run = Played(Story().failed)
+    monkeypatch.setattr(ReplayedSession, "running", True)
+    monkeypatch.setattr(ReplayedSession, "network", summary.facts.name)
+    async with run_app(app, (80, 24)) as pilot:
+        run = ReplayedSession(SampleRuns().failed)
         run.deployment = Deployment(network=api.load("besu-haproxy"), options=RunOptions())
         app.sessions.append(run)
         app.screen._show_networks([summary])
         await settle(pilot)
-        assert "Waiting for you" in picture(app) and "Enter Show the run" in picture(app)
+        assert "Waiting for you" in read_screen(app) and "Enter Show the run" in read_screen(app)
         app.sessions.clear()
         await run.ended()
 
 
 @pytest.mark.parametrize(("preset", "nodes"), [("besu-haproxy", 6), ("fabric-two-clusters", 8)])
 async def test_the_review_warns_about_east_once_and_draws_every_counted_node(preset, nodes, monkeypatch, tmp_path):
-    app, setup = wizard(monkeypatch, tmp_path)
+    app, setup = open_wizard(monkeypatch, tmp_path)
     setup.begin(api.load(preset))
-    async with running(app, (200, 40)) as pilot:
+    async with run_app(app, (200, 40)) as pilot:
         app.push_screen(create_step_screen("review", setup))
         await settle(pilot)
-        assert f"{nodes} nodes of 2 organizations" in picture(app)
-        assert picture(app).count("○") == nodes
-        assert picture(app).lower().count("cluster east") == 1
+        assert f"{nodes} nodes of 2 organizations" in read_screen(app)
+        assert read_screen(app).count("○") == nodes
+        assert read_screen(app).lower().count("cluster east") == 1
 
 
 async def test_deploying_during_a_run_returns_to_that_run(monkeypatch, tmp_path):
-    deployed = Deployed()
-    app, setup = wizard(monkeypatch, tmp_path, hooks=Hooks(deploy=deployed))
+    deployed = DeployRequests()
+    app, setup = open_wizard(monkeypatch, tmp_path, hooks=Hooks(deploy=deployed))
     network = api.load("besu-haproxy")
     setup.begin(network)
     shown = []
     monkeypatch.setattr(app, "show_run", shown.append)
-    monkeypatch.setattr(Played, "running", True)
-    monkeypatch.setattr(Played, "network", network.name)
-    async with running(app, (80, 24)) as pilot:
-        run = Played(Story().failed)
+    monkeypatch.setattr(ReplayedSession, "running", True)
+    monkeypatch.setattr(ReplayedSession, "network", network.name)
+    async with run_app(app, (80, 24)) as pilot:
+        run = ReplayedSession(SampleRuns().failed)
         run.deployment = Deployment(network=network, options=RunOptions())
         app.sessions.append(run)
         await app.push_screen(create_step_screen("review", setup))
@@ -293,17 +296,21 @@ async def test_deploying_during_a_run_returns_to_that_run(monkeypatch, tmp_path)
 
 
 async def test_editing_opens_on_the_settings_that_can_change(monkeypatch, tmp_path):
-    app, setup = wizard(monkeypatch, tmp_path)
+    app, setup = open_wizard(monkeypatch, tmp_path)
     network = api.load("fabric-two-clusters")
     setup.begin(network)
     setup.deployed[network.name] = network
-    async with running(app, (120, 40)) as pilot:
+    async with run_app(app, (120, 40)) as pilot:
         app.push_screen(SettingsScreen(setup))
         await press(pilot, "home")
-        assert "Peers" in picture(app) and "cannot change" not in picture(app) and "Namespace" not in picture(app)
+        assert (
+            "Peers" in read_screen(app)
+            and "cannot change" not in read_screen(app)
+            and "Namespace" not in read_screen(app)
+        )
         await pilot.press("slash", *"namesp")
         await settle(pilot)
-        assert "carrier-net" in picture(app)
+        assert "carrier-net" in read_screen(app)
 
 
 def test_omitted_settings_show_the_values_of_the_running_network():

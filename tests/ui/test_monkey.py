@@ -29,11 +29,11 @@ from bevel_tui.ui.wizard.task_screen import TaskScreen
 from tests.stories import T0
 from tests.ui import runs
 from tests.ui.dashboard import recorded
-from tests.ui.dashboard.ledger_entries import play
+from tests.ui.dashboard.ledger_entries import stream_entries
 from tests.ui.deploy_states import REACHED, STATES, Home
 from tests.ui.monkey import SIZES, Monkey
-from tests.ui.snapshot import picture, running
-from tests.ui.wizard import EAST, WEST, edit_running_network, wizard
+from tests.ui.snapshot import read_screen, run_app
+from tests.ui.wizard import EAST, WEST, edit_running_network, open_wizard
 
 MINUTES = float(os.environ.get("BEVEL_TUI_MONKEY_MINUTES", "0"))
 FIRST_SEED = int(os.environ.get("BEVEL_TUI_MONKEY_SEED", "0"))
@@ -43,7 +43,7 @@ pytestmark = pytest.mark.timeout(600 + 60 * MINUTES)
 
 
 def show_run(app, events, screen=DeployScreen):
-    app.sessions.append(runs.Played(events))
+    app.sessions.append(runs.ReplayedSession(events))
     app.push_screen(screen(app.sessions[-1]))
 
 
@@ -51,12 +51,12 @@ def make_hooks(snapshot=recorded.healthy):
     return Hooks(
         deploy=lambda app, _network, _setup: show_run(app, STATES["running"]()),
         dashboard=lambda app, setup, _network: app.push_screen(make_dashboard(snapshot, setup)),
-        watch=lambda _kubeconfig: recorded.Played(snapshot()),
+        watch=lambda _kubeconfig: recorded.FakeWatch(snapshot()),
     )
 
 
 def make_dashboard(snapshot, setup):
-    return build_screen(recorded.Played(snapshot()), probe=None, setup=setup)
+    return build_screen(recorded.FakeWatch(snapshot()), probe=None, setup=setup)
 
 
 # A scene returns the application, and the function that opens its screen once the application runs.
@@ -64,11 +64,11 @@ def make_dashboard(snapshot, setup):
 
 def at_start(snapshot, monkeypatch, folder):
     hooks = make_hooks(snapshot) if snapshot else make_hooks()._replace(watch=None)
-    return wizard(monkeypatch, folder, hooks=hooks)[0], lambda: None
+    return open_wizard(monkeypatch, folder, hooks=hooks)[0], lambda: None
 
 
 def at_step(step, ledger, monkeypatch, folder):
-    app, setup = wizard(monkeypatch, folder, hooks=make_hooks()._replace(watch=None))
+    app, setup = open_wizard(monkeypatch, folder, hooks=make_hooks()._replace(watch=None))
     setup.draft.pick((EAST.context, WEST.context))
     setup.draft.set(("platform", "type"), ledger)
     setup.draft.set(("clusters", 0, "domain"), "east.example.org")
@@ -93,7 +93,11 @@ def at_dashboard(snapshot, _monkeypatch, _folder):
 
 
 def at_changes(_monkeypatch, _folder):
-    watch = recorded.Played(recorded.healthy(), recorded.checked(recorded.image_gone()), recorded.cluster_dead())
+    watch = recorded.FakeWatch(
+        recorded.healthy(),
+        recorded.with_failed_checks(recorded.with_missing_image()),
+        recorded.with_unreachable_cluster(),
+    )
     screen = build_screen(watch, probe=None, setup=Setup(hooks=make_hooks()))
     return BevelApp(screen, clock=lambda: T0), lambda: screen.action_tab("timeline")
 
@@ -109,12 +113,13 @@ def at_failed_task(_monkeypatch, _folder):
 
 STEPS = {"clusters": "besu", "platform": "besu", "gateway": "quorum", "organizations": "fabric", "services": "indy", "review": "fabric"}  # fmt: skip
 SNAPSHOTS = (
-    recorded.healthy, recorded.image_gone, recorded.job_failed, recorded.cluster_dead, recorded.checked, recorded.partitioned,
-    recorded.unasked, recorded.unfinished, recorded.stopped,
+    recorded.healthy, recorded.with_missing_image, recorded.with_failed_job, recorded.with_unreachable_cluster,
+    recorded.with_failed_checks, recorded.partitioned,
+    recorded.before_first_query, recorded.unfinished, recorded.stopped,
 )  # fmt: skip
 SCENES = {
     "start": partial(at_start, None),
-    "start-with-network": partial(at_start, recorded.image_gone),
+    "start-with-network": partial(at_start, recorded.with_missing_image),
     **{f"wizard-{step}": partial(at_step, step, ledger) for step, ledger in STEPS.items()},
     **{f"settings-{preset}": partial(at_settings, preset) for preset in ("besu-haproxy", "fabric-two-clusters")},
     **{f"run-{name}": partial(at_run, DeployScreen, events) for name, events in STATES.items()},
@@ -134,7 +139,7 @@ async def walk(scene, seed, monkeypatch, folder):
         reports.setdefault(fault, f"{fault}\n{scene}, seed {seed}, {size}: {', '.join(monkey.history)}\n{details}")
 
     try:
-        async with running(app, size) as pilot:
+        async with run_app(app, size) as pilot:
             monkey = Monkey(pilot, f"{scene} {seed}")
             open_screen()
             await monkey.settle()
@@ -143,7 +148,7 @@ async def walk(scene, seed, monkeypatch, folder):
                     open_screen()
                     await monkey.settle()
                 for fault in await monkey.act():
-                    report(fault, picture(app))
+                    report(fault, read_screen(app))
                 if reports:
                     break
     except Exception as error:
@@ -157,7 +162,7 @@ async def test_random_input_breaks_no_rule(scene, monkeypatch, tmp_path):
         return ()
 
     monkeypatch.setattr(api, "missing_charts", find_no_charts)
-    monkeypatch.setattr(ledger_screen, "follow_ledger", play)
+    monkeypatch.setattr(ledger_screen, "follow_ledger", stream_entries)
     seed, end, reports = FIRST_SEED, time.monotonic() + 60 * MINUTES / len(SCENES), {}
     while seed == FIRST_SEED or time.monotonic() < end:
         (folder := tmp_path / str(seed)).mkdir()

@@ -6,8 +6,8 @@ import pytest
 
 from bevel_tui.network import load
 from bevel_tui.ui.wizard.session import Hooks
-from tests.ui.snapshot import picture, running, settle
-from tests.ui.wizard import Deployed, here, ready, wizard
+from tests.ui.snapshot import read_screen, run_app, settle
+from tests.ui.wizard import DeployRequests, get_current_step, open_wizard, ready_context
 
 
 async def wait_for_final_screen(pilot):
@@ -16,7 +16,7 @@ async def wait_for_final_screen(pilot):
     while not all(worker.is_finished for worker in pilot.app.workers):
         await pilot.app.workers.wait_for_complete()
         await settle(pilot)
-    return picture(pilot.app)
+    return read_screen(pilot.app)
 
 
 async def click(pilot, text):
@@ -31,13 +31,15 @@ async def click(pilot, text):
 
 @pytest.mark.parametrize(("size", "next_step"), [((80, 24), "^n"), ((140, 40), " ›")], ids=["footer", "buttons"])
 async def test_the_mouse_alone_deploys_a_network(size, next_step, monkeypatch, tmp_path):
-    deployed = Deployed()
-    app, setup = wizard(monkeypatch, tmp_path, map(ready, ("oslo", "lima", "rome")), hooks=Hooks(deploy=deployed))
-    async with running(app, size) as pilot:
+    deployed = DeployRequests()
+    app, setup = open_wizard(
+        monkeypatch, tmp_path, map(ready_context, ("oslo", "lima", "rome")), hooks=Hooks(deploy=deployed)
+    )
+    async with run_app(app, size) as pilot:
         await click(pilot, "New network ")
         for box in ("[ ]  oslo", "[ ]  lima", "[ ]  rome", "[x]  lima"):
             await click(pilot, box)
-        assert (here(pilot), setup.draft.contexts) == ("clusters", ("oslo", "rome"))
+        assert (get_current_step(pilot), setup.draft.contexts) == ("clusters", ("oslo", "rome"))
         for text in (next_step, "○ Hyperledger Fabric", next_step, "Names from the IP", next_step):
             await click(pilot, text)
         for text in ("+ Add", "+ Add", "- Remove", "○ rome", next_step, "For a trial", next_step, next_step):
@@ -52,8 +54,8 @@ async def test_the_mouse_alone_deploys_a_network(size, next_step, monkeypatch, t
 
 
 async def test_arrows_pass_through_choices_without_choosing(monkeypatch, tmp_path):
-    app, setup = wizard(monkeypatch, tmp_path, [ready("oslo")])
-    async with running(app, (80, 24)) as pilot:
+    app, setup = open_wizard(monkeypatch, tmp_path, [ready_context("oslo")])
+    async with run_app(app, (80, 24)) as pilot:
         await click(pilot, "New network ")
         for _ in ("Ledger", "Gateway", "Organizations", "Options"):  # each step has a permanent question
             await click(pilot, "Options")

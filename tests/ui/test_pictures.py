@@ -9,7 +9,7 @@ import xml.etree.ElementTree as ET
 import pytest
 from rich.segment import Segment
 
-from tests.ui.picture import FOLDER, RECORDING, SHOWN, Frame, animate, lines, svg, without_blanks
+from tests.ui.picture import FOLDER, RECORDING, SHOWN, Frame, animate, read_svg_lines, render_svg, without_blanks
 from tests.ui.snapshot import FOLDER as SNAPSHOTS
 
 #: bytes; pictures are looked at over slow lines as well
@@ -19,7 +19,7 @@ LIMIT = 60_000
 @pytest.mark.parametrize("name", SHOWN)
 def test_a_picture_is_its_snapshot(name: str) -> None:
     path = FOLDER / f"{name}.svg"
-    shown = [without_blanks(line) for line in lines(path.read_text(encoding="utf-8"))]
+    shown = [without_blanks(line) for line in read_svg_lines(path.read_text(encoding="utf-8"))]
     wanted = [without_blanks(line) for line in (SNAPSHOTS / f"{name}.txt").read_text(encoding="utf-8").splitlines()]
     while wanted and not wanted[-1]:
         wanted.pop()
@@ -41,7 +41,7 @@ def test_every_picture_of_another_program_is_small_and_shown() -> None:
 
 
 def test_columns_do_not_depend_on_spaces_that_browsers_drop() -> None:
-    texts = ET.fromstring(svg([[Segment(" a b      cd ")]], 13, "")).iterfind("{*}text")
+    texts = ET.fromstring(render_svg([[Segment(" a b      cd ")]], 13, "")).iterfind("{*}text")
     placed = [(text.text, text.get("x"), text.get("textLength")) for text in texts]
     assert placed == [("a b", "8.4", "25.2"), ("cd", "84", "16.8")]
 

@@ -13,7 +13,7 @@ from bevel_tui import api
 from bevel_tui.network import load
 from bevel_tui.ui.wizard import plain_wizard as plain
 from bevel_tui.ui.wizard.session import Setup
-from tests.ui.wizard import CLUSTERS, wizard
+from tests.ui.wizard import CLUSTERS, open_wizard
 
 
 class Person:
@@ -62,7 +62,7 @@ class Person:
 @pytest.fixture
 def setup(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Setup:
     """Contexts that answer, presets written into the test's folder."""
-    return wizard(monkeypatch, tmp_path, CLUSTERS)[1]
+    return open_wizard(monkeypatch, tmp_path, CLUSTERS)[1]
 
 
 def test_the_same_questions_lead_to_the_same_preset(setup: Setup) -> None:
@@ -174,7 +174,7 @@ def test_a_network_yaml_is_imported(setup: Setup, tmp_path: Path) -> None:
 
 
 def test_without_a_context_there_is_the_sandbox(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    setup = wizard(monkeypatch, tmp_path, ())[1]
+    setup = open_wizard(monkeypatch, tmp_path, ())[1]
     outcome = plain.run(setup, Person(("next?", "deploy")), sandbox=True)
     assert outcome.sandbox and outcome.way == "deploy"
     assert [c.context for c in load.load(str(outcome.path)).clusters] == ["bevel-east", "bevel-west"]

@@ -11,9 +11,9 @@ from bevel_tui.key_bindings import NO_KEY, complete_keymap
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.help_screen import group_keys
-from tests.ui.dashboard.dashboard_driver import dashboard
-from tests.ui.dashboard.recorded import Played, image_gone
-from tests.ui.snapshot import _printed, picture, running, settle
+from tests.ui.dashboard.dashboard_driver import open_dashboard
+from tests.ui.dashboard.recorded import FakeWatch, with_missing_image
+from tests.ui.snapshot import _printed, read_screen, run_app, settle
 
 
 class Results(BaseScreen):
@@ -22,8 +22,8 @@ class Results(BaseScreen):
 
 
 async def test_q_quits():
-    async with running(BevelApp(Results()), (80, 24)) as pilot:
-        assert "q Quit" in picture(pilot.app)
+    async with run_app(BevelApp(Results()), (80, 24)) as pilot:
+        assert "q Quit" in read_screen(pilot.app)
         await pilot.press("q")
     assert pilot.app.return_value == 0
 
@@ -31,12 +31,12 @@ async def test_q_quits():
 async def test_a_keymap_that_uses_q_keeps_its_meaning(tmp_path):
     (tmp_path / "settings.yaml").write_text('keymap: {back: "escape,q"}\n')
     app = BevelApp(Results(), keymap=settings.load(tmp_path / "settings.yaml").keymap)
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         await app.push_screen(Results())
         await pilot.press("q", "q")
         await settle(pilot)
         assert app.is_running and app.return_value is None and len(app.screen_stack) == 1
-        assert picture(app).splitlines()[-1].endswith("^q Quit")
+        assert read_screen(app).splitlines()[-1].endswith("^q Quit")
 
 
 @pytest.mark.parametrize(
@@ -59,7 +59,7 @@ def test_a_chosen_theme_stays_until_the_setting_changes():
 
 async def test_without_colour_a_failure_is_the_brightest_text(monkeypatch):
     monkeypatch.setenv("NO_COLOR", "1")
-    async with running(BevelApp(Results()), (80, 24)) as pilot:
+    async with run_app(BevelApp(Results()), (80, 24)) as pilot:
         styles = {segment.text.strip(): segment.style for segment in _printed(pilot.app)._record_buffer}
     greys = [styles[text].color.triplet.red for text in ("✓ good", "plain", "✗ bad")]
     assert greys == sorted(set(greys))
@@ -67,7 +67,7 @@ async def test_without_colour_a_failure_is_the_brightest_text(monkeypatch):
 
 
 async def test_help_groups_the_keys_by_panel():
-    async with dashboard(Played(image_gone())) as (pilot, _):
+    async with open_dashboard(FakeWatch(with_missing_image())) as (pilot, _):
         groups = group_keys(pilot.app.screen)
     assert [row.keys for row in groups["Tabs"]] == ["1", "2", "3", "4", "5"]
     assert (next(iter(groups)), list(groups)[-1]) == ("Selected row", "Everywhere")

@@ -17,8 +17,8 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import create_step_screen
-from tests.ui.snapshot import running
-from tests.ui.wizard import press, shows, type_text, wizard
+from tests.ui.snapshot import run_app
+from tests.ui.wizard import assert_shows, open_wizard, press, type_text
 
 PRESET = """\
 # Our network. Ask Ann before you change it.
@@ -117,9 +117,9 @@ def test_a_file_that_is_half_edited_is_not_overwritten(tmp_path: Path) -> None:
 async def test_edits_in_the_file_and_in_the_wizard_are_both_kept(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    app, setup = wizard(monkeypatch, tmp_path)
+    app, setup = open_wizard(monkeypatch, tmp_path)
     _, path = opened(tmp_path, setup=setup)
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         app.push_screen(create_step_screen("organizations", setup))
         await press(pilot, "2", "plus")
         await type_text(pilot, "claims")
@@ -127,7 +127,7 @@ async def test_edits_in_the_file_and_in_the_wizard_are_both_kept(
         await press(pilot, "ctrl+s", "enter")
         assert isinstance(app.screen, Dialog)
         await press(pilot, "k", "escape", "3")
-        shows(pilot, "acme/assets")
+        assert_shows(pilot, "acme/assets")
     platform = api.load(str(path)).platform
     assert ([c.name for c in platform.channels], [c.name for c in platform.chaincodes]) == (
         ["allchannel", "claims"],
@@ -140,7 +140,7 @@ async def test_edits_in_the_file_and_in_the_wizard_are_both_kept(
 async def test_e_takes_over_what_the_editor_has_written(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, is_saved: bool
 ) -> None:
-    app, setup = wizard(monkeypatch, tmp_path)
+    app, setup = open_wizard(monkeypatch, tmp_path)
     _, path = opened(tmp_path, setup=setup)
     if not is_saved:
         setup.begin(api.load(str(path)))
@@ -148,10 +148,10 @@ async def test_e_takes_over_what_the_editor_has_written(
     editor.write_text("import sys\nopen(sys.argv[1], 'a').write('monitoring: {}  # typed\\n')\n")
     monkeypatch.setenv("VISUAL", f"{sys.executable} {editor}")
     monkeypatch.setattr(app, "suspend", contextlib.nullcontext)
-    async with running(app, (120, 50)) as pilot:
+    async with run_app(app, (120, 50)) as pilot:
         app.push_screen(create_step_screen("review", setup))
         await press(pilot, "1", "E")
-        shows(pilot, "monitoring: {}")
+        assert_shows(pilot, "monitoring: {}")
     setup.save(tmp_path / "later.yaml")
     assert "# typed" in (tmp_path / "later.yaml").read_text()
 

@@ -22,8 +22,8 @@ from bevel_tui.ui.deployment.run_tree import RunTree
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.views.deployment.endpoint_commands import call
 from bevel_tui.views.state import RunView
-from tests.ui.deploy_user import Person
-from tests.ui.snapshot import running
+from tests.ui.deploy_user import DeployScreenUser
+from tests.ui.snapshot import run_app
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 
@@ -31,12 +31,12 @@ SPEED = 60.0
 
 
 @asynccontextmanager
-async def person() -> AsyncIterator[Person]:
+async def person() -> AsyncIterator[DeployScreenUser]:
     from tests.ui.deploy_states import Home
 
     app = BevelApp(Home())
-    async with running(app, (120, 40)) as pilot:
-        yield Person(app, pilot)
+    async with run_app(app, (120, 40)) as pilot:
+        yield DeployScreenUser(app, pilot)
 
 
 def state(step: str) -> Callable[[RunView], str]:
@@ -61,36 +61,36 @@ async def test_what_breaks_is_mended_tried_again_and_reached(tmp_path: Path) -> 
         records = await activate_fault(world, servers, "record-missing")
         run = await ann.deploys("small.yaml", clusters.kubeconfig)
         # paused: what runs is finished, nothing new begins
-        await ann.knows(run, lambda view: view.steps)
-        await ann.presses("p")
-        await ann.knows(run, lambda view: view.paused and not view.counts()["running"])
+        await ann.wait_for_state(run, lambda view: view.steps)
+        await ann.press_keys("p")
+        await ann.wait_for_state(run, lambda view: view.paused and not view.counts()["running"])
         begun = {step.id for step in run.view.steps.values() if step.started is not None}
-        await ann.sees("paused")
+        await ann.wait_for_text("paused")
         assert run.view.counts()["planned"]
         # more time, for the whole run too
-        await ann.presses("x")
+        await ann.press_keys("x")
         assert isinstance(ann.app.screen, Dialog)
-        await ann.presses("1")
+        await ann.press_keys("1")
         assert not isinstance(ann.app.screen, Dialog)  # what is notified goes away by itself: no test may wait for it
         assert {step.id for step in run.view.steps.values() if step.started is not None} == begun
-        await ann.presses("p")
-        await ann.knows(run, lambda view: not view.paused and view.counts()["running"])
+        await ann.press_keys("p")
+        await ann.wait_for_state(run, lambda view: not view.paused and view.counts()["running"])
         # the cause while it still waits, then the run is held for a person
-        await ann.sees("POD-IMG-NOTFOUND")
-        await ann.sees("DNS record")
+        await ann.wait_for_text("POD-IMG-NOTFOUND")
+        await ann.wait_for_text("DNS record")
         await records()
-        await ann.knows(run, lambda view: view.held)
+        await ann.wait_for_state(run, lambda view: view.held)
         (failed,) = run.view.held
-        await ann.sees("then retry")
+        await ann.wait_for_text("then retry")
         await pull()
-        await ann.chooses(run, failed)
-        await ann.presses("t")
-        await ann.knows(run, lambda view: view.finished)
+        await ann.select_step(run, failed)
+        await ann.press_keys("t")
+        await ann.wait_for_state(run, lambda view: view.finished)
         assert run.view.finished is not None and run.view.finished.outcome == "ok", run.view.finished
         assert run.view.steps[failed].attempt == 2
-        await ann.presses("r")
+        await ann.press_keys("r")
         assert isinstance(ann.app.screen, ReachScreen)
-        await ann.sees("names can be reached from this machine")
+        await ann.wait_for_text("names can be reached from this machine")
 
         # the example call works when it is pasted into a shell
         if shutil.which("curl"):
@@ -107,31 +107,31 @@ async def test_cancelling_keeps_or_removes_the_objects_of_the_run(tmp_path: Path
         world, servers = cast("SandboxRuntime", clusters.runtime).world, cast("Any", clusters.clusters)
         cpu = await activate_fault(world, servers, "no-cpu:*validator-1*")
         first = await ann.deploys("tiny.yaml", clusters.kubeconfig)
-        await ann.sees("POD-SCHED-CPU")
+        await ann.wait_for_text("POD-SCHED-CPU")
         assert state(validator)(first.view) == "running"  # the cause is told while it still waits
-        await ann.chooses(first, validator)
+        await ann.select_step(first, validator)
         before = first.view.steps[validator].budget
         assert before
-        await ann.presses("x", "5")
-        await ann.knows(first, lambda view: view.steps[validator].budget == before + 300)
-        await ann.presses("c", "k")
-        await ann.knows(first, lambda view: view.finished)
+        await ann.press_keys("x", "5")
+        await ann.wait_for_state(first, lambda view: view.steps[validator].budget == before + 300)
+        await ann.press_keys("c", "k")
+        await ann.wait_for_state(first, lambda view: view.finished)
         assert first.view.finished is not None and first.view.finished.outcome == "interrupted"
-        await ann.sees("The clusters are left as they are.")
+        await ann.wait_for_text("The clusters are left as they are.")
         chosen = ann.app.screen.query_one(RunTree).chosen  # the letters answered, and did nothing else
         assert chosen is not None and chosen.step is first.view.steps[validator]
         assert "alpha-bes" in await namespaces(clusters, "bevel-east")
         # again: what stood stays, what this run made goes
-        await ann.presses("escape")
+        await ann.press_keys("escape")
         second = await ann.deploys("tiny.yaml", clusters.kubeconfig)
-        await ann.knows(second, lambda view: state(validator)(view) == "running")
+        await ann.wait_for_state(second, lambda view: state(validator)(view) == "running")
         assert state("east/alpha-bes/genesis")(second.view) == "unchanged"
-        await ann.presses("c", "r")
-        await ann.knows(second, lambda view: view.finished)
-        await ann.sees("bevel-tui removed everything that this run created.")
+        await ann.press_keys("c", "r")
+        await ann.wait_for_state(second, lambda view: view.finished)
+        await ann.wait_for_text("bevel-tui removed everything that this run created.")
         assert second.view.finished is not None and second.view.finished.outcome == "interrupted"
         assert "alpha-bes" in await namespaces(clusters, "bevel-east")
         await cpu()
         third = await ann.deploys("tiny.yaml", clusters.kubeconfig)
-        await ann.knows(third, lambda view: view.finished)
+        await ann.wait_for_state(third, lambda view: view.finished)
         assert third.view.finished is not None and third.view.finished.outcome == "ok", third.view.finished

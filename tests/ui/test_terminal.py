@@ -15,8 +15,8 @@ import pytest
 from bevel_tui import api
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.process import start
-from tests.ui.pseudo import pseudo
-from tests.ui.terminal import TIMEOUT_SECONDS, Terminal, environment, terminal
+from tests.ui.pseudo import run_in_pseudo_terminal
+from tests.ui.terminal import TIMEOUT_SECONDS, Terminal, environment, run_in_tmux
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
 in_tmux = pytest.mark.skipif(shutil.which("tmux") is None, reason="tmux is not installed")
@@ -90,7 +90,7 @@ def climb(screen: Terminal, *words: str) -> None:
 
 @in_tmux
 def test_the_wizard_from_start_to_a_reachable_network(tmp_path: Path) -> None:
-    with terminal(tmp_path, "setup", "--speed", SPEED) as screen:
+    with run_in_tmux(tmp_path, "setup", "--speed", SPEED) as screen:
         start_to_review(screen)
         screen.keys("C-s")
         screen.wait("Save the preset", "besu-network.yaml")
@@ -117,7 +117,9 @@ def test_the_wizard_from_start_to_a_reachable_network(tmp_path: Path) -> None:
 
 @pytest.mark.repeated
 def test_the_same_with_typed_answers_on_a_dumb_terminal(tmp_path: Path) -> None:
-    with pseudo(tmp_path, "setup", "--plain", "--speed", SPEED, "-o", "plain.yaml", TERM="dumb") as person:
+    with run_in_pseudo_terminal(
+        tmp_path, "setup", "--plain", "--speed", SPEED, "-o", "plain.yaml", TERM="dumb"
+    ) as person:
         person.wait("What do you want to do?", "1. New network in simulated", "Number [1]:")
         person.keys("Enter")
         person.wait("Step 2 of 6. Ledger", "Number [1]:")
@@ -142,7 +144,7 @@ def test_the_same_with_typed_answers_on_a_dumb_terminal(tmp_path: Path) -> None:
 
 
 def test_plain_questions_are_menus_on_a_capable_terminal(tmp_path: Path) -> None:
-    with pseudo(tmp_path, "setup", "--plain", TERM="xterm") as person:
+    with run_in_pseudo_terminal(tmp_path, "setup", "--plain", TERM="xterm") as person:
         person.wait("What do you want to do?", "Use arrow keys")
         person.keys("Down", "Down", "Enter")
         person.wait("Preset file or example name")
@@ -161,7 +163,7 @@ async def test_a_command_continues_only_after_a_yes(tmp_path: Path) -> None:
     try:
         arguments = ("destroy", "--preset", "besu-one-cluster", "--kubeconfig", str(clusters.kubeconfig))
         for answer, exit_code in (("\r", 130), ("\x03", 130), ("y\r", 0)):
-            with pseudo(tmp_path, *arguments, TERM="xterm") as person:
+            with run_in_pseudo_terminal(tmp_path, *arguments, TERM="xterm") as person:
                 person.wait("Stop network", "(y/N)")
                 person.text(answer)
                 assert person.ended() == exit_code, answer

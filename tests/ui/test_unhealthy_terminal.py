@@ -17,7 +17,7 @@ from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.textual_internals import InputReader
 from bevel_tui.ui.typed_path import read_typed_path
-from tests.ui.pseudo import pseudo
+from tests.ui.pseudo import run_in_pseudo_terminal
 from tests.ui.terminal import TIMEOUT_SECONDS, environment
 
 
@@ -66,7 +66,7 @@ def test_a_terminal_that_closes_without_signal_ends_the_program(tmp_path):
 
 
 def test_a_terminal_without_utf8_gets_the_plain_wizard(tmp_path):
-    with pseudo(tmp_path, PYTHONIOENCODING="iso8859-15") as program:
+    with run_in_pseudo_terminal(tmp_path, PYTHONIOENCODING="iso8859-15") as program:
         program.wait("UTF-8", "What do you want to do?")
         assert "\\u" not in program.written
 

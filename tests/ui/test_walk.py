@@ -21,50 +21,50 @@ from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.wizard.existing_networks import open_preset
 from bevel_tui.ui.wizard.start import StartScreen
 from bevel_tui.ui.wizard.task_screen import TaskScreen
-from tests.platforms.ethereum.networks import as_open
-from tests.ui.deploy_user import Person
-from tests.ui.snapshot import keep_picture, picture, running
+from tests.platforms.ethereum.networks import with_open_defaults
+from tests.ui.deploy_user import DeployScreenUser
+from tests.ui.snapshot import read_screen, run_app, save_screenshot
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
 SPEED = 60.0
 
 
-class Operator(Person):
+class Operator(DeployScreenUser):
     """A person who also types, and whose screens are kept as pictures."""
 
     async def expect_screen(self, name: str, *words: str) -> None:
-        await self.sees(*words)
-        keep_picture(self.app, f"walk-{name}")
+        await self.wait_for_text(*words)
+        save_screenshot(self.app, f"walk-{name}")
 
     async def steps(self, *keys: str) -> None:
         for key in keys:
-            await self.presses(key)
+            await self.press_keys(key)
 
     async def types(self, text: str) -> None:
         await self.until(lambda: isinstance(self.app.focused, Input), "a text field")
         self.app.focused.value = text
-        await self.presses()
+        await self.press_keys()
 
     async def waits_for_run(self, count: int) -> Any:
         await self.until(lambda: len(self.app.sessions) == count, "a new run")
         session = self.app.sessions[-1]
         while session.running and not session.view.held:
             await asyncio.sleep(0.2)
-        assert session.view.finished is not None and session.view.finished.outcome == "ok", picture(self.app)
+        assert session.view.finished is not None and session.view.finished.outcome == "ok", read_screen(self.app)
         return session
 
     async def waits_for_task(self) -> None:
         await self.until(lambda: isinstance(self.app.screen, TaskScreen), "a task")
         while self.app.screen.state == "running":
             await asyncio.sleep(0.2)
-        assert self.app.screen.state == "ok", picture(self.app)
+        assert self.app.screen.state == "ok", read_screen(self.app)
 
     async def goes_to_network(self, *words: str) -> None:
         while not isinstance(self.app.screen, StartScreen):
-            await self.presses("escape")
-        await self.sees("Your networks")
-        await self.presses("home")
-        await self.sees(*words)  # a wide screen has the details only for the selected network
+            await self.press_keys("escape")
+        await self.wait_for_text("Your networks")
+        await self.press_keys("home")
+        await self.wait_for_text(*words)  # a wide screen has the details only for the selected network
 
 
 @pytest.mark.repeated
@@ -75,9 +75,9 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
     monkeypatch.chdir(tmp_path)
     app, setup = build_wizard(str(tmp_path / "no-kubeconfig"), None, SPEED)
     app.theme = os.environ.get("BEVEL_TUI_THEME", "dark")
-    async with running(app, size) as pilot:
+    async with run_app(app, size) as pilot:
         ann = Operator(app, pilot)
-        await ann.presses("enter")
+        await ann.press_keys("enter")
         await ann.expect_screen("clusters", "2 of 3 selected", "● ready")
         await ann.steps("ctrl+n", "down", "space", "ctrl+n", "ctrl+n", "enter", "down", "down")
         await ann.types("1")  # one orderer keeps the test short
@@ -85,10 +85,10 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.steps("ctrl+n", "ctrl+n", "ctrl+n", "d")
         await ann.waits_for_run(1)
         await ann.expect_screen("deployed", "is deployed", "hostnames can be reached", "✓ Ledger")
-        await ann.sees("No backup of the keys is recorded. B Back up")
-        await ann.presses("B")
-        await ann.sees("public key")
-        await ann.presses("escape")
+        await ann.wait_for_text("No backup of the keys is recorded. B Back up")
+        await ann.press_keys("B")
+        await ann.wait_for_text("public key")
+        await ann.press_keys("escape")
 
         # a channel and an organization
         await ann.goes_to_network("fabric-network", "5/5 nodes")
@@ -98,21 +98,21 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.expect_screen("channels", "claims")
         await ann.steps("up", "1", "plus")
         await ann.types("insurer")
-        await ann.presses("ctrl+n")
+        await ann.press_keys("ctrl+n")
         await ann.expect_screen("changes", "channel claims is created", "insurer joins")
-        await ann.presses("ctrl+n")
+        await ann.press_keys("ctrl+n")
         await ann.expect_screen("changes-asked", "+ organization insurer")
-        assert "handoff" not in picture(app)
-        await ann.presses("d")
+        assert "handoff" not in read_screen(app)
+        await ann.press_keys("d")
         await ann.waits_for_run(2)
 
         # a backup, from the dashboard, and its restore
         await ann.goes_to_network("7/7 nodes")
-        await ann.presses("enter")
+        await ann.press_keys("enter")
         await ann.expect_screen("dashboard", "HEALTHY", "insurer")
-        await ann.presses("m")
+        await ann.press_keys("m")
         await ann.expect_screen("manage", "Back up keys")
-        await ann.presses("b")
+        await ann.press_keys("b")
         await ann.expect_screen("backup-asked", "public key")
         await ann.steps("enter", "enter", "w")
         await ann.waits_for_task()
@@ -126,28 +126,28 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.expect_screen("restore-asked", "Private key")
         await ann.steps("enter", "enter", "enter", "enter")
         await ann.waits_for_task()
-        await ann.presses("escape")
+        await ann.press_keys("escape")
         await ann.expect_screen("unchanged", "Nothing would change")
 
         # the organization leaves, with consent
         await ann.steps("down", "down", "down", "enter", "end", "minus", "ctrl+n")
         await ann.expect_screen("removal", "- organization insurer")
-        await ann.presses("ctrl+n")
+        await ann.press_keys("ctrl+n")
         await ann.expect_screen("consent", 'Type "insurer"')
         await ann.types("carrier")
-        await ann.presses("enter")
+        await ann.press_keys("enter")
         assert len(app.sessions) == 2
         await ann.types("insurer")
-        await ann.presses("enter")
+        await ann.press_keys("enter")
         await ann.waits_for_run(3)
 
         await ann.goes_to_network("5/5 nodes")
         before = (await api.certificates(kubeconfig=setup.kubeconfig)).certificates
         await ann.steps("m", "R")
         await ann.types("400")
-        await ann.presses("enter")
+        await ann.press_keys("enter")
         await ann.expect_screen("renewal-asked", "restart one at a time")
-        await ann.presses("r")
+        await ann.press_keys("r")
         await ann.waits_for_task()
         await ann.expect_screen("renewal", "Renewed the certificates of")
         assert (await api.certificates(kubeconfig=setup.kubeconfig)).certificates[0].left > before[0].left
@@ -156,11 +156,11 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.steps("m", "D", "p")
         await ann.expect_screen("destroy-asked", "--purge-data")
         await ann.types("fabric-network")
-        await ann.presses("enter")
+        await ann.press_keys("enter")
         await ann.waits_for_run(4)
         await ann.expect_screen("destroyed", "was removed")
-        await ann.presses("escape")
-        await ann.until(lambda: "Your networks" not in picture(app), "an empty list")
+        await ann.press_keys("escape")
+        await ann.until(lambda: "Your networks" not in read_screen(app), "an empty list")
     assert not list(tmp_path.glob("*.yaml"))
 
 
@@ -181,41 +181,41 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
         assert events[-1].outcome == "ok"
 
         app, setup = build_wizard(kubeconfig, None, SPEED)
-        async with running(app, (140, 45)) as pilot:
+        async with run_app(app, (140, 45)) as pilot:
             ann = Operator(app, pilot)
             await ann.expect_screen("found", "Your networks", network.name, "accepts transactions")
-            await ann.presses("enter")
+            await ann.press_keys("enter")
             await ann.expect_screen("blocks", "HEALTHY", "Logs: ", "No backup recorded", "B Back up")
-            await ann.presses("E")
-            await ann.sees("─ Access ─")
-            await ann.presses("escape")
-            await ann.presses("o")
+            await ann.press_keys("E")
+            await ann.wait_for_text("─ Access ─")
+            await ann.press_keys("escape")
+            await ann.press_keys("o")
             await ann.expect_screen("connection", "--connect-to ::127.")
             await ann.steps("escape", "escape")
 
             # its file, opened like any other preset
             open_preset(app, setup, preset)
-            await ann.sees("Nothing would change")
+            await ann.wait_for_text("Nothing would change")
             setup.draft.add_organization()
-            await ann.sees("+ organization", "1 member node")
+            await ann.wait_for_text("+ organization", "1 member node")
             await ann.steps("ctrl+s", "enter")
             assert preset.read_text().endswith("# my note\n") and api.load(str(preset)) != network
 
         # the command `dashboard` has the same actions
         app = BevelApp(build_screen(api.watch(kubeconfig=kubeconfig), kubeconfig=kubeconfig, probe=None))
-        async with running(app, (80, 24)) as pilot:
+        async with run_app(app, (80, 24)) as pilot:
             ann = Operator(app, pilot)
-            await ann.sees("UNKNOWN", "validator-1")  # without checks, no node is asked
+            await ann.wait_for_text("UNKNOWN", "validator-1")  # without checks, no node is asked
             await ann.steps("m", "E")
-            await ann.sees("more via search")
+            await ann.wait_for_text("more via search")
             await ann.steps("slash", *"beta", "space", *"members", "enter", "enter", "2", "enter")
-            await ann.sees("1 → 2", "is added")
+            await ann.wait_for_text("1 → 2", "is added")
             await ann.steps("backspace", "ctrl+n")
-            await ann.sees("Nothing would change")
+            await ann.wait_for_text("Nothing would change")
             await ann.steps("escape", "escape", "escape")
             await app.screen.run_action("manage('close')")  # the menu omits it for a network that is closed already
-            await ann.sees("bevel-tui close ")
-            await ann.presses("c")
+            await ann.wait_for_text("bevel-tui close ")
+            await ann.press_keys("c")
             assert (await ann.waits_for_run(1)).deployment.options.close
 
 
@@ -227,24 +227,24 @@ async def test_a_network_is_closed_and_restored_on_the_screens(tmp_path: Path, m
     async with serve(contexts, speed=SPEED, state_dir=tmp_path / "state", domains=domains) as clusters:
         kubeconfig = str(clusters.kubeconfig)
         options = api.RunOptions(kubeconfig=kubeconfig, journal=False, check=False)
-        events = [event async for event in api.deploy(as_open(network), options)]
+        events = [event async for event in api.deploy(with_open_defaults(network), options)]
         finished = [event for event in events if event.type == "step-finished" and event.kind in ("address", "dns")]
         assert {event.outcome for event in finished} == {"ok"}
 
         app, _ = build_wizard(kubeconfig, None, SPEED)
-        async with running(app, (80, 24)) as pilot, await KubeClient.connect("bevel-west", kubeconfig) as west:
+        async with run_app(app, (80, 24)) as pilot, await KubeClient.connect("bevel-west", kubeconfig) as west:
             ann = Operator(app, pilot)
-            await ann.sees("Your networks", network.name)
+            await ann.wait_for_text("Your networks", network.name)
             app.screen._adopt_network()
             await ann.expect_screen("nothing-to-adopt", "Nothing to adopt")
-            await ann.presses("escape")
+            await ann.press_keys("escape")
 
             await ann.goes_to_network(network.name)
             await app.screen.run_action("manage('close')")
-            await ann.sees("open → closed")
-            await ann.presses("pagedown")
-            await ann.sees("bevel-tui close ")
-            await ann.presses("c")
+            await ann.wait_for_text("open → closed")
+            await ann.press_keys("pagedown")
+            await ann.wait_for_text("bevel-tui close ")
+            await ann.press_keys("c")
             await ann.waits_for_run(1)
             recorded_state = await read_recorded_state(network, options)
             assert all(recorded_state.is_closed(organization) for organization in network.organizations)
@@ -263,7 +263,7 @@ async def test_a_network_is_closed_and_restored_on_the_screens(tmp_path: Path, m
             await ann.goes_to_network(network.name)
             await ann.steps("m", "U", "enter", "enter", "enter", "enter")
             await ann.waits_for_task()
-            await ann.presses("escape")
+            await ann.press_keys("escape")
             await ann.expect_screen("restored", "reinstall in west")
             await ann.steps("ctrl+n", "d")
             await ann.waits_for_run(2)

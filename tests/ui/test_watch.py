@@ -10,21 +10,21 @@ from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.deployment.session import Deployment
-from tests.ui.runs import Played, recording
-from tests.ui.snapshot import picture, running, settle
+from tests.ui.runs import ReplayedSession, load_recording
+from tests.ui.snapshot import read_screen, run_app, settle
 
 
 async def test_finished_deployment_leads_to_the_dashboard() -> None:
     watched: list[Any] = []
-    events = recording("besu-haproxy")
+    events = load_recording("besu-haproxy")
     app = BevelApp(BaseScreen(), clock=lambda: events[-1].time)
-    async with running(app, (120, 40)) as pilot:
+    async with run_app(app, (120, 40)) as pilot:
         deployment = Deployment(network=load("besu-haproxy"), options=RunOptions(), watch=watched.append)
-        session = Played(events, deployment=deployment)
+        session = ReplayedSession(events, deployment=deployment)
         await session.ended()
         await app.push_screen(DeployScreen(session))
         await settle(pilot)
-        assert "w Dashboard" in picture(app)
+        assert "w Dashboard" in read_screen(app)
         await pilot.press("w")
         await settle(pilot)
         assert watched == [app]

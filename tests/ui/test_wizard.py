@@ -27,22 +27,22 @@ from bevel_tui.ui.wizard.file_dialog import FileDialog
 from bevel_tui.ui.wizard.session import Hooks, Setup
 from bevel_tui.ui.wizard.start import StartScreen
 from tests.platforms.besu.partners import make_file
-from tests.ui.contrast import legible
-from tests.ui.snapshot import SIZES, picture, running, settle, wait_for_text
+from tests.ui.contrast import assert_legible
+from tests.ui.snapshot import SIZES, read_screen, run_app, settle, wait_for_text
 from tests.ui.wizard import (
     CLUSTERS,
     EAST,
     WEST,
-    Deployed,
+    DeployRequests,
+    assert_shows,
+    get_current_step,
     go_to_review,
-    here,
+    open_wizard,
     press,
-    ready,
-    ready_now,
-    row,
-    shows,
+    ready_context,
     type_text,
-    wizard,
+    unqueried_context,
+    wait_until_idle,
 )
 
 Snapshot = Callable[[Pilot[Any], str], None]
@@ -50,9 +50,9 @@ Snapshot = Callable[[Pilot[Any], str], None]
 
 async def select_two_clusters(pilot: Pilot[Any]) -> None:
     """On the start screen, create a network and select the first two contexts."""
-    await ready_now(pilot)
+    await wait_until_idle(pilot)
     await press(pilot, "enter")
-    assert here(pilot) == "clusters"
+    assert get_current_step(pilot) == "clusters"
     await press(pilot, "space", "down", "space")
 
 
@@ -61,16 +61,18 @@ async def test_every_screen_at_every_size(
     size: tuple[int, int], snapshot: Snapshot, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.setattr(Plan, "id", "0123456789ab")  # the real one changes with every change of a chart's values
-    app, _setup = wizard(monkeypatch, tmp_path, hooks=Hooks(sandbox=_fail_to_start_sandbox, deploy=Deployed()))
-    async with running(app, size) as pilot:
+    app, _setup = open_wizard(
+        monkeypatch, tmp_path, hooks=Hooks(sandbox=_fail_to_start_sandbox, deploy=DeployRequests())
+    )
+    async with run_app(app, size) as pilot:
 
         async def seen(name: str) -> None:
             snapshot(pilot, name)
             # each change of the theme styles all open screens again, so one screen stands for those with its widgets
             if size == (80, 24) and name in ("start", "clusters", "gateway-wrong", "review-preset", "deploy-asks"):
-                await legible(pilot)
+                await assert_legible(pilot)
 
-        await ready_now(pilot)
+        await wait_until_idle(pilot)
         await seen("start")
         await select_two_clusters(pilot)
         await seen("clusters")
@@ -102,23 +104,23 @@ async def _fail_to_start_sandbox(_contexts: list[str]) -> Any:
 
 
 async def test_wizard_saves_and_deploys_a_new_preset(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    deployed = Deployed()
-    app, setup = wizard(monkeypatch, tmp_path, hooks=Hooks(deploy=deployed))
-    async with running(app, (120, 40)) as pilot:
+    deployed = DeployRequests()
+    app, setup = open_wizard(monkeypatch, tmp_path, hooks=Hooks(deploy=deployed))
+    async with run_app(app, (120, 40)) as pilot:
         await select_two_clusters(pilot)
         await press(pilot, "tab")
         await type_text(pilot, "west")
         for section in ("platform", "gateway"):
             await press(pilot, "ctrl+n")
-            assert here(pilot) == section
+            assert get_current_step(pilot) == section
         app.screen.query_one("#field-clusters-1-domain").focus()
-        await ready_now(pilot)
+        await wait_until_idle(pilot)
         await type_text(pilot, "west.acme.org")
-        shows(pilot, "● HAProxy Ingress Recommended", "in the firewall for east", "15010")
+        assert_shows(pilot, "● HAProxy Ingress Recommended", "in the firewall for east", "15010")
         for section in ("organizations", "services", "review"):
             await press(pilot, "ctrl+n")
-            assert here(pilot) == section
-        shows(pilot, "besu-network")
+            assert get_current_step(pilot) == section
+        assert_shows(pilot, "besu-network")
         assert str(setup.text()).count("validators: 2") == 2
         await press(pilot, "ctrl+n")
         assert isinstance(app.screen, Dialog)
@@ -136,60 +138,60 @@ async def test_wizard_saves_and_deploys_a_new_preset(monkeypatch: pytest.MonkeyP
         assert not setup.dirty
         app.clear_notifications()
         await press(pilot, "1")
-        shows(pilot, "bevel-tui deploy --preset besu-network.yaml", api.plan(network).id)
+        assert_shows(pilot, "bevel-tui deploy --preset besu-network.yaml", api.plan(network).id)
         # The start screen offers the saved preset next time.
         assert setup.recent is not None and setup.recent.paths() == (path.absolute(),)
 
 
 async def test_back_loses_nothing(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    app, setup = wizard(monkeypatch, tmp_path, (ready("kind-a"), ready("kind-b")))
+    app, setup = open_wizard(monkeypatch, tmp_path, (ready_context("kind-a"), ready_context("kind-b")))
     setup.rows.clear()
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         await select_two_clusters(pilot)
         setup.draft.set(("clusters", 1, "domain"), "b.acme.org")
         await press(pilot, "ctrl+n", "down", "space", "ctrl+n", "ctrl+n")
-        assert here(pilot) == "organizations"
+        assert get_current_step(pilot) == "organizations"
         before = setup.draft.document()
         for section in ("gateway", "platform", "clusters"):
             await press(pilot, "escape")
-            assert here(pilot) == section
+            assert get_current_step(pilot) == section
             assert setup.draft.document() == before
         await press(pilot, "escape")
         assert isinstance(app.screen, StartScreen)
         await press(pilot, "enter")
-        assert here(pilot) == "clusters"
+        assert get_current_step(pilot) == "clusters"
         assert setup.draft.document() == before
-        shows(pilot, "[x]", "2 of 2 selected")
+        assert_shows(pilot, "[x]", "2 of 2 selected")
         await press(pilot, "ctrl+n", "ctrl+n", "ctrl+n", "ctrl+n", "ctrl+n")
-        assert here(pilot) == "review"
+        assert get_current_step(pilot) == "review"
         assert setup.draft.document() == before
 
 
 async def test_wrong_input_is_told_at_its_field_and_stops_there(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    app, setup = wizard(monkeypatch, tmp_path)
-    async with running(app, (120, 40)) as pilot:
-        await ready_now(pilot)
+    app, setup = open_wizard(monkeypatch, tmp_path)
+    async with run_app(app, (120, 40)) as pilot:
+        await wait_until_idle(pilot)
         await press(pilot, "enter", "ctrl+n")
-        assert here(pilot) == "clusters"
-        shows(pilot, "Select at least one cluster")
+        assert get_current_step(pilot) == "clusters"
+        assert_shows(pilot, "Select at least one cluster")
         await press(pilot, "down", "space", "up", "space", "tab")
         await type_text(pilot, "East!")
-        shows(pilot, "✗ can contain only lower-case")
+        assert_shows(pilot, "✗ can contain only lower-case")
         await press(pilot, "ctrl+n")
-        assert here(pilot) == "clusters"
+        assert get_current_step(pilot) == "clusters"
         await type_text(pilot, "east")
         setup.draft.set(("clusters", 1, "domain"), "east.acme.org")
         setup.draft.set(("clusters", 0, "domain"), "west.acme.org")
         await press(pilot, "ctrl+n")
-        assert here(pilot) == "platform"
+        assert get_current_step(pilot) == "platform"
         await press(pilot, "ctrl+e")
         field = app.screen.query_one("#field-platform-version", Input)
         await type_text(pilot, "a b")
-        shows(pilot, "✗ must be an image tag")
+        assert_shows(pilot, "✗ must be an image tag")
         await press(pilot, "ctrl+n")
-        assert here(pilot) == "platform" and app.focused is field
+        assert get_current_step(pilot) == "platform" and app.focused is field
         await press(pilot, "ctrl+e", "ctrl+e", "ctrl+e")
         field = app.screen.query_one("#field-platform-version", Input)
         assert app.focused is field and field.value == "a b"  # more settings and fewer; whoever types goes on typing
@@ -204,107 +206,107 @@ async def test_wrong_input_is_told_at_its_field_and_stops_there(
         before = domain.value
         domain.value = "a_b"
         await press(pilot, "ctrl+n")
-        assert here(pilot) == "gateway" and app.focused is domain
-        shows(pilot, "✗ must be a DNS name")
+        assert get_current_step(pilot) == "gateway" and app.focused is domain
+        assert_shows(pilot, "✗ must be a DNS name")
         domain.value = before
         await press(pilot, "ctrl+n")
-        assert here(pilot) == "organizations"
+        assert get_current_step(pilot) == "organizations"
         await press(pilot, "enter")
         app.screen.query_one("#field-organizations-0-besu-validators", Input).focus()
-        await ready_now(pilot)
+        await wait_until_idle(pilot)
         await type_text(pilot, "many")
-        shows(pilot, "✗ must be an integer")
+        assert_shows(pilot, "✗ must be an integer")
         await type_text(pilot, "1")  # the other organization has two
-        shows(pilot, "! with 3 validators")  # three stand the loss of none: unwise, and allowed
+        assert_shows(pilot, "! with 3 validators")  # three stand the loss of none: unwise, and allowed
         await press(pilot, "ctrl+n")
-        assert here(pilot) == "services"
+        assert get_current_step(pilot) == "services"
         assert setup.draft.evaluate().network is not None
 
 
 async def test_the_review_follows_clusters_that_answer_late(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    app, setup = wizard(monkeypatch, tmp_path)
-    async with running(app, (120, 40)) as pilot:
+    app, setup = open_wizard(monkeypatch, tmp_path)
+    async with run_app(app, (120, 40)) as pilot:
         await select_two_clusters(pilot)
         await go_to_review(pilot)
-        shows(pilot, "Some answers have errors")
+        assert_shows(pilot, "Some answers have errors")
         for context in setup.draft.contexts:
             setup.record_survey_row(replace(setup.rows[context], simulated=True))
         await wait_for_text(pilot, "example.test")
 
 
 async def test_the_review_leads_back_to_what_is_wrong(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    app, setup = wizard(monkeypatch, tmp_path, hooks=Hooks(deploy=Deployed()))
-    async with running(app, (120, 40)) as pilot:
+    app, setup = open_wizard(monkeypatch, tmp_path, hooks=Hooks(deploy=DeployRequests()))
+    async with run_app(app, (120, 40)) as pilot:
         await select_two_clusters(pilot)
         await go_to_review(pilot)
-        assert here(pilot) == "review"
-        shows(pilot, "Some answers have errors", "clusters[0].domain")
+        assert get_current_step(pilot) == "review"
+        assert_shows(pilot, "Some answers have errors", "clusters[0].domain")
         await press(pilot, "ctrl+n")
-        assert here(pilot) == "review"
+        assert get_current_step(pilot) == "review"
         await press(pilot, "ctrl+s")
-        assert here(pilot) == "review"
+        assert get_current_step(pilot) == "review"
         answers = app.screen.query_one("#answers", OptionList)
         answers.focus()
         answers.highlighted = answers.get_option_index("problem-0")
         await press(pilot, "enter")
-        assert here(pilot) == "gateway"
+        assert get_current_step(pilot) == "gateway"
         assert app.focused is not None and app.focused.id == "field-clusters-0-domain"
         await type_text(pilot, "east.acme.org")
         await press(pilot, "tab", "tab")
         await type_text(pilot, "west.acme.org") if isinstance(app.focused, Input) else None
         setup.draft.set(("clusters", 1, "domain"), "west.acme.org")
         await press(pilot, "ctrl+n")
-        assert here(pilot) == "review"
+        assert get_current_step(pilot) == "review"
         assert str(setup.text()).count("validators: 2") == 2
 
 
 async def test_organizations_are_a_table(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    app, setup = wizard(monkeypatch, tmp_path, (ready("kind-a"), ready("kind-b")))
-    async with running(app, (120, 40)) as pilot:
+    app, setup = open_wizard(monkeypatch, tmp_path, (ready_context("kind-a"), ready_context("kind-b")))
+    async with run_app(app, (120, 40)) as pilot:
         await select_two_clusters(pilot)
         setup.draft.set(("clusters", 0, "domain"), "a.acme.org")
         await press(pilot, "ctrl+n", "ctrl+n", "ctrl+n")
         table = app.screen.query_one("#organizations", DataTable)
-        shows(pilot, "supplychain (founder)", "carrier")
+        assert_shows(pilot, "supplychain (founder)", "carrier")
         await press(pilot, "plus")
         assert table.row_count == 3 and isinstance(app.focused, Input)
         await type_text(pilot, "bank")
-        shows(pilot, "bank")
+        assert_shows(pilot, "bank")
         table.focus()
         await press(pilot, "shift+up", "shift+up")
-        shows(pilot, "bank (founder)")
+        assert_shows(pilot, "bank (founder)")
         # the newcomer has changed no nodes of the others
         assert [setup.draft.get(("organizations", i, "besu", "validators")) for i in (1, 2)] == [2, 2]
         await press(pilot, "down", "minus")
         assert [setup.draft.get(("organizations", i, "name")) for i in range(2)] == ["bank", "carrier"]
         await press(pilot, "up", "minus", "minus")
         assert table.row_count == 1
-        shows(pilot, "at least one organization")
+        assert_shows(pilot, "at least one organization")
 
 
 async def test_two_contexts_of_one_cluster_are_one(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    app, setup = wizard(monkeypatch, tmp_path)
-    async with running(app, (120, 40)) as pilot:
+    app, setup = open_wizard(monkeypatch, tmp_path)
+    async with run_app(app, (120, 40)) as pilot:
         await select_two_clusters(pilot)
         await press(pilot, "down", "down", "space")
-        shows(pilot, "west-reader and west-admin are the same cluster")
+        assert_shows(pilot, "west-reader and west-admin are the same cluster")
         assert len(setup.draft.clusters) == 2
         await press(pilot, "end", "space")  # contexts that do not answer come last
-        shows(pilot, "old-lab.example.com:6443: Connection", "must be reachable")
+        assert_shows(pilot, "old-lab.example.com:6443: Connection", "must be reachable")
         assert setup.draft.contexts[2] == "old-lab"
         await press(pilot, "space")
         assert len(setup.draft.clusters) == 2
 
 
 async def test_login_key_appears_only_if_a_login_is_needed(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    app, _setup = wizard(monkeypatch, tmp_path)
+    app, _setup = open_wizard(monkeypatch, tmp_path)
     logged: list[str] = []
 
     async def log_in(context: str, _kubeconfig: str | None = None) -> None:
         logged.append(context)
 
     monkeypatch.setattr(api, "log_in", log_in)
-    async with running(app, (120, 40)) as pilot:
+    async with run_app(app, (120, 40)) as pilot:
         await select_two_clusters(pilot)
         await press(pilot, "L")
         assert logged == []
@@ -313,13 +315,13 @@ async def test_login_key_appears_only_if_a_login_is_needed(monkeypatch: pytest.M
 
 
 async def test_secrets_and_charts_are_tried(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    app, setup = wizard(monkeypatch, tmp_path, (ready("kind-a"),))
+    app, setup = open_wizard(monkeypatch, tmp_path, (ready_context("kind-a"),))
     monkeypatch.delenv("NO_TOKEN", raising=False)
     monkeypatch.setenv("REGISTRY_USER", "someone")
-    async with running(app, (110, 70)) as pilot:
-        await ready_now(pilot)
+    async with run_app(app, (110, 70)) as pilot:
+        await wait_until_idle(pilot)
         await press(pilot, "enter", "ctrl+n", "ctrl+n", "ctrl+n", "ctrl+n")
-        assert here(pilot) == "services"
+        assert get_current_step(pilot) == "services"
         draft = setup.draft
         draft.set(("~", "keys"), "vault")
         draft.set(("~", "images"), "private")
@@ -332,20 +334,20 @@ async def test_secrets_and_charts_are_tried(monkeypatch: pytest.MonkeyPatch, tmp
         draft.set(("charts", "ledger", "path"), str(tmp_path))
         await app.screen.answered(())  # type: ignore[attr-defined]
         await press(pilot, "ctrl+t")
-        shows(
+        assert_shows(
             pilot,
             "✗ environment variable NO_TOKEN is not set",
             "✓ found",
             "cannot be read: No such file",
             "✗ Chart besu-genesis",
         )
-        assert "someone" not in picture(app)
+        assert "someone" not in read_screen(app)
 
 
 async def test_a_choice_by_key_click_and_list(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    app, setup = wizard(monkeypatch, tmp_path, (ready("kind-a"),))
-    async with running(app, (80, 24)) as pilot:
-        await ready_now(pilot)
+    app, setup = open_wizard(monkeypatch, tmp_path, (ready_context("kind-a"),))
+    async with run_app(app, (80, 24)) as pilot:
+        await wait_until_idle(pilot)
         await press(pilot, "enter", "ctrl+e")
         provider = app.screen.query_one("#field-clusters-0-provider")
         provider.focus()
@@ -359,18 +361,18 @@ async def test_a_choice_by_key_click_and_list(monkeypatch: pytest.MonkeyPatch, t
         await settle(pilot)
         consensus = app.screen.query_one("#field-platform-consensus")
         await pilot.click(consensus, offset=(10, 1))
-        await ready_now(pilot)
+        await wait_until_idle(pilot)
         assert setup.draft.get(("platform", "consensus")) == "ibft2"
 
 
 async def test_a_gateway_that_became_impossible_is_proposed_anew(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    app, setup = wizard(monkeypatch, tmp_path, (ready("kind-a"),))
-    async with running(app, (80, 24)) as pilot:
-        await ready_now(pilot)
+    app, setup = open_wizard(monkeypatch, tmp_path, (ready_context("kind-a"),))
+    async with run_app(app, (80, 24)) as pilot:
+        await wait_until_idle(pilot)
         await press(pilot, "enter", "ctrl+n", "ctrl+n")
-        shows(pilot, "No gateway", "No ports are exposed")
+        assert_shows(pilot, "No gateway", "No ports are exposed")
         await press(pilot, *["up"] * 9, "down", "space")
         assert setup.draft.gateway == "ambassador"
         await press(pilot, "escape", "down", "space", "ctrl+n")
@@ -380,9 +382,9 @@ async def test_a_gateway_that_became_impossible_is_proposed_anew(
 
 async def test_a_gateway_of_the_cluster_is_offered_first(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     found = find_gateways([], [{"metadata": {"namespace": "edge", "name": "public"}}])
-    app, setup = wizard(monkeypatch, tmp_path, (replace(ready("kind-a"), gateways=found),))
-    async with running(app, (80, 24)) as pilot:
-        await ready_now(pilot)
+    app, setup = open_wizard(monkeypatch, tmp_path, (replace(ready_context("kind-a"), gateways=found),))
+    async with run_app(app, (80, 24)) as pilot:
+        await wait_until_idle(pilot)
         await press(pilot, "enter", "ctrl+n", "down", "space", "ctrl+n", "up", "up", "up", "up", "space")
         setup.draft.set(("clusters", 0, "domain"), "a.example.org")
         network = setup.draft.evaluate().network
@@ -391,15 +393,15 @@ async def test_a_gateway_of_the_cluster_is_offered_first(monkeypatch: pytest.Mon
 
 
 async def test_the_wizard_offers_clusters_on_this_machine(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    deployed = Deployed()
-    app, setup = wizard(monkeypatch, tmp_path, (), hooks=Hooks(deploy=deployed))
-    async with running(app, (80, 24)) as pilot:
-        await ready_now(pilot)
+    deployed = DeployRequests()
+    app, setup = open_wizard(monkeypatch, tmp_path, (), hooks=Hooks(deploy=deployed))
+    async with run_app(app, (80, 24)) as pilot:
+        await wait_until_idle(pilot)
         await press(pilot, "enter")
-        shows(pilot, "2 of 2 selected", "to be created")
+        assert_shows(pilot, "2 of 2 selected", "to be created")
         await go_to_review(pilot)
         await press(pilot, "ctrl+n")
-        shows(pilot, "local.besu-network.west")
+        assert_shows(pilot, "local.besu-network.west")
         await press(pilot, "d")
     assert [cluster.domain for cluster in deployed.calls[0][0].clusters] == ["east.example.test", "west.example.test"]
     assert setup.command().endswith(" --local")
@@ -415,14 +417,14 @@ async def test_the_sandbox_is_first_without_a_kubeconfig(monkeypatch: pytest.Mon
             stopped.append("stopped")
 
     async def start(contexts: list[str]) -> Clusters:
-        found.extend(ready(name, simulated=True, version="v1.34.2+simulated") for name in contexts)
+        found.extend(ready_context(name, simulated=True, version="v1.34.2+simulated") for name in contexts)
         return Clusters()
 
     found: list[Any] = []
-    app, setup = wizard(monkeypatch, tmp_path, (), hooks=Hooks(sandbox=start))
+    app, setup = open_wizard(monkeypatch, tmp_path, (), hooks=Hooks(sandbox=start))
 
     def contexts(_kubeconfig: str | None = None) -> tuple[Any, ...]:
-        return tuple(row(r.context) for r in found)
+        return tuple(unqueried_context(r.context) for r in found)
 
     async def survey(_kubeconfig: str | None = None, names: Any = None) -> Any:
         for r in found:
@@ -430,64 +432,64 @@ async def test_the_sandbox_is_first_without_a_kubeconfig(monkeypatch: pytest.Mon
 
     monkeypatch.setattr(api, "contexts", contexts)
     monkeypatch.setattr(api, "look", survey)
-    async with running(app, (80, 24)) as pilot:
-        await ready_now(pilot)
+    async with run_app(app, (80, 24)) as pilot:
+        await wait_until_idle(pilot)
         assert app.screen.query_one(OptionList).highlighted_option.id == "new"
         await press(pilot, "enter")
-        assert here(pilot) == "clusters"
-        shows(pilot, "simulated", "[x]")
+        assert get_current_step(pilot) == "clusters"
+        assert_shows(pilot, "simulated", "[x]")
         await go_to_review(pilot)
         network = setup.draft.evaluate().network
         assert network is not None
         assert [c.domain for c in network.clusters] == ["east.example.test", "west.example.test"]
         assert setup.kubeconfig == str(Clusters.kubeconfig)
         await press(pilot, "4")
-        shows(pilot, "--sandbox")
+        assert_shows(pilot, "--sandbox")
     assert stopped == ["stopped"]
 
 
 async def test_a_sandbox_that_does_not_start_is_told(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    app, _setup = wizard(monkeypatch, tmp_path, (), hooks=Hooks(sandbox=_fail_to_start_sandbox))
-    async with running(app, (80, 24)) as pilot:
+    app, _setup = open_wizard(monkeypatch, tmp_path, (), hooks=Hooks(sandbox=_fail_to_start_sandbox))
+    async with run_app(app, (80, 24)) as pilot:
         await press(pilot, "enter")
         assert isinstance(app.screen, Dialog)
-        shows(pilot, "did not start", "no memory")
+        assert_shows(pilot, "did not start", "no memory")
         await press(pilot, "escape")
         assert isinstance(app.screen, StartScreen)
 
 
 async def test_presets_are_opened_by_name_by_path_and_again(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    app, setup = wizard(monkeypatch, tmp_path, (EAST, WEST))
+    app, setup = open_wizard(monkeypatch, tmp_path, (EAST, WEST))
     (tmp_path / "mine.yaml").write_text("nonsense: [")
-    async with running(app, (120, 40)) as pilot:
-        await ready_now(pilot)
+    async with run_app(app, (120, 40)) as pilot:
+        await wait_until_idle(pilot)
         ways = app.screen.query_one(OptionList)
         ways.highlighted = ways.get_option_index("import")
         await press(pilot, "enter", "p")
         await type_text(pilot, "mine.yaml")
         await press(pilot, "enter")
         assert isinstance(app.screen, Dialog)
-        shows(pilot, "mine.yaml at line 2")
+        assert_shows(pilot, "mine.yaml at line 2")
         await press(pilot, "escape", "enter", "p")
         await type_text(pilot, "fabric-ch")
         await press(pilot, "tab", "enter")
-        assert here(pilot) == "review"
+        assert get_current_step(pilot) == "review"
         await press(pilot, "1")
-        shows(pilot, "assettransfer")
+        assert_shows(pilot, "assettransfer")
         assert not setup.dirty
         await press(pilot, "ctrl+s")
         await type_text(pilot, "mine.yaml")
         await press(pilot, "enter")
-        shows(pilot, "Press Enter again to replace it")
+        assert_shows(pilot, "Press Enter again to replace it")
         await type_text(pilot, "other.yaml")
-        assert "again to replace" not in picture(app), "another name is typed"
+        assert "again to replace" not in read_screen(app), "another name is typed"
         await type_text(pilot, "mine.yaml")
         await press(pilot, "enter")
-        shows(pilot, "Press Enter again to replace it")
+        assert_shows(pilot, "Press Enter again to replace it")
         await press(pilot, "enter")
         assert load.load("mine.yaml") == api.load("fabric-chaincode")
         await press(pilot, "escape")
-        assert here(pilot) == "clusters"
+        assert get_current_step(pilot) == "clusters"
 
 
 def test_the_table_of_clusters_has_the_columns_that_have_room():
@@ -504,16 +506,16 @@ def _check_columns(room: int) -> None:
 
 
 async def test_two_hundred_contexts(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    app, setup = wizard(monkeypatch, tmp_path, [ready(f"cluster-{i:03}") for i in range(200)])
-    async with running(app, (80, 24)) as pilot:
-        await ready_now(pilot)
+    app, setup = open_wizard(monkeypatch, tmp_path, [ready_context(f"cluster-{i:03}") for i in range(200)])
+    async with run_app(app, (80, 24)) as pilot:
+        await wait_until_idle(pilot)
         await press(pilot, "enter", "ctrl+end", "space")
-        shows(pilot, "cluster-199", "1 of 200 selected")
+        assert_shows(pilot, "cluster-199", "1 of 200 selected")
         assert setup.draft.contexts == ("cluster-199",)
 
 
 async def test_the_first_paint_waits_for_no_cluster(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    app, setup = wizard(monkeypatch, tmp_path, CLUSTERS)
+    app, setup = open_wizard(monkeypatch, tmp_path, CLUSTERS)
     gate = asyncio.Event()
 
     async def survey(_kubeconfig: str | None = None, names: Any = None) -> Any:
@@ -522,17 +524,17 @@ async def test_the_first_paint_waits_for_no_cluster(monkeypatch: pytest.MonkeyPa
             yield found
 
     monkeypatch.setattr(api, "look", survey)
-    async with running(app, (120, 40)) as pilot:
+    async with run_app(app, (120, 40)) as pilot:
         await settle(pilot)
         await pilot.press("enter")
         await settle(pilot)
-        shows(pilot, "old-lab", "· pending", "0 of 6 selected")
+        assert_shows(pilot, "old-lab", "· pending", "0 of 6 selected")
         await pilot.press("space")
         await settle(pilot)
         assert setup.draft.contexts == (EAST.context,)
         gate.set()
-        await ready_now(pilot)
-        shows(pilot, "● ready", "unreachable", "EKS")
+        await wait_until_idle(pilot)
+        assert_shows(pilot, "● ready", "unreachable", "EKS")
 
 
 def test_a_setup_without_answers_has_nothing_to_lose() -> None:
@@ -547,30 +549,30 @@ def test_simulated_clusters_are_known_as_such_before_they_answer() -> None:
 
 
 async def test_colon_goes_from_the_start_to_its_entries(monkeypatch, tmp_path) -> None:
-    app, _setup = wizard(monkeypatch, tmp_path)
-    async with running(app, (80, 24)) as pilot:
+    app, _setup = open_wizard(monkeypatch, tmp_path)
+    async with run_app(app, (80, 24)) as pilot:
         screen = pilot.app.screen
         assert isinstance(screen, StartScreen)
         places = {place.title: place.run for place in screen.places()}
         assert {"New network", "Import"} <= places.keys()
         places["New network"]()
-        await ready_now(pilot)
+        await wait_until_idle(pilot)
         await settle(pilot)
-        assert "Clusters" in picture(pilot.app)
+        assert "Clusters" in read_screen(pilot.app)
 
 
 async def test_down_opens_the_examples_on_a_small_terminal(monkeypatch, tmp_path) -> None:
-    app, _setup = wizard(monkeypatch, tmp_path)
-    async with running(app, (80, 24)) as pilot:
+    app, _setup = open_wizard(monkeypatch, tmp_path)
+    async with run_app(app, (80, 24)) as pilot:
         await press(pilot, "down", "enter", "p", "down", "down")
-        shows(pilot, "path to a file")
+        assert_shows(pilot, "path to a file")
         await press(pilot, "enter")
-        assert here(pilot) == "review"
+        assert get_current_step(pilot) == "review"
 
 
 async def test_the_gateway_that_is_there_can_be_chosen(monkeypatch, tmp_path) -> None:
-    app, setup = wizard(monkeypatch, tmp_path, (EAST, WEST))
-    async with running(app, (120, 40)) as pilot:
+    app, setup = open_wizard(monkeypatch, tmp_path, (EAST, WEST))
+    async with run_app(app, (120, 40)) as pilot:
         await select_two_clusters(pilot)
         await press(pilot, "ctrl+n", "down", "space", "ctrl+n", "up", "up", "space")
         assert setup.draft.document()["clusters"][1]["existing_gateway"] == {"namespace": "edge", "service": "haproxy"}
@@ -579,30 +581,30 @@ async def test_the_gateway_that_is_there_can_be_chosen(monkeypatch, tmp_path) ->
 
 
 async def test_entering_a_genesis_asks_for_enodes_instead_of_a_consensus(monkeypatch, tmp_path) -> None:
-    app, setup = wizard(monkeypatch, tmp_path)
+    app, setup = open_wizard(monkeypatch, tmp_path)
     monkeypatch.chdir(tmp_path)
     Path("g.json").write_text(make_file().text)
-    async with running(app, (80, 24)) as pilot:
-        await ready_now(pilot)
+    async with run_app(app, (80, 24)) as pilot:
+        await wait_until_idle(pilot)
         await select_two_clusters(pilot)
         await press(pilot, "ctrl+n", "ctrl+e", "tab")
         await type_text(pilot, "g.json")
-        shows(pilot, "External nodes")
+        assert_shows(pilot, "External nodes")
         settings = setup.draft.document()["platform"]
         assert (settings["genesis"], "block_period" in settings) == ("g.json", False)
 
 
-THREE_CLUSTERS = [ready(f"kind-{name}", simulated=True) for name in ("east", "west", "north")]
+THREE_CLUSTERS = [ready_context(f"kind-{name}", simulated=True) for name in ("east", "west", "north")]
 
 
 @pytest.mark.parametrize("size", [(80, 24), pytest.param((140, 40), marks=pytest.mark.repeated)])
 async def test_the_drawing_says_what_the_loss_of_each_cluster_does(monkeypatch, tmp_path, size) -> None:
-    app, _setup = wizard(monkeypatch, tmp_path, THREE_CLUSTERS)
-    async with running(app, size) as pilot:
+    app, _setup = open_wizard(monkeypatch, tmp_path, THREE_CLUSTERS)
+    async with run_app(app, size) as pilot:
 
         async def read_signs() -> str:
             await settle(pilot)
-            return "".join(text[0] for text in picture(app).split("if lost: ")[1:])
+            return "".join(text[0] for text in read_screen(app).split("if lost: ")[1:])
 
         await select_two_clusters(pilot)
         assert await read_signs() == "!!"
@@ -610,34 +612,34 @@ async def test_the_drawing_says_what_the_loss_of_each_cluster_does(monkeypatch, 
         assert await read_signs() == "✓✓✓"
         await press(pilot, "ctrl+n", "down", "space", "ctrl+n", "ctrl+n", "enter", "tab", "tab", "3")
         assert await read_signs() == "!✓✓"
-        shows(pilot, "Losing east stops the ledger.")
+        assert_shows(pilot, "Losing east stops the ledger.")
         await press(pilot, "backspace")
         await go_to_review(pilot)
         await settle(pilot)
-        shows(pilot, "✓ The ledger survives the loss of any one cluster.", "which organizations must keep")
+        assert_shows(pilot, "✓ The ledger survives the loss of any one cluster.", "which organizations must keep")
 
 
 async def test_next_and_skip_take_the_highlighted_answer(monkeypatch, tmp_path) -> None:
-    app, setup = wizard(monkeypatch, tmp_path, THREE_CLUSTERS)
-    async with running(app, (80, 24)) as pilot:
+    app, setup = open_wizard(monkeypatch, tmp_path, THREE_CLUSTERS)
+    async with run_app(app, (80, 24)) as pilot:
         await select_two_clusters(pilot)
         await press(pilot, "ctrl+n", "down", "down", "ctrl+n")
-        assert (here(pilot), setup.draft.platform) == ("platform", "besu")  # "Other ledgers" only unfolds
+        assert (get_current_step(pilot), setup.draft.platform) == ("platform", "besu")  # "Other ledgers" only unfolds
         await press(pilot, "ctrl+n")
-        assert (here(pilot), setup.draft.platform) == ("gateway", "quorum")
+        assert (get_current_step(pilot), setup.draft.platform) == ("gateway", "quorum")
         await press(pilot, "tab", "tab", "tab", "tab", "up", "up", "ctrl+n")
         await settle(pilot)
-        assert (here(pilot), app.focused.id) == ("gateway", "field-exposure-source-ranges")
+        assert (get_current_step(pilot), app.focused.id) == ("gateway", "field-exposure-source-ranges")
         await type_text(pilot, "203.0.113.0/24")
         app.screen.query_one("#gateways").focus()
         await settle(pilot)
         await press(pilot, "down", "ctrl+r")
-        assert (here(pilot), setup.draft.gateway) == ("organizations", "ambassador")
+        assert (get_current_step(pilot), setup.draft.gateway) == ("organizations", "ambassador")
 
 
 async def test_the_ledgers_description_follows_the_cursor(monkeypatch, tmp_path) -> None:
-    app, _ = wizard(monkeypatch, tmp_path, THREE_CLUSTERS)
-    async with running(app, (80, 24)) as pilot:
+    app, _ = open_wizard(monkeypatch, tmp_path, THREE_CLUSTERS)
+    async with run_app(app, (80, 24)) as pilot:
         await select_two_clusters(pilot)
         await press(pilot, "ctrl+n", "down")
         await settle(pilot)
@@ -645,8 +647,8 @@ async def test_the_ledgers_description_follows_the_cursor(monkeypatch, tmp_path)
 
 
 async def test_the_footer_offers_space_on_an_unselected_option(monkeypatch, tmp_path):
-    app, setup = wizard(monkeypatch, tmp_path)
-    async with running(app, (80, 24)) as pilot:
+    app, setup = open_wizard(monkeypatch, tmp_path)
+    async with run_app(app, (80, 24)) as pilot:
         await select_two_clusters(pilot)
         await press(pilot, "ctrl+n", "down")
         await wait_for_text(pilot, "space Select")
@@ -655,10 +657,10 @@ async def test_the_footer_offers_space_on_an_unselected_option(monkeypatch, tmp_
 
 
 async def test_the_review_is_not_ready_before_the_clusters_are_checked(monkeypatch, tmp_path):
-    app, setup = wizard(monkeypatch, tmp_path)
+    app, setup = open_wizard(monkeypatch, tmp_path)
     forecast = asyncio.get_running_loop().create_future()
     monkeypatch.setattr(type(setup), "read_forecast", lambda *_: forecast)
-    async with running(app, (80, 24)) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         await select_two_clusters(pilot)
         for context in setup.draft.contexts:
             setup.record_survey_row(replace(setup.rows[context], simulated=True))

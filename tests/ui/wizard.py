@@ -25,15 +25,15 @@ from bevel_tui.ui.wizard.recent_presets import RecentPresets
 from bevel_tui.ui.wizard.session import Hooks, Setup
 from bevel_tui.ui.wizard.start import StartScreen
 from bevel_tui.ui.wizard.step import StepScreen
-from tests.ui.snapshot import picture
+from tests.ui.snapshot import read_screen
 
 
-def row(context: str, **facts: Any) -> SurveyRow:
+def unqueried_context(context: str, **facts: Any) -> SurveyRow:
     """A context that has not been queried yet."""
     return SurveyRow(context=context, server=f"https://{context}.example.com:6443", user="admin", **facts)
 
 
-def ready(context: str, **facts: Any) -> SurveyRow:
+def ready_context(context: str, **facts: Any) -> SurveyRow:
     """A context whose cluster has answered."""
     known: dict[str, Any] = {
         "state": "reachable",
@@ -55,34 +55,34 @@ def ready(context: str, **facts: Any) -> SurveyRow:
         "uid": context,
         "simulated": False,
     }
-    return row(context, **{**known, **facts})
+    return unqueried_context(context, **{**known, **facts})
 
 
-EAST = ready(
+EAST = ready_context(
     "arn:aws:eks:eu-west-1:123456789012:cluster/east",
     version="v1.33.1-eks-4096722",
     provider="EKS",
     load_balancer_why="AWS provides load balancers",
 )
-WEST = ready("west-admin", provider="AKS", gateways=(FoundGateway("haproxy", "edge", "haproxy", "192.0.2.7"),))
+WEST = ready_context("west-admin", provider="AKS", gateways=(FoundGateway("haproxy", "edge", "haproxy", "192.0.2.7"),))
 DEAD = replace(
-    row("old-lab"),
+    unqueried_context("old-lab"),
     state="dead",
     complete=True,
     cause="old-lab.example.com:6443: Connection refused",
     remedy="Check the network, VPN and the server address.",
 )
 LOGIN = replace(
-    row("gke-prod"),
+    unqueried_context("gke-prod"),
     state="login",
     complete=True,
     cause="gke-gcloud-auth-plugin wants to ask you something before it logs in",
 )
-TWIN = ready(
+TWIN = ready_context(
     "west-reader", uid="west-admin", same_as=("west-admin",), missing_rights=("cluster-wide: create namespaces",)
 )
 KIND_BALANCER = check_load_balancer(ClusterFacts({}.get, "kind"))
-KIND = ready(
+KIND = ready_context(
     "kind-lab",
     provider="kind",
     load_balancer=False,
@@ -96,7 +96,7 @@ KIND = ready(
 CLUSTERS = (EAST, WEST, DEAD, LOGIN, TWIN, KIND)
 
 
-class Deployed:
+class DeployRequests:
     """The deployments that the wizard has requested."""
 
     def __init__(self) -> None:
@@ -106,7 +106,7 @@ class Deployed:
         self.calls.append((network, setup.kubeconfig, setup.saved))
 
 
-def wizard(
+def open_wizard(
     monkeypatch: pytest.MonkeyPatch,
     folder: Path,
     rows: Iterable[SurveyRow] = CLUSTERS,
@@ -117,7 +117,7 @@ def wizard(
     found = tuple(rows)
 
     def contexts(_kubeconfig: str | None = None) -> tuple[SurveyRow, ...]:
-        return tuple(row(r.context) for r in found)
+        return tuple(unqueried_context(r.context) for r in found)
 
     async def survey(_kubeconfig: str | None = None, names: Iterable[str] | None = None) -> AsyncIterator[SurveyRow]:
         for r in found:
@@ -137,7 +137,7 @@ def wizard(
 
 def edit_running_network(monkeypatch, folder, preset="besu-haproxy"):
     """The wizard with the answers of a running network. In its clusters, only another block period restarts nodes."""
-    app, setup = wizard(monkeypatch, folder, [ready("bevel-east"), ready("bevel-west")])
+    app, setup = open_wizard(monkeypatch, folder, [ready_context("bevel-east"), ready_context("bevel-west")])
     network = api.load(preset)
     setup.begin(network)
     setup.deployed[network.name] = network
@@ -153,7 +153,7 @@ def edit_running_network(monkeypatch, folder, preset="besu-haproxy"):
     return app, setup
 
 
-async def ready_now(pilot: Pilot[Any]) -> None:
+async def wait_until_idle(pilot: Pilot[Any]) -> None:
     """Wait until all keys, messages and workers have been processed."""
     await pilot.pause()
     if any(not worker.is_finished for worker in pilot.app.workers):
@@ -164,13 +164,13 @@ async def ready_now(pilot: Pilot[Any]) -> None:
 async def press(pilot: Pilot[Any], *keys: str) -> None:
     for key in keys:
         await pilot.press(key)
-        await ready_now(pilot)
+        await wait_until_idle(pilot)
 
 
 async def go_to_review(pilot: Pilot[Any]) -> None:
     """Press Ctrl+R in each step at which it stops."""
     for _ in SECTIONS:
-        if here(pilot) != "review":
+        if get_current_step(pilot) != "review":
             await press(pilot, "ctrl+r")
 
 
@@ -178,16 +178,16 @@ async def type_text(pilot: Pilot[Any], text: str) -> None:
     focused = pilot.app.focused
     assert isinstance(focused, Input), focused
     focused.value = text
-    await ready_now(pilot)
+    await wait_until_idle(pilot)
 
 
-def here(pilot: Pilot[Any]) -> str:
+def get_current_step(pilot: Pilot[Any]) -> str:
     screen = pilot.app.screen
     assert isinstance(screen, StepScreen), screen
     return screen.section_id
 
 
-def shows(pilot: Pilot[Any], *words: str) -> None:
-    shown = " ".join(picture(pilot.app).split())
+def assert_shows(pilot: Pilot[Any], *words: str) -> None:
+    shown = " ".join(read_screen(pilot.app).split())
     for word in words:
-        assert word in shown, picture(pilot.app)
+        assert word in shown, read_screen(pilot.app)

@@ -19,9 +19,9 @@ from bevel_tui.views.report import facts, page
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.snapshots.overview import overview
 from bevel_tui.views.state import RunView
-from tests.stories import Story
-from tests.ui.dashboard.recorded import image_gone
-from tests.ui.runs import recording, until
+from tests.stories import SampleRuns
+from tests.ui.dashboard.recorded import with_missing_image
+from tests.ui.runs import load_recording, take_events_until
 
 PHASES = ("Gateway", "DNS", "CAs", "Peers", "Checks")
 
@@ -93,8 +93,8 @@ def test_a_release_is_named_by_its_role(release: str, role: str) -> None:
 
 
 def test_a_run_is_drawn_in_the_users_words() -> None:
-    events = recording("besu-haproxy")
-    east, west = describe_run(RunView.of(until(events, "address-known"))).clusters
+    events = load_recording("besu-haproxy")
+    east, west = describe_run(RunView.of(take_events_until(events, "address-known"))).clusters
     assert [phase.title for phase in west.phases] == ["Gateway", "DNS", "Genesis", "Members", "Checks"]
     assert [node.state for node in east.organizations[0].nodes] == ["planned"] * 5
     finished = describe_run(RunView.of(events))
@@ -103,10 +103,10 @@ def test_a_run_is_drawn_in_the_users_words() -> None:
 
 
 def test_a_repair_draws_only_the_changed_node_as_starting() -> None:
-    (started,) = (event for event in recording("besu-haproxy") if event.type == "run-started")
+    (started,) = (event for event in load_recording("besu-haproxy") if event.type == "run-started")
     steps = tuple(step.model_copy(update={"existed": True}) for step in started.steps)
     view = RunView.of([started.model_copy(update={"steps": steps})])
-    for event in recording("besu-haproxy"):
+    for event in load_recording("besu-haproxy"):
         if event.type == "step-started" or (event.type == "release-applied" and event.cluster == "west"):
             view.apply(event)
     east, west = describe_run(view).clusters
@@ -115,7 +115,7 @@ def test_a_repair_draws_only_the_changed_node_as_starting() -> None:
 
 
 def test_an_exposure_is_shown_and_leaves_the_drawing_green() -> None:
-    events = recording("besu-haproxy")
+    events = load_recording("besu-haproxy")
     seen = {
         "cluster": "east",
         "target": "admin",
@@ -131,12 +131,12 @@ def test_an_exposure_is_shown_and_leaves_the_drawing_green() -> None:
 
 
 def test_the_report_has_the_drawing_and_the_table() -> None:
-    html = page.render(facts.of(RunView.of(recording("besu-haproxy"))))
+    html = page.render(facts.of(RunView.of(load_recording("besu-haproxy"))))
     assert "Validators" in html and "All 18 hostnames" in html
 
 
 def test_only_the_node_with_the_fault_is_marked() -> None:
-    snapshot = image_gone()
+    snapshot = with_missing_image()
     diagnosis = api.diagnose(snapshot)
     east, west = describe_snapshot(
         snapshot, overview(snapshot, diagnosis), evaluate_situations(snapshot, diagnosis)
@@ -146,7 +146,7 @@ def test_only_the_node_with_the_fault_is_marked() -> None:
 
 
 def test_records_that_the_sandbox_does_not_create_name_the_fault() -> None:
-    events = Story().healthy_start
+    events = SampleRuns().healthy_start
     view, now = RunView.of(events), events[-1].time
     assert "sandbox is creating" in "".join(plain(draw_action_items(view, Canvas(100), now)))
     late = "".join(plain(draw_action_items(view, Canvas(100), now + 60)))
@@ -156,7 +156,9 @@ def test_records_that_the_sandbox_does_not_create_name_the_fault() -> None:
 @pytest.mark.parametrize("simulated", [(), ("east",)])
 def test_only_simulated_clusters_get_a_command_with_their_name_server(simulated: tuple[str, ...]) -> None:
     answers = {"servers": {"127.0.0.1:42589": "no such name"}}
-    view = RunView.of(e.model_copy(update=answers) if isinstance(e, DnsWaiting) else e for e in Story().healthy_start)
+    view = RunView.of(
+        e.model_copy(update=answers) if isinstance(e, DnsWaiting) else e for e in SampleRuns().healthy_start
+    )
     view.simulated = simulated
     command = write_sandbox_update(view)
     assert ("\nserver 127.0.0.1 42589\n" in command and command.endswith("send\nEND")) == bool(simulated)

@@ -12,7 +12,7 @@ from bevel_tui.views.dashboard.network_list import summarize_networks
 from bevel_tui.views.network_state import RESUME, evaluate_networks, evaluate_run
 from bevel_tui.views.state import RunView
 from tests.ui.dashboard import recorded
-from tests.ui.runs import recording
+from tests.ui.runs import load_recording
 
 NAME = "besu-two-clusters"
 
@@ -26,11 +26,11 @@ def evaluate(snapshot, **options):
     ("make_snapshot", "name"),
     [
         (recorded.healthy, "running"),
-        (recorded.image_gone, "degraded"),
+        (recorded.with_missing_image, "degraded"),
         (recorded.partitioned, "down"),
         (recorded.unfinished, "unfinished"),
         (recorded.stopped, "stopped"),
-        (recorded.unasked, "asking"),
+        (recorded.before_first_query, "asking"),
     ],
 )
 def test_start_screen_and_dashboard_show_the_same_state(make_snapshot, name):
@@ -55,7 +55,7 @@ def test_error_with_a_working_ledger_is_degraded_and_names_the_error(code, kind,
 
 
 def test_state_is_unknown_if_the_nodes_are_not_being_queried():
-    assert evaluate(recorded.unasked()).name == "unknown"
+    assert evaluate(recorded.before_first_query()).name == "unknown"
 
 
 @pytest.mark.parametrize(("seen", "name"), [((), "absent"), ({NAME}, "removed")], ids=["never-seen", "seen-before"])
@@ -89,7 +89,7 @@ def test_interrupted_upgrade_has_the_state_of_an_interrupted_change():
 
 
 def test_fault_during_an_interrupted_upgrade_is_degraded():
-    assert evaluate(interrupt_before_checks(recorded.image_gone())).name == "degraded"
+    assert evaluate(interrupt_before_checks(recorded.with_missing_image())).name == "degraded"
 
 
 def test_state_is_waiting_while_manual_dns_records_are_missing():
@@ -116,7 +116,7 @@ INTERRUPTED = RunFinished(time=0, outcome="interrupted", exit_code=130, duration
 
 @pytest.fixture(scope="module")
 def run_view():
-    return RunView.of(recording("besu-haproxy"))
+    return RunView.of(load_recording("besu-haproxy"))
 
 
 def test_interrupted_deployment_ends_in_the_state_of_an_unfinished_network(run_view):

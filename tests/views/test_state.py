@@ -23,8 +23,8 @@ from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.state import RunView
 
 
-def test_cluster_organization_release_resources(story):
-    view = RunView.of(story.failing)
+def test_cluster_organization_release_resources(sample_runs):
+    view = RunView.of(sample_runs.failing)
     assert list(view.clusters) == ["east", "west"]
     east = view.clusters["east"]
     assert list(east.organizations) == [None, "supplychain"]
@@ -37,27 +37,27 @@ def test_cluster_organization_release_resources(story):
     assert view.elapsed() == 45
 
 
-def test_a_journal_gives_the_view_of_its_live_run(story):
-    journal = [ev.EVENTS.validate_json(event.model_dump_json()) for event in story.failed]
-    assert RunView.of(journal) == RunView.of(story.failed) != RunView.of(journal[:-1])
+def test_a_journal_gives_the_view_of_its_live_run(sample_runs):
+    journal = [ev.EVENTS.validate_json(event.model_dump_json()) for event in sample_runs.failed]
+    assert RunView.of(journal) == RunView.of(sample_runs.failed) != RunView.of(journal[:-1])
 
 
-def test_finding_is_resolved_when_its_step_succeeds(story):
-    view = RunView.of(story.failing)
+def test_finding_is_resolved_when_its_step_succeeds(sample_runs):
+    view = RunView.of(sample_runs.failing)
     step = "east/supplychain-bes/validator-1"
     view.apply(ev.StepFinished(time=view.now, step=step, kind="release", cluster="east", outcome="ok"))
     assert view.open_findings == ()
 
 
-def test_the_same_finding_is_kept_once(story):
-    view = RunView.of(story.failing)
+def test_the_same_finding_is_kept_once(sample_runs):
+    view = RunView.of(sample_runs.failing)
     step, finding = view.findings[0]
     view.apply(ev.FindingRaised(step=step, finding=finding))
     assert len(view.findings) == 1
 
 
-def test_what_is_known_better_of_a_finding_replaces_it(story):
-    view = RunView.of(story.failing)
+def test_what_is_known_better_of_a_finding_replaces_it(sample_runs):
+    view = RunView.of(sample_runs.failing)
     step, finding = view.findings[0]
     assert step is not None
     told = len(view.steps[step].history)

@@ -20,7 +20,7 @@ from bevel_tui.views.hosts.host_rows import list_rows_by_origin
 from bevel_tui.views.hosts.host_table import evaluate_origin, summarize_reachability
 from bevel_tui.views.network_state import WATCH, evaluate_networks
 from bevel_tui.views.snapshots.overview import overview
-from tests.diagnosis.ledger_snapshots import CUT, HEALTHY, TWO, describe, take
+from tests.diagnosis.ledger_snapshots import HEALTHY, PARTITIONED, TWO_CLUSTER_FABRIC, describe_network, take_snapshot
 from tests.ui.dashboard import recorded
 
 
@@ -98,25 +98,25 @@ def test_an_unknown_ledger_is_skipped_in_junit():
 @pytest.mark.parametrize(
     ("status", "pages", "shown"),
     [
-        ("failed", [CUT, HEALTHY], "skipped"),
+        ("failed", [PARTITIONED, HEALTHY], "skipped"),
         ("failed", [HEALTHY, HEALTHY], "failed"),
-        ("failed", [HEALTHY, CUT], "failed"),
-        ("ok", [HEALTHY, CUT], "skipped"),
-        ("ok", [CUT, HEALTHY], "ok"),
+        ("failed", [HEALTHY, PARTITIONED], "failed"),
+        ("ok", [HEALTHY, PARTITIONED], "skipped"),
+        ("ok", [PARTITIONED, HEALTHY], "ok"),
     ],
 )
 def test_a_link_test_is_replaced_when_the_link_changes(status, pages, shown):
     tests = LinkTests(lambda: 0.0)
     tests.store([path(status), check("ledger-works", status)])
-    snapshots = [tests.add_to(take(describe(*TWO), page)) for page in pages]
+    snapshots = [tests.add_to(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), page)) for page in pages]
     assert [result.status for result in snapshots[-1].checks] == [shown]
 
 
 def test_a_link_that_recovers_during_its_test_is_not_shown_as_failed():
     tests = LinkTests(lambda: 0.0)
-    tests.add_to(take(describe(*TWO), CUT))
+    tests.add_to(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), PARTITIONED))
     tests.begin()
-    healthy = tests.add_to(take(describe(*TWO), HEALTHY))
+    healthy = tests.add_to(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY))
     tests.store([path("failed")])
     assert [result.status for result in tests.add_to(healthy).checks] == ["skipped"]
 
@@ -127,7 +127,7 @@ def test_a_link_test_ages_and_expires():
     tests.store([path()])
     now = 310.0
     assert tests.age == 300
-    assert tests.add_to(take(describe(*TWO), HEALTHY)).checks == ()
+    assert tests.add_to(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY)).checks == ()
     assert tests.age is None
 
 

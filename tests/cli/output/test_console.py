@@ -69,19 +69,19 @@ async def told(events, fail: BaseException | None = None):
         raise fail
 
 
-async def test_jsonl_is_objects_only_and_ends_with_run_finished(story):
+async def test_jsonl_is_objects_only_and_ends_with_run_finished(sample_runs):
     out = io.StringIO()
-    finished = await render(JsonLines(out), told(story.done))
+    finished = await render(JsonLines(out), told(sample_runs.done))
     lines = out.getvalue().splitlines()
-    assert [EVENTS.validate_json(line) for line in lines] == story.done
+    assert [EVENTS.validate_json(line) for line in lines] == sample_runs.done
     assert (json.loads(lines[-1])["type"], json.loads(lines[-1])["exit_code"]) == ("run-finished", 0)
-    assert finished == story.done[-1]
+    assert finished == sample_runs.done[-1]
 
 
-async def test_the_summary_follows_on_stdout(story):
+async def test_the_summary_follows_on_stdout(sample_runs):
     out, err = io.StringIO(), io.StringIO()
     lines = choose(stdout=out, stderr=err, environ={})
-    await render(lines, told(story.done))
+    await render(lines, told(sample_runs.done))
     assert out.getvalue() == ""
     write(results(stdout=out, environ={}), lines.view)
     assert out.getvalue().startswith("✓ Network supplychain (besu) is deployed and reachable")
@@ -96,18 +96,18 @@ async def test_the_summary_follows_on_stdout(story):
         (RuntimeError("bug"), 1),
     ],
 )
-async def test_a_run_that_breaks_off_still_has_a_last_event(story, error, code, request):
+async def test_a_run_that_breaks_off_still_has_a_last_event(sample_runs, error, code, request):
     if isinstance(error, RuntimeError):
         request.getfixturevalue("expects_bug")
     out = io.StringIO()
     with pytest.raises(type(error)):
-        await render(JsonLines(out), told(story.healthy_start, error))
+        await render(JsonLines(out), told(sample_runs.healthy_start, error))
     last = json.loads(out.getvalue().splitlines()[-1])
     assert (last["type"], last["exit_code"]) == ("run-finished", code)
 
 
-async def test_a_stream_without_a_last_word_gets_one(story):
-    finished = await render(JsonLines(io.StringIO()), told(story.healthy_start))
+async def test_a_stream_without_a_last_word_gets_one(sample_runs):
+    finished = await render(JsonLines(io.StringIO()), told(sample_runs.healthy_start))
     assert finished.exit_code == ExitCode.FAILED
 
 
@@ -127,53 +127,53 @@ async def test_the_view_is_closed_whatever_happens():
     assert closed == [True]
 
 
-async def test_the_live_view_hides_the_cursor_and_brings_it_back(terminal, story):
+async def test_the_live_view_hides_the_cursor_and_brings_it_back(terminal, sample_runs):
     err = terminal()
     view = choose(stdout=terminal(), stderr=err, environ={"TERM": "xterm", "COLUMNS": "80", "LINES": "24"})
     with pytest.raises(asyncio.CancelledError):
-        await render(view, told(story.failed[:-1], asyncio.CancelledError()), tick=0.001)
+        await render(view, told(sample_runs.failed[:-1], asyncio.CancelledError()), tick=0.001)
     written = err.getvalue()
     assert "\x1b[?25l" in written
     assert written.rindex("\x1b[?25h") > written.rindex("\x1b[?25l")
     assert written.rindex("\x1b[2K") > written.rindex("validator"), "the picture is cleared: the summary follows"
 
 
-def picture(terminal, story, **environ) -> str:
+def picture(terminal, sample_runs, **environ) -> str:
     err = terminal()
     view = choose(
         stdout=terminal(), stderr=err, environ={"TERM": "xterm-256color", "COLUMNS": "80", "LINES": "24", **environ}
     )
     with view:
-        for event in story.failing:
+        for event in sample_runs.failing:
             view.handle(event)
-        view.tick(story.t0 + 47)
+        view.tick(sample_runs.t0 + 47)
         return err.getvalue()
 
 
-def test_no_color_keeps_the_picture_and_drops_its_colours(terminal, story):
+def test_no_color_keeps_the_picture_and_drops_its_colours(terminal, sample_runs):
     import re
 
-    coloured, plain = picture(terminal, story), picture(terminal, story, NO_COLOR="1")
+    coloured, plain = picture(terminal, sample_runs), picture(terminal, sample_runs, NO_COLOR="1")
     colours = re.compile(r"\x1b\[(?:\d+;)*(?:3[0-7]|9[0-7]|38;[\d;]+)(?:;\d+)*m")
     assert colours.search(coloured)
     assert not colours.search(plain)
     assert "supplychain/validator-1" in plain
 
 
-def test_a_picture_is_never_longer_than_the_terminal(terminal, story):
-    assert picture(terminal, story).count("\n") <= 23
+def test_a_picture_is_never_longer_than_the_terminal(terminal, sample_runs):
+    assert picture(terminal, sample_runs).count("\n") <= 23
 
 
-def test_nothing_new_is_not_drawn_again(terminal, story):
+def test_nothing_new_is_not_drawn_again(terminal, sample_runs):
     err = terminal()
     view = choose(stdout=terminal(), stderr=err, environ={"COLUMNS": "80", "LINES": "24"})
     with view:
-        view.handle(story.failing[0])
-        view.tick(story.t0)
+        view.handle(sample_runs.failing[0])
+        view.tick(sample_runs.t0)
         length = len(err.getvalue())
-        view.tick(story.t0 + 0.5)
+        view.tick(sample_runs.t0 + 0.5)
         assert len(err.getvalue()) == length
-        view.tick(story.t0 + 1.1)
+        view.tick(sample_runs.t0 + 1.1)
         assert len(err.getvalue()) > length, "its clocks tick once a second"
 
 
@@ -218,19 +218,19 @@ def test_a_real_terminal_gets_its_cursor_back_after_sigint(tmp_path):
     assert b"deploy" in written
 
 
-def test_check_table_and_json(story):
+def test_check_table_and_json(sample_runs):
     out = io.StringIO()
-    table(TextStream(out), story.checks, simulated=("east",), wide=True)
+    table(TextStream(out), sample_runs.checks, simulated=("east",), wide=True)
     text = out.getvalue()
     assert text.splitlines()[0] == "east  simulated"
     assert "dns-resolves   validator-0rpc.east.example.com does not resolve: no such name (12 ms)" in text
     assert "remedy: Create: *.east.example.com. 300 IN A 203.0.113.10" in text
     assert text.splitlines()[-1] == "Checks: 2 ok, 1 warning, 1 failed, 1 skipped"
-    parsed = json.loads(to_json(story.checks, network="supplychain", simulated=("east",)))
+    parsed = json.loads(to_json(sample_runs.checks, network="supplychain", simulated=("east",)))
     assert parsed["counts"] == {"ok": 2, "warning": 1, "failed": 1, "skipped": 1}
-    assert parsed["exit_code"] == verdict(story.checks) == 5
+    assert parsed["exit_code"] == verdict(sample_runs.checks) == 5
     assert [r["id"] for r in parsed["results"]][:2] == ["lb-address", "dns-resolves"]
-    assert verdict([r for r in story.checks if r.status != "failed"]) == 0
+    assert verdict([r for r in sample_runs.checks if r.status != "failed"]) == 0
 
 
 def test_an_error_is_code_sentence_details_and_remedy():

@@ -39,28 +39,28 @@ def matches(name: str, picture: str) -> None:
 
 @pytest.mark.parametrize("state", ["healthy_start", "failing", "failed", "done"])
 @pytest.mark.parametrize(("width", "height"), [(80, 24), (120, 40), (60, 12)])
-def test_pictures(story, state, width, height):
-    view = RunView.of(getattr(story, state))
+def test_pictures(sample_runs, state, width, height):
+    view = RunView.of(getattr(sample_runs, state))
     picture = plain(frame(view, view.now + 2, Canvas(width - 1, height - 1)))
     matches(f"frame-{state}-{width}x{height}", picture)
 
 
-def test_ascii_only_where_the_encoding_has_no_more(story):
-    view = RunView.of(story.failed)
+def test_ascii_only_where_the_encoding_has_no_more(sample_runs):
+    view = RunView.of(sample_runs.failed)
     picture = plain(frame(view, view.now, Canvas(79, 23, unicode=False)))
     assert picture.isascii()
     assert "x east" in picture
 
 
-def test_it_says_simulated(story):
-    view = RunView.of(story.healthy_start)
+def test_it_says_simulated(sample_runs):
+    view = RunView.of(sample_runs.healthy_start)
     assert "simulated" in plain(frame(view, view.now, Canvas(79, 23))).splitlines()[0]
 
 
 @pytest.mark.parametrize("height", range(1, 30))
 @pytest.mark.parametrize("state", ["healthy_start", "failing", "failed"])
-def test_it_fits_every_terminal(story, state, height):
-    view = RunView.of(getattr(story, state))
+def test_it_fits_every_terminal(sample_runs, state, height):
+    view = RunView.of(getattr(sample_runs, state))
     for width in (1, 10, 39, 79):
         lines = frame(view, view.now, Canvas(width, height))
         assert len(lines) <= height

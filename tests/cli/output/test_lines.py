@@ -52,20 +52,20 @@ def said(events, **options) -> str:
 
 
 @pytest.mark.parametrize("state", ["failed", "done"])
-def test_golden_lines(story, state):
-    matches(f"lines-{state}", said(getattr(story, state)))
+def test_golden_lines(sample_runs, state):
+    matches(f"lines-{state}", said(getattr(sample_runs, state)))
 
 
 @pytest.mark.parametrize("state", ["failed", "done"])
-def test_golden_summary(story, state):
+def test_golden_summary(sample_runs, state):
     out = io.StringIO()
-    write(TextStream(out), RunView.of(getattr(story, state)), next_steps=("bevel-tui check --preset besu.yaml",))
+    write(TextStream(out), RunView.of(getattr(sample_runs, state)), next_steps=("bevel-tui check --preset besu.yaml",))
     matches(f"summary-{state}", out.getvalue())
 
 
-def test_run_that_ends_without_records_repeats_them(story):
+def test_run_that_ends_without_records_repeats_them(sample_runs):
     finished = RunFinished(outcome="timed-out", exit_code=4, duration=90)
-    view, out = RunView.of([*story.healthy_start, finished]), io.StringIO()
+    view, out = RunView.of([*sample_runs.healthy_start, finished]), io.StringIO()
     missing = any(view.list_missing_domains())
     steps = after(view.finished, "besu.yaml", records_missing=missing)
     assert [step.command for step in steps] == [
@@ -77,17 +77,17 @@ def test_run_that_ends_without_records_repeats_them(story):
 
 
 @pytest.mark.parametrize("simulated", [(), ("east",)])
-def test_summary_marks_the_records_of_simulated_clusters(story, simulated):
+def test_summary_marks_the_records_of_simulated_clusters(sample_runs, simulated):
     finished = RunFinished(outcome="interrupted", exit_code=130, duration=9)
-    view, out = RunView.of([*story.healthy_start, finished]), io.StringIO()
+    view, out = RunView.of([*sample_runs.healthy_start, finished]), io.StringIO()
     view.simulated = simulated
     write(TextStream(out), view)
     assert ("the sandbox creates them" in out.getvalue()) == bool(simulated)
 
 
-def test_lines_have_no_escape_unless_colour_is_wanted(story):
-    assert "\x1b" not in said(story.failed)
-    assert "\x1b[1;31mfailed" in said(story.failed, colour=True)
+def test_lines_have_no_escape_unless_colour_is_wanted(sample_runs):
+    assert "\x1b" not in said(sample_runs.failed)
+    assert "\x1b[1;31mfailed" in said(sample_runs.failed, colour=True)
 
 
 def waiting(time: float, words: str) -> StepWaiting:
@@ -233,11 +233,11 @@ def test_nothing_from_a_cluster_is_interpreted_by_a_terminal(terminal):
         assert harmless(out.getvalue())
 
 
-def test_an_encoding_without_glyphs_gets_ascii(story):
+def test_an_encoding_without_glyphs_gets_ascii(sample_runs):
     raw = io.BytesIO()
     out = io.TextIOWrapper(raw, encoding="ascii")
     printer = TextStream(out)
-    write(printer, RunView.of(story.failed))
+    write(printer, RunView.of(sample_runs.failed))
     printer.line("→")
     assert raw.getvalue().startswith(b"x Network supplychain")
     assert raw.getvalue().endswith(b"\\u2192\n")

@@ -12,7 +12,7 @@ from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import EndpointSummary, Notice
 from bevel_tui.views.deployment.next_steps import NextStep
 from bevel_tui.views.state import RunView
-from tests.stories import Story
+from tests.stories import SampleRuns
 
 
 def build_view(events):
@@ -23,7 +23,7 @@ def build_view(events):
 
 
 def summarize(organizations, effects, *more):
-    *events, finished = Story().done
+    *events, finished = SampleRuns().done
     endpoints = tuple(
         EndpointSummary(
             id=f"{name}-{n}",
@@ -72,7 +72,7 @@ def test_a_warning_names_the_node_behind_a_url():
 
 
 def test_a_failed_run_gets_the_long_summary():
-    assert not short_summary.is_short(build_view(Story().failed))
+    assert not short_summary.is_short(build_view(SampleRuns().failed))
 
 
 def test_no_warning_about_an_effect_is_omitted():

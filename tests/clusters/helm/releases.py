@@ -12,7 +12,7 @@ import pytest
 from bevel_tui.charts.chart_files import digest
 from bevel_tui.clusters.helm import bevel_release
 from bevel_tui.clusters.helm.bevel_release import BevelRelease, Pin
-from tests.web import Web
+from tests.web import LoopbackServer
 
 CONFIG_MAP = b"""apiVersion: v1
 kind: ConfigMap
@@ -51,9 +51,9 @@ def make_archive(files: Mapping[str, bytes | str], top: str = "bevel-1.3.0/") ->
 
 
 @contextmanager
-def serve_release(monkeypatch: pytest.MonkeyPatch, charts: Mapping[str, Pin] | None = None) -> Iterator[Web]:
+def serve_release(monkeypatch: pytest.MonkeyPatch, charts: Mapping[str, Pin] | None = None) -> Iterator[LoopbackServer]:
     """Like GitHub, both addresses redirect: ``/tag.tar.gz`` to ``/tag``, and ``/commit.tar.gz`` to ``/commit``."""
-    web = Web()
+    web = LoopbackServer()
     for name in ("tag", "commit"):
         web.pages[f"/{name}.tar.gz"] = lambda _, name=name: (302, {"Location": f"/{name}"}, b"")
         web.pages[f"/{name}"] = make_archive(FILES, f"bevel-{name}/")

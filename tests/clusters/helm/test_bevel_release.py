@@ -18,14 +18,14 @@ from bevel_tui.network.model import ChartSource
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ReleaseStep
 from tests.clusters.helm.releases import DISK, FILES, GATHERED, make_archive, serve_release
-from tests.web import Web
+from tests.web import LoopbackServer
 
 ROOT = Path(__file__).parents[3]
 OTHER_SUBCHART = {**FILES, "platforms/shared/charts/disk/values.yaml": b"size: 2\n"}
 
 
 @pytest.fixture
-def github(monkeypatch: pytest.MonkeyPatch) -> Iterator[Web]:
+def github(monkeypatch: pytest.MonkeyPatch) -> Iterator[LoopbackServer]:
     with serve_release(monkeypatch) as web:
         yield web
 
@@ -49,7 +49,9 @@ def save(folder: Path, data: bytes) -> ChartSource:
 # ---------------------------------------------------------------- the default source
 
 
-async def test_release_is_downloaded_once_with_progress(github: Web, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_release_is_downloaded_once_with_progress(
+    github: LoopbackServer, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(download, "REPORT_INTERVAL", 0)
     locator, reports = ChartLocator(), []
     locator.report = reports.append
@@ -62,13 +64,13 @@ async def test_release_is_downloaded_once_with_progress(github: Web, monkeypatch
 @pytest.mark.parametrize(
     "first", [None, b"<html>", make_archive(OTHER_SUBCHART), make_archive(FILES)[:-9]], ids=range(4)
 )
-async def test_second_address_replaces_a_bad_first_one(github: Web, first: bytes | None) -> None:
+async def test_second_address_replaces_a_bad_first_one(github: LoopbackServer, first: bytes | None) -> None:
     github.pages["/tag"] = first or (lambda _: (503, {}, b""))
     assert await find_node() == GATHERED
     assert github.paths()[-1] == "/commit"
 
 
-async def test_changed_subchart_is_refused_and_not_cached(github: Web) -> None:
+async def test_changed_subchart_is_refused_and_not_cached(github: LoopbackServer) -> None:
     github.pages["/tag"] = github.pages["/commit"] = make_archive(OTHER_SUBCHART)
     error = await refusal()
     assert error.code is Code.CHART_DIFFERS
@@ -76,7 +78,7 @@ async def test_changed_subchart_is_refused_and_not_cached(github: Web) -> None:
     assert not list(locations.charts().glob("*"))
 
 
-async def test_failed_download_names_both_addresses(github: Web) -> None:
+async def test_failed_download_names_both_addresses(github: LoopbackServer) -> None:
     github.answers = 0
     error = await refusal()
     assert error.code is Code.CHART_MISSING and "--charts" in error.remedy
@@ -86,7 +88,7 @@ async def test_failed_download_names_both_addresses(github: Web) -> None:
 @pytest.mark.parametrize(
     "damage", [b"", b"\x1f\x8b\x08 cut", pack({"node/Chart.yaml": b"other"}, "charts")], ids=range(3)
 )
-async def test_damaged_cache_is_downloaded_again(github: Web, damage: bytes) -> None:
+async def test_damaged_cache_is_downloaded_again(github: LoopbackServer, damage: bytes) -> None:
     await find_node()
     (cached,) = locations.charts().iterdir()
     cached.write_bytes(damage)
@@ -105,12 +107,12 @@ async def test_cache_with_one_damaged_chart_is_not_used(monkeypatch: pytest.Monk
         assert await find_node() == GATHERED
 
 
-async def test_unwritable_cache_is_no_error(github: Web) -> None:
+async def test_unwritable_cache_is_no_error(github: LoopbackServer) -> None:
     Path(os.environ["XDG_CACHE_HOME"]).write_text("a file, so that even root cannot create the folder")
     assert await find_node() == GATHERED
 
 
-async def test_parallel_runs_leave_one_whole_cache(github: Web) -> None:
+async def test_parallel_runs_leave_one_whole_cache(github: LoopbackServer) -> None:
     assert await asyncio.gather(*(find_node() for _ in range(4))) == [GATHERED] * 4
     assert len(list(locations.charts().iterdir())) == 1
     assert ChartLocator().bevel.is_cached()
@@ -169,7 +171,7 @@ async def test_own_archive_may_have_other_content(tmp_path: Path, top: str) -> N
 
 
 @pytest.mark.parametrize("path", ["/own.tar.gz", "/own.tgz", "/us/bevel/tar.gz/refs/heads/main"])
-async def test_own_archive_is_read_from_a_url(github: Web, path: str) -> None:
+async def test_own_archive_is_read_from_a_url(github: LoopbackServer, path: str) -> None:
     github.pages[path] = make_archive(FILES)
     chart = await ChartLocator().find("node", "1.1.0", parse(f"http://{github.host}{path}?token=hunter2"))
     assert (chart.tree, chart.source) == (GATHERED, f"archive:http://{github.host}{path}")

@@ -24,7 +24,7 @@ from bevel_tui.platforms.patch_catalogue import load_patches
 from bevel_tui.records.events import Notice, ReleaseApplied
 from bevel_tui.records.steps import EarlierForm, ReleaseStep
 from tests.clusters.helm.releases import FILES, GATHERED, make_archive, serve_release
-from tests.web import Web
+from tests.web import LoopbackServer
 
 pytestmark = pytest.mark.sandbox
 
@@ -58,7 +58,7 @@ class Operator:
 
 
 @pytest.fixture
-def github(monkeypatch: pytest.MonkeyPatch) -> Iterator[Web]:
+def github(monkeypatch: pytest.MonkeyPatch) -> Iterator[LoopbackServer]:
     with serve_release(monkeypatch) as web:
         yield web
 
@@ -73,7 +73,9 @@ def operator(sandbox_kubeconfig: Path, namespace: str) -> Operator:
     return Operator(network, sandbox_kubeconfig, step)
 
 
-async def test_default_archive_and_checkout_install_the_same(operator: Operator, github: Web, tmp_path: Path) -> None:
+async def test_default_archive_and_checkout_install_the_same(
+    operator: Operator, github: LoopbackServer, tmp_path: Path
+) -> None:
     assert await operator.deploy(REAL) == ["archive:bevel-v1.3.0"]
     assert github.host in operator.notices
     for path, content in FILES.items():
@@ -82,7 +84,7 @@ async def test_default_archive_and_checkout_install_the_same(operator: Operator,
     assert await operator.deploy(REAL, tmp_path / "checkout") == []
 
 
-async def test_rehearsal_uses_the_cache_and_keeps_placeholders(operator: Operator, github: Web) -> None:
+async def test_rehearsal_uses_the_cache_and_keeps_placeholders(operator: Operator, github: LoopbackServer) -> None:
     assert await operator.deploy(SIMULATED) == ["stand-in"]
     assert github.paths() == []
     await ChartLocator().find("node", "1.1.0", "public")
@@ -91,7 +93,7 @@ async def test_rehearsal_uses_the_cache_and_keeps_placeholders(operator: Operato
 
 
 async def test_release_from_former_repository_stays_until_changed(
-    operator: Operator, github: Web, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    operator: Operator, github: LoopbackServer, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     published = {**GATHERED, "requirements.lock": b"generated: 2024", "templates/_names.tpl": b"{{/* older */}}"}
     (tmp_path / "node-1.1.0.tgz").write_bytes(pack(published, "node"))
@@ -107,7 +109,9 @@ async def test_release_from_former_repository_stays_until_changed(
     assert await operator.deploy(REAL, release="other", values={"size": 4}) == ["archive:bevel-v1.3.0"]
 
 
-async def test_own_subchart_is_replaced_by_the_default(operator: Operator, github: Web, tmp_path: Path) -> None:
+async def test_own_subchart_is_replaced_by_the_default(
+    operator: Operator, github: LoopbackServer, tmp_path: Path
+) -> None:
     (tmp_path / "own.tar.gz").write_bytes(make_archive({**FILES, "platforms/shared/charts/disk/values.yaml": b"{}"}))
     assert await operator.deploy(REAL, tmp_path / "own.tar.gz")
     assert await operator.deploy(REAL) == ["archive:bevel-v1.3.0"]

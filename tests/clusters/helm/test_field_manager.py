@@ -17,7 +17,7 @@ from bevel_tui.operations.deploy.install.helm_field_manager import migrate_field
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.virtual import play
+from tests.virtual import run_in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.skipif(not is_available(), reason="helm-python-sdk is not installed")]
 
@@ -129,4 +129,4 @@ def test_a_network_from_a_mac_is_unchanged_and_can_be_upgraded(tmp_path):
             stateful_sets = await client.list("apps/v1", "StatefulSet", "mill-bes")
             assert sorted(map(list_managers, stateful_sets)) == [["Python"], ["helm"]]
 
-    play(story())
+    run_in_virtual_time(story())

@@ -18,12 +18,12 @@ from bevel_tui.clusters.helm.chart_sources import ChartLocator, choose, parse
 from bevel_tui.clusters.helm.download import Cache, FetchError, get
 from bevel_tui.network.model import ChartSource
 from bevel_tui.records.errors import BevelError, Code, ExitCode
-from tests.web import Answer, Web
+from tests.web import LoopbackServer, Response
 
 
 @pytest.fixture
-def web() -> Iterator[Web]:
-    server = Web()
+def web() -> Iterator[LoopbackServer]:
+    server = LoopbackServer()
     yield server
     server.close()
 
@@ -202,7 +202,7 @@ async def test_edge_stacks_crds_are_a_file_of_manifests(tmp_path: Path, locator:
 # ---------------------------------------------------------------- Helm repositories
 
 
-def repository(web: Web, chart: bytes, **entry: object) -> ChartSource:
+def repository(web: LoopbackServer, chart: bytes, **entry: object) -> ChartSource:
     listed = {"version": "1.1.0", "urls": ["files/one-1.1.0.tgz"], "digest": sha(chart), **entry}
     older = {"version": "1.0.0", "urls": ["files/old.tgz"]}
     index = {"apiVersion": "v1", "entries": {"one": [listed, older]}}
@@ -211,7 +211,7 @@ def repository(web: Web, chart: bytes, **entry: object) -> ChartSource:
     return ChartSource(repository=f"http://{web.host}/charts")
 
 
-async def test_a_helm_repository(web: Web, tmp_path: Path) -> None:
+async def test_a_helm_repository(web: LoopbackServer, tmp_path: Path) -> None:
     chart = pack(tree("one"), "one")
     where = repository(web, chart)
     found = await ChartLocator(cache=tmp_path).find("one", "1.1.0", where)
@@ -226,12 +226,12 @@ async def test_a_helm_repository(web: Web, tmp_path: Path) -> None:
     assert web.paths().count("/charts/files/one-1.1.0.tgz") == 2, "a damaged file is not used"
 
 
-async def test_repository_without_digests(web: Web, locator: ChartLocator) -> None:
+async def test_repository_without_digests(web: LoopbackServer, locator: ChartLocator) -> None:
     where = repository(web, pack(tree("one"), "one"), digest=None)
     assert (await locator.find("one", "1.1.0", where)).tree == tree("one")
 
 
-async def test_repository_refusals(web: Web, tmp_path: Path, locator: ChartLocator) -> None:
+async def test_repository_refusals(web: LoopbackServer, tmp_path: Path, locator: ChartLocator) -> None:
     chart = pack(tree("one"), "one")
     where = repository(web, chart)
     assert "1.1.0, 1.0.0" in (await missing(locator, "one", "9.9.9", where)).details[0]
@@ -265,7 +265,7 @@ async def test_unpublished_charts_say_what_to_do(locator: ChartLocator) -> None:
 # ---------------------------------------------------------------- OCI
 
 
-def registry(web: Web, chart: bytes, *, digest: str | None = None) -> ChartSource:
+def registry(web: LoopbackServer, chart: bytes, *, digest: str | None = None) -> ChartSource:
     """A registry that wants an anonymous token, and stores blobs elsewhere."""
     realm = f"http://{web.host}/token"
     layer = {
@@ -276,8 +276,8 @@ def registry(web: Web, chart: bytes, *, digest: str | None = None) -> ChartSourc
         {"schemaVersion": 2, "layers": [{"mediaType": "other", "digest": "sha256:x"}, layer]}
     ).encode()
 
-    def guarded(body: bytes | None) -> Callable[[dict[str, str]], Answer]:
-        def answer(headers: dict[str, str]) -> Answer:
+    def guarded(body: bytes | None) -> Callable[[dict[str, str]], Response]:
+        def answer(headers: dict[str, str]) -> Response:
             if headers.get("authorization") != "Bearer anonymous":
                 challenge = f'Bearer realm="{realm}",service="reg",scope="repository:org/one:pull"'
                 return 401, {"WWW-Authenticate": challenge}, b""
@@ -294,7 +294,7 @@ def registry(web: Web, chart: bytes, *, digest: str | None = None) -> ChartSourc
     return ChartSource(oci=f"oci://{web.host}/org")
 
 
-async def test_an_oci_registry(web: Web, locator: ChartLocator) -> None:
+async def test_an_oci_registry(web: LoopbackServer, locator: ChartLocator) -> None:
     chart = pack(tree("one", "1.1.0+build"), "one")
     where = registry(web, chart)
     found = await locator.find("one", "1.1.0+build", where)
@@ -306,7 +306,7 @@ async def test_an_oci_registry(web: Web, locator: ChartLocator) -> None:
     assert "authorization" not in store, "the token is not carried on to the storage service"
 
 
-async def test_oci_refusals(web: Web, locator: ChartLocator, tmp_path: Path) -> None:
+async def test_oci_refusals(web: LoopbackServer, locator: ChartLocator, tmp_path: Path) -> None:
     chart = pack(tree("one"), "one")
     where = registry(web, chart, digest="sha256:" + "1" * 64)
     error = await missing(locator, "one", "1.1.0+build", where)
@@ -325,21 +325,21 @@ def test_plain_http_is_for_this_machine_only() -> None:
         get("http://192.0.2.1/index.yaml")
 
 
-def test_redirects_do_not_leave_https(web: Web) -> None:
+def test_redirects_do_not_leave_https(web: LoopbackServer) -> None:
     web.pages["/a"] = lambda _: (302, {"Location": "http://192.0.2.1/b?token=secret"}, b"")
     with pytest.raises(FetchError, match=r"redirects to http://192\.0\.2\.1/b, which") as caught:
         get(f"http://{web.host}/a")
     assert "secret" not in str(caught.value)
 
 
-def test_what_is_too_large(web: Web, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_what_is_too_large(web: LoopbackServer, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("bevel_tui.clusters.helm.download.MAX_BYTES", 1000)
     web.pages["/a"] = b"x" * 1001
     with pytest.raises(FetchError, match="larger than"):
         get(f"http://{web.host}/a")
 
 
-def test_a_proxy_is_not_asked_for_this_machine(web: Web, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_proxy_is_not_asked_for_this_machine(web: LoopbackServer, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("http_proxy", "http://127.0.0.1:9")
     monkeypatch.delenv("no_proxy", raising=False)
     web.pages["/a"] = b"here"

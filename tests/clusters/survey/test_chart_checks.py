@@ -10,13 +10,13 @@ import pytest
 from bevel_tui import api
 from bevel_tui.clusters.survey.chart_checks import check_charts
 from tests.clusters.helm.releases import FILES, make_archive, serve_release
-from tests.web import Web
+from tests.web import LoopbackServer
 
 OTHER = make_archive({**FILES, "platforms/ledger/charts/node/values.yaml": b"{}"})
 
 
 @pytest.fixture
-def github(monkeypatch: pytest.MonkeyPatch) -> Iterator[Web]:
+def github(monkeypatch: pytest.MonkeyPatch) -> Iterator[LoopbackServer]:
     with serve_release(monkeypatch) as web:
         yield web
 
@@ -25,20 +25,20 @@ async def list_statuses(charts: object = None, *, online: bool = True) -> list[s
     return [answer.status for answer in await check_charts(None, charts and str(charts), online=online)]
 
 
-async def test_doctor_fills_the_cache_unless_offline(github: Web) -> None:
+async def test_doctor_fills_the_cache_unless_offline(github: LoopbackServer) -> None:
     assert (await list_statuses(online=False), github.paths()) == (["skipped"], [])
     assert await list_statuses() == ["ok"]
     assert await list_statuses(online=False) == ["ok"]
 
 
-async def test_other_content_fails_only_for_the_default(github: Web, tmp_path: Path) -> None:
+async def test_other_content_fails_only_for_the_default(github: LoopbackServer, tmp_path: Path) -> None:
     github.pages["/tag"] = github.pages["/commit"] = OTHER
     (tmp_path / "own.tar.gz").write_bytes(OTHER)
     assert await list_statuses() == ["failed"]
     assert await list_statuses(tmp_path / "own.tar.gz") == ["warning"]
 
 
-async def test_unreachable_default_is_a_warning(github: Web) -> None:
+async def test_unreachable_default_is_a_warning(github: LoopbackServer) -> None:
     github.answers = 0
     assert await list_statuses() == ["warning"]
 

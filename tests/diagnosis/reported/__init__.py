@@ -26,8 +26,8 @@ from tests.diagnosis.reported import (
     storage_mounts,
     substrate,
 )
-from tests.diagnosis.reported.builders import NOW, crash, meta, node, pod
-from tests.diagnosis.reported.fault import Grade, Recorded, Reported, evaluate
+from tests.diagnosis.reported.builders import NOW, crash, make_metadata, node, pod
+from tests.diagnosis.reported.fault import Grade, RecordedFault, ReportedFault, evaluate
 
 __all__ = [
     "KNOWN",
@@ -35,11 +35,11 @@ __all__ = [
     "RECORDED",
     "REPORTED",
     "UNSOLVED",
-    "Recorded",
-    "Reported",
+    "RecordedFault",
+    "ReportedFault",
     "crash",
     "evaluate",
-    "meta",
+    "make_metadata",
     "node",
     "pod",
 ]
@@ -239,6 +239,6 @@ UNSOLVED: dict[str, Grade] = {
 #: the faults of all subjects
 KNOWN = tuple(fault for subject in _SUBJECTS for fault in subject.FAULTS)
 #: solved faults with a snapshot
-REPORTED = tuple(fault for fault in KNOWN if isinstance(fault, Reported) and fault.name not in UNSOLVED)
+REPORTED = tuple(fault for fault in KNOWN if isinstance(fault, ReportedFault) and fault.name not in UNSOLVED)
 #: solved faults with the objects of a cluster, from which the program collects a snapshot
-RECORDED = tuple(fault for fault in KNOWN if isinstance(fault, Recorded) and fault.name not in UNSOLVED)
+RECORDED = tuple(fault for fault in KNOWN if isinstance(fault, RecordedFault) and fault.name not in UNSOLVED)

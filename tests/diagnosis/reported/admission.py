@@ -6,24 +6,31 @@ from bevel_tui.records.snapshot import Snapshot
 from tests.diagnosis.reported.builders import (
     AWS_CONTROLLER,
     SET_WITHOUT_PODS,
-    at,
+    cluster_component,
+    component_with_replica_set,
     event,
+    make_metadata,
     merge,
-    meta,
     pod,
-    program,
-    program_with_replica_set,
     ready_agent,
     refused_by_controller,
     refused_pods,
     service_with_endpoint,
     snapshot_of,
+    time_ago,
     with_unready_set,
 )
-from tests.diagnosis.reported.fault import GITHUB, OR_NO_REMEDY, REAL_CONTROL_PLANE, Objects, Recorded, Reported
+from tests.diagnosis.reported.fault import (
+    GITHUB,
+    OR_NO_REMEDY,
+    REAL_CONTROL_PLANE,
+    Objects,
+    RecordedFault,
+    ReportedFault,
+)
 
 _WEBHOOK = {
-    "metadata": meta("webhook.serving.knative.dev", None),
+    "metadata": make_metadata("webhook.serving.knative.dev", None),
     "webhooks": [
         {
             "name": "webhook.serving.knative.dev", "failurePolicy": "Fail",
@@ -32,12 +39,12 @@ _WEBHOOK = {
     ],
 }  # fmt: skip
 _WEBHOOK_ENDPOINTS = {
-    "metadata": meta("webhook-1", "knative-serving", labels={"kubernetes.io/service-name": "webhook"}),
+    "metadata": make_metadata("webhook-1", "knative-serving", labels={"kubernetes.io/service-name": "webhook"}),
     "endpoints": [{"conditions": {"ready": True}, "addresses": ["10.0.0.9"]}],
 }
-_WEBHOOK_SERVICE = {"metadata": meta("webhook", "knative-serving"), "spec": {"ports": [{"port": 443}]}}
+_WEBHOOK_SERVICE = {"metadata": make_metadata("webhook", "knative-serving"), "spec": {"ports": [{"port": 443}]}}
 _TERMINATING_NAMESPACE = {
-    "metadata": meta("carrier", None, deletionTimestamp=at(300)),
+    "metadata": make_metadata("carrier", None, deletionTimestamp=time_ago(300)),
     "status": {
         "phase": "Terminating",
         "conditions": [
@@ -49,19 +56,21 @@ _TERMINATING_NAMESPACE = {
                     "Discovery failed for some groups, 1 failing: unable to retrieve the complete list of server "
                     "APIs: metrics.k8s.io/v1beta1: stale GroupVersion discovery: metrics.k8s.io/v1beta1"
                 ),
-                "lastTransitionTime": at(290),
+                "lastTransitionTime": time_ago(290),
             },
             {
                 "type": "NamespaceContentRemaining",
                 "status": "False",
                 "reason": "ContentRemoved",
                 "message": "All content successfully removed",
-                "lastTransitionTime": at(290),
+                "lastTransitionTime": time_ago(290),
             },
         ],
     },
 }
-_KYVERNO_OUT_OF_MEMORY = program("kyverno-admission-controller", "kyverno", "ghcr.io/kyverno/kyverno:v1.12", fails=True)
+_KYVERNO_OUT_OF_MEMORY = cluster_component(
+    "kyverno-admission-controller", "kyverno", "ghcr.io/kyverno/kyverno:v1.12", fails=True
+)
 _KYVERNO_OUT_OF_MEMORY["Pod"][0]["status"]["containerStatuses"][0]["lastState"]["terminated"] |= {
     "exitCode": 137,
     "reason": "OOMKilled",
@@ -88,9 +97,9 @@ def _refused_by_injector(error: str) -> Objects:
     hook = {"name": "vault.hashicorp.com", "admissionReviewVersions": ["v1", "v1beta1"], "failurePolicy": "Fail", "clientConfig": client}  # fmt: skip
     return merge(
         refused_pods(f'Internal error occurred: failed calling webhook "vault.hashicorp.com": {error}'),
-        program_with_replica_set(name, "vault", "hashicorp/vault-k8s:0.10.0"),
+        component_with_replica_set(name, "vault", "hashicorp/vault-k8s:0.10.0"),
         service_with_endpoint(name, "vault", 443, {"app": name}, ready=True),
-        {"MutatingWebhookConfiguration": [{"metadata": meta(f"{name}-cfg", None), "webhooks": [hook]}]},
+        {"MutatingWebhookConfiguration": [{"metadata": make_metadata(f"{name}-cfg", None), "webhooks": [hook]}]},
     )
 
 
@@ -121,15 +130,15 @@ def _injector_on_updates() -> Objects:
         ),
     ]
     return with_unready_set(
-        {"Pod": [one], "Event": events, "MutatingWebhookConfiguration": [{"metadata": meta("vault-agent-injector-cfg", None, 90000), "webhooks": [hook]}]},
-        program_with_replica_set("vault-agent-injector", "vault", "hashicorp/vault-k8s:0.8.0", "agent-inject", **labels),
+        {"Pod": [one], "Event": events, "MutatingWebhookConfiguration": [{"metadata": make_metadata("vault-agent-injector-cfg", None, 90000), "webhooks": [hook]}]},
+        component_with_replica_set("vault-agent-injector", "vault", "hashicorp/vault-k8s:0.8.0", "agent-inject", **labels),
         service_with_endpoint("vault-agent-injector-svc", "vault", 443, labels, ready=True),
         ready_agent("ovnkube-node", "openshift-ovn-kubernetes", "quay.io/openshift/origin-ovn-kubernetes:4.7"),
     )  # fmt: skip
 
 
-FAULTS: tuple[Reported | Recorded, ...] = (
-    Reported(
+FAULTS: tuple[ReportedFault | RecordedFault, ...] = (
+    ReportedFault(
         "webhook-behind-a-firewall",
         f"{GITHUB}knative/serving/issues/13045",
         r"webhook\.serving\.knative\.dev.*(?:in time|timed out)",
@@ -153,7 +162,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "priority-class-missing",
         f"{GITHUB}mariadb-operator/mariadb-operator/pull/337",
         r"PriorityClass.*high-priority",
@@ -161,7 +170,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "StatefulSet/node",
         _refused_snapshot('pods "node-0" is forbidden: no PriorityClass with name high-priority was found'),
     ),
-    Reported(
+    ReportedFault(
         "quota-of-a-scope",
         f"{GITHUB}openebs-archive/cstor-operators/issues/196",
         r"quota",
@@ -171,7 +180,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "insufficient quota to match these scopes: [{PriorityClass In [system-node-critical system-cluster-critical]}]"
         ),
     ),
-    Reported(
+    ReportedFault(
         "security-context-constraint",
         f"{GITHUB}evryfs/helm-charts/issues/28",
         r"security context constraint",
@@ -186,7 +195,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "not usable by user or serviceaccount]"
         ),
     ),
-    Recorded(
+    RecordedFault(
         "webhook-of-a-removed-program",
         REAL_CONTROL_PLANE,
         r"kyverno-svc does not exist",
@@ -201,7 +210,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {
                 "ValidatingWebhookConfiguration": [
                     {
-                        "metadata": meta("kyverno-resource-validating-webhook-cfg", None, 90000),
+                        "metadata": make_metadata("kyverno-resource-validating-webhook-cfg", None, 90000),
                         "webhooks": [
                             {
                                 "name": "validate.kyverno.svc-fail",
@@ -216,7 +225,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"create service",
     ),
-    Recorded(
+    RecordedFault(
         "namespace-waits-for-an-api",
         REAL_CONTROL_PLANE,
         r"metrics\.k8s\.io",
@@ -225,7 +234,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         merge({"Namespace": [_TERMINATING_NAMESPACE]}),
         never=r"finalizer",
     ),
-    Recorded(
+    RecordedFault(
         "quota-demands-requests",
         f"{GITHUB}SREGym/SREGym/issues/880",
         r"must specify requests\.memory",
@@ -234,7 +243,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         merge(refused_pods('pods "node-0" is forbidden: failed quota: mem: must specify requests.memory')),
         never=r"raise the ResourceQuota",
     ),
-    Recorded(
+    RecordedFault(
         "no-pod-security-policy",
         f"{GITHUB}open-policy-agent/gatekeeper/issues/646",
         r"pod security policy",
@@ -242,7 +251,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "StatefulSet/node",
         merge(refused_pods('pods "node-0" is forbidden: unable to validate against any pod security policy: []')),
     ),
-    Recorded(
+    RecordedFault(
         "policy-server-out-of-memory",
         f"{GITHUB}devantler-tech/platform/pull/2181",
         r"kyverno.*memory",
@@ -258,7 +267,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {
                 "MutatingWebhookConfiguration": [
                     {
-                        "metadata": meta("kyverno-resource-mutating-webhook-cfg", None),
+                        "metadata": make_metadata("kyverno-resource-mutating-webhook-cfg", None),
                         "webhooks": [
                             {
                                 "name": "ivpol.mutate.kyverno.svc-fail",
@@ -271,7 +280,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "Service": [
                     {
-                        "metadata": meta("kyverno-svc", "kyverno"),
+                        "metadata": make_metadata("kyverno-svc", "kyverno"),
                         "spec": {
                             "type": "ClusterIP",
                             "selector": {"app": "kyverno-admission-controller"},
@@ -281,7 +290,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "EndpointSlice": [
                     {
-                        "metadata": meta(
+                        "metadata": make_metadata(
                             "kyverno-svc-1", "kyverno", labels={"kubernetes.io/service-name": "kyverno-svc"}
                         ),
                         "endpoints": [{"conditions": {"ready": False}, "addresses": ["10.0.0.7"]}],
@@ -290,7 +299,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             },
         ),
     ),
-    Recorded(
+    RecordedFault(
         "webhook-not-reachable-from-the-api-server",
         f"{GITHUB}kubernetes-sigs/aws-load-balancer-controller/issues/2670",
         r"Address is not allowed|mtargetgroupbinding",
@@ -305,7 +314,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Address is not allowed",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "policy-forbids-more-privileges",
         f"{GITHUB}open-policy-agent/gatekeeper/issues/3337",
         r"allow-privilege-escalation|Privilege escalation",
@@ -318,7 +327,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "namespace-hardened-later",
         f"{GITHUB}SREGym/SREGym/issues/887",
         r"Pod ?Security|restricted",
@@ -333,7 +342,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "policy-program-cut-off",
         f"{GITHUB}open-policy-agent/gatekeeper/issues/3538",
         r"gatekeeper",
@@ -348,7 +357,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "init-containers-without-limits",
         f"{GITHUB}percona/percona-helm-charts/issues/460",
         r"quota.*compute-resources-app|must specify|limits\.cpu",
@@ -363,7 +372,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "image-tag-not-allowed",
         f"{GITHUB}kyverno/kyverno/issues/1147",
         r"image tag is required",
@@ -378,7 +387,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "runtime-class-missing",
         f"{GITHUB}canonical/microk8s/issues/2359",
         r'RuntimeClass "?runc"? (?:not found|does not exist)',
@@ -387,7 +396,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         merge(refused_pods('pods "node-0" is forbidden: pod rejected: RuntimeClass "runc" not found')),
         never=r"the right|quota",
     ),
-    Recorded(
+    RecordedFault(
         "group-of-the-volume-forbidden",
         f"{GITHUB}kelseyhightower/consul-on-kubernetes/issues/33",
         r"SecurityContext\.FSGroup is forbidden",
@@ -395,7 +404,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "StatefulSet/node",
         merge(refused_pods('pods "node-0" is forbidden: SecurityContext.FSGroup is forbidden')),
     ),
-    Recorded(
+    RecordedFault(
         "container-without-an-image",
         f"{GITHUB}kubernetes/kubernetes/issues/137728",
         r"spec\.containers\[0\]\.image: Required value",
@@ -403,7 +412,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "StatefulSet/node",
         merge(refused_pods('Pod "node-0" is invalid: spec.containers[0].image: Required value')),
     ),
-    Recorded(
+    RecordedFault(
         "no-policy-for-pods",
         f"{GITHUB}kubernetes/minikube/issues/7314",
         r"no providers available to validate pod request",
@@ -411,7 +420,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "StatefulSet/node",
         merge(refused_pods('pods "node-0" is forbidden: no providers available to validate pod request')),
     ),
-    Recorded(
+    RecordedFault(
         "server-too-busy-for-a-pod",
         f"{GITHUB}kubernetes/kubernetes/issues/54789",
         r"could not be completed at this time",
@@ -419,7 +428,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "StatefulSet/node",
         merge(refused_pods("The POST operation against Pod could not be completed at this time, please try again.")),
     ),
-    Recorded(
+    RecordedFault(
         "request-above-the-limit",
         f"{GITHUB}kubernetes/kubernetes/issues/119435",
         r"must be less than or equal to memory limit",
@@ -431,7 +440,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "privileged-containers-forbidden",
         f"{GITHUB}kubernetes/kubernetes/issues/84285",
         r"privileged",
@@ -442,7 +451,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 "Pod": [],
                 "StatefulSet": [
                     {
-                        "metadata": meta("node", labels={"app": "node"}),
+                        "metadata": make_metadata("node", labels={"app": "node"}),
                         "spec": {"replicas": 1, "selector": {"matchLabels": {"app": "node"}}},
                         "status": {"replicas": 0},
                     }
@@ -463,7 +472,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "name-too-long-for-the-revision-label",
         f"{GITHUB}kubernetes/kubernetes/issues/64023",
         r"63 characters|too long",
@@ -471,7 +480,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         f"StatefulSet/{_LONG_NAME}",
         merge(
             {
-                "StatefulSet": [{**SET_WITHOUT_PODS, "metadata": meta(_LONG_NAME)}],
+                "StatefulSet": [{**SET_WITHOUT_PODS, "metadata": make_metadata(_LONG_NAME)}],
                 "Pod": [],
                 "Event": [
                     event(
@@ -485,7 +494,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "namespace-selects-other-nodes",
         f"{GITHUB}kubermatic/kubermatic/issues/10698",
         r"selector conflicts",
@@ -497,7 +506,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "mount-names-an-unknown-volume",
         f"{GITHUB}apache/celeborn/issues/1900",
         r"volumeMounts.*Not found|master-vol-0",
@@ -509,7 +518,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "webhook-answers-in-an-older-version",
         f"{GITHUB}hashicorp/vault-k8s/issues/257",
         r"AdmissionReview|expected webhook response",
@@ -517,7 +526,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         f"{_NODE} MutatingWebhookConfiguration/vault-agent-injector-cfg Deployment/vault-agent-injector",
         _refused_by_injector("expected webhook response of admission.k8s.io/v1, Kind=AdmissionReview, got /, Kind="),
     ),
-    Recorded(
+    RecordedFault(
         "namespace-forbids-the-default-tolerations",
         f"{GITHUB}kubernetes/kubernetes/issues/64616",
         r"tolerations.*whitelist",
@@ -529,7 +538,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "injector-adds-its-sidecar-on-every-update",
         f"{GITHUB}hashicorp/vault/issues/11064",
         r"may not add or remove containers|(?:webhook|injector).*update",

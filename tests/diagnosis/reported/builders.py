@@ -15,14 +15,14 @@ from tests.diagnosis.reported.fault import Objects
 NOW = 1767225600.0
 
 
-def at(ago: float) -> str:
+def time_ago(ago: float) -> str:
     """A time of the API server, seconds ago."""
     return datetime.fromtimestamp(NOW - ago, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
-def meta(name: str, space: str | None = "org", made: float = 900, **more: Any) -> dict[str, Any]:
-    found = {"name": name, "uid": f"{space}/{name}", "creationTimestamp": at(made), **more}
-    return found if space is None else {**found, "namespace": space}
+def make_metadata(name: str, namespace: str | None = "org", made: float = 900, **more: Any) -> dict[str, Any]:
+    found = {"name": name, "uid": f"{namespace}/{name}", "creationTimestamp": time_ago(made), **more}
+    return found if namespace is None else {**found, "namespace": namespace}
 
 
 def pod(
@@ -30,16 +30,16 @@ def pod(
     phase: str = "Pending", scheduled: str | None = None, **status: Any,
 ) -> dict[str, Any]:  # fmt: skip
     """Pod node-0 of StatefulSet node. `scheduled` is the scheduler's refusal."""
-    conditions = [{"type": "PodScheduled", "status": "True", "lastTransitionTime": at(800)}]
+    conditions = [{"type": "PodScheduled", "status": "True", "lastTransitionTime": time_ago(800)}]
     if scheduled is not None:
         conditions = [
-            {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": scheduled, "lastTransitionTime": at(300)}
+            {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": scheduled, "lastTransitionTime": time_ago(300)}
         ]  # fmt: skip
-    conditions.append({"type": "Ready", "status": "False", "lastTransitionTime": at(800)})
+    conditions.append({"type": "Ready", "status": "False", "lastTransitionTime": time_ago(800)})
     entry = {"name": "node", "image": "registry.example.com/node:1", "ready": False, "restartCount": restarts}
     entry |= {"state": state or {"waiting": {"reason": "ContainerCreating"}}, "lastState": ended or {}}
     found = {
-        "metadata": meta("node-0", labels={"app": "node"}, ownerReferences=[{"kind": "StatefulSet", "name": "node", "controller": True}]),
+        "metadata": make_metadata("node-0", labels={"app": "node"}, ownerReferences=[{"kind": "StatefulSet", "name": "node", "controller": True}]),
         "spec": {"containers": [{"name": "node", "image": "registry.example.com/node:1"}]},
         "status": {"phase": phase, "conditions": conditions, **status},
     }  # fmt: skip
@@ -50,22 +50,27 @@ def pod(
 
 
 def event(
-    reason: str, message: str, about: str = "Pod/node-0", *, count: int = 8, space: str | None = "org"
+    reason: str, message: str, about: str = "Pod/node-0", *, count: int = 8, namespace: str | None = "org"
 ) -> dict[str, Any]:
     """A warning about an object that came again and again, the last time a moment ago."""
     kind, _, name = about.partition("/")
-    involved = {"kind": kind, "name": name, "uid": f"{space}/{name}", **({"namespace": space} if space else {})}
+    involved = {
+        "kind": kind,
+        "name": name,
+        "uid": f"{namespace}/{name}",
+        **({"namespace": namespace} if namespace else {}),
+    }
     return {
-        "metadata": meta(f"{name}.{reason}", space or "default"), "involvedObject": involved, "type": "Warning",
-        "reason": reason, "message": message, "count": count, "lastTimestamp": at(10),
+        "metadata": make_metadata(f"{name}.{reason}", namespace or "default"), "involvedObject": involved, "type": "Warning",
+        "reason": reason, "message": message, "count": count, "lastTimestamp": time_ago(10),
     }  # fmt: skip
 
 
 def node(*taints: Mapping[str, str], name: str = "worker-1", **conditions: str) -> dict[str, Any]:
     """A node that is ready, with taints and further conditions."""
     states = {"Ready": "True", **conditions}
-    listed = [{"type": kind, "status": value, "lastTransitionTime": at(900)} for kind, value in states.items()]
-    return {"metadata": meta(name, None), "spec": {"taints": list(taints)}, "status": {"conditions": listed}}
+    listed = [{"type": kind, "status": value, "lastTransitionTime": time_ago(900)} for kind, value in states.items()]
+    return {"metadata": make_metadata(name, None), "spec": {"taints": list(taints)}, "status": {"conditions": listed}}
 
 
 def snapshot_of(*, logs: tuple[str, ...] = (), **objects: Any) -> Snapshot:
@@ -78,19 +83,19 @@ def snapshot_of(*, logs: tuple[str, ...] = (), **objects: Any) -> Snapshot:
 
 def crash(*lines: str, code: int = 1) -> Snapshot:
     """A container that ends again and again after these lines."""
-    ended = {"terminated": {"exitCode": code, "reason": "Error", "finishedAt": at(30)}}
+    ended = {"terminated": {"exitCode": code, "reason": "Error", "finishedAt": time_ago(30)}}
     waits = {"waiting": {"reason": "CrashLoopBackOff", "message": "back-off 5m0s restarting failed container=node"}}
     return snapshot_of(logs=lines, Pod=[pod(state=waits, restarts=6, ended=ended, phase="Running")], Event=[])
 
 
-def program(
-    name: str, space: str, image: str, *args: str, fails: bool = False, made: float = 90000, **labels: str
+def cluster_component(
+    name: str, namespace: str, image: str, *args: str, fails: bool = False, made: float = 90000, **labels: str
 ) -> Objects:
     """A program of the cluster: its Deployment and its pod NAME-1, whose container is called like it."""
     labels = labels or {"app": name}
     container = {"name": name, "image": image, "args": list(args)}
-    ended = {"terminated": {"exitCode": 1, "reason": "Error", "finishedAt": at(40)}}
-    state = {"waiting": {"reason": "CrashLoopBackOff"}} if fails else {"running": {"startedAt": at(made)}}
+    ended = {"terminated": {"exitCode": 1, "reason": "Error", "finishedAt": time_ago(40)}}
+    state = {"waiting": {"reason": "CrashLoopBackOff"}} if fails else {"running": {"startedAt": time_ago(made)}}
     entry = {"name": name, "image": image, "ready": not fails, "restartCount": 9 if fails else 0, "state": state}
     entry["lastState"] = ended if fails else {}
     replica_set = f"{name}-6d4b"
@@ -98,7 +103,7 @@ def program(
     return {
         "Deployment": [
             {
-                "metadata": meta(name, space, made, labels=labels),
+                "metadata": make_metadata(name, namespace, made, labels=labels),
                 "spec": {
                     "replicas": 1,
                     "selector": {"matchLabels": labels},
@@ -107,15 +112,15 @@ def program(
                 "status": {
                     "replicas": 1,
                     "readyReplicas": 0 if fails else 1,
-                    "conditions": [{"type": "Available", "status": ready, "lastTransitionTime": at(800)}],
+                    "conditions": [{"type": "Available", "status": ready, "lastTransitionTime": time_ago(800)}],
                 },
             }
         ],
         "Pod": [
             {
-                "metadata": meta(
+                "metadata": make_metadata(
                     f"{replica_set}-1",
-                    space,
+                    namespace,
                     made,
                     labels=labels,
                     ownerReferences=[{"kind": "ReplicaSet", "name": replica_set, "controller": True}],
@@ -125,8 +130,8 @@ def program(
                     "phase": "Running",
                     "containerStatuses": [entry],
                     "conditions": [
-                        {"type": "Ready", "status": ready, "lastTransitionTime": at(800)},
-                        {"type": "PodScheduled", "status": "True", "lastTransitionTime": at(made)},
+                        {"type": "Ready", "status": ready, "lastTransitionTime": time_ago(800)},
+                        {"type": "PodScheduled", "status": "True", "lastTransitionTime": time_ago(made)},
                     ],
                 },
             }
@@ -144,39 +149,39 @@ def merge(*parts: Mapping[str, Iterable[dict[str, Any]]]) -> Objects:
     return merged
 
 
-def running() -> Objects:
+def running_pod() -> Objects:
     """Pod node-0 of a StatefulSet, ready, behind Service node."""
-    one = pod(state={"running": {"startedAt": at(800)}}, phase="Running")
+    one = pod(state={"running": {"startedAt": time_ago(800)}}, phase="Running")
     one["status"]["containerStatuses"][0]["ready"] = True
-    one["status"]["conditions"][-1] = {"type": "Ready", "status": "True", "lastTransitionTime": at(780)}
+    one["status"]["conditions"][-1] = {"type": "Ready", "status": "True", "lastTransitionTime": time_ago(780)}
     return {
         "Pod": [one],
         "StatefulSet": [
             {
-                "metadata": meta("node", labels={"app": "node"}),
+                "metadata": make_metadata("node", labels={"app": "node"}),
                 "spec": {"replicas": 1, "selector": {"matchLabels": {"app": "node"}}},
                 "status": {"replicas": 1, "readyReplicas": 1},
             }
         ],
         "Service": [
             {
-                "metadata": meta("node"),
+                "metadata": make_metadata("node"),
                 "spec": {"type": "ClusterIP", "selector": {"app": "node"}, "ports": [{"port": 8545}]},
             }
         ],
         "EndpointSlice": [
             {
-                "metadata": meta("node-1", labels={"kubernetes.io/service-name": "node"}),
+                "metadata": make_metadata("node-1", labels={"kubernetes.io/service-name": "node"}),
                 "endpoints": [{"conditions": {"ready": True}, "addresses": ["10.0.0.5"]}],
             }
         ],
     }
 
 
-def crashing(*lines: str) -> dict[str, Any]:
+def crashing_pod(*lines: str) -> dict[str, Any]:
     """Pod node-0, which ends again and again after these lines."""
     waits = {"waiting": {"reason": "CrashLoopBackOff", "message": "back-off 5m0s restarting failed container=node"}}
-    ended = {"terminated": {"exitCode": 1, "reason": "Error", "finishedAt": at(30)}}
+    ended = {"terminated": {"exitCode": 1, "reason": "Error", "finishedAt": time_ago(30)}}
     one = pod(state=waits, restarts=6, ended=ended, phase="Running")
     return {"objects": merge({"Pod": [one]}), "logs": {"org/node-0/node": lines}}
 
@@ -190,10 +195,12 @@ def stuck_pod(reason: str, message: str) -> Objects:
     return merge(pod_with_warning(reason, message))
 
 
-PENDING_GATEWAY = {"metadata": meta("gateway"), "spec": {"type": "LoadBalancer", "ports": [{"port": 443}]}, "status": {"loadBalancer": {}}}  # fmt: skip
+PENDING_GATEWAY = {"metadata": make_metadata("gateway"), "spec": {"type": "LoadBalancer", "ports": [{"port": 443}]}, "status": {"loadBalancer": {}}}  # fmt: skip
 SERVED_GATEWAY = {
     **PENDING_GATEWAY,
-    "metadata": meta("gateway", annotations={"external-dns.alpha.kubernetes.io/hostname": "*.east.example.test"}),
+    "metadata": make_metadata(
+        "gateway", annotations={"external-dns.alpha.kubernetes.io/hostname": "*.east.example.test"}
+    ),
     "status": {"loadBalancer": {"ingress": [{"ip": "192.0.2.4"}]}},
 }
 
@@ -201,8 +208,8 @@ SERVED_GATEWAY = {
 def external_dns_logging(provider: str, *lines: str) -> tuple[Objects, dict[str, tuple[str, ...]]]:
     """external-dns runs and reports errors, and the gateway's name has no record."""
     image = "registry.k8s.io/external-dns/external-dns:v0.13.5"
-    dns = program("external-dns", "external-dns", image, "--source=service", f"--provider={provider}")
-    return merge(running(), dns, {"Service": [SERVED_GATEWAY]}), {
+    dns = cluster_component("external-dns", "external-dns", image, "--source=service", f"--provider={provider}")
+    return merge(running_pod(), dns, {"Service": [SERVED_GATEWAY]}), {
         "external-dns/external-dns-6d4b-1/external-dns": lines
     }
 
@@ -212,8 +219,8 @@ def waiting_container(reason: str, message: str) -> Objects:
     return merge({"Pod": [pod(state={"waiting": {"reason": reason, "message": message}})]})
 
 
-CEPH_CLAIM = {"metadata": meta("data-node-0"), "spec": {"storageClassName": "rook-ceph-block"}, "status": {"phase": "Pending"}}  # fmt: skip
-CEPH_CLASS = {"metadata": meta("rook-ceph-block", None), "provisioner": "rook-ceph.rbd.csi.ceph.com", "volumeBindingMode": "Immediate"}  # fmt: skip
+CEPH_CLAIM = {"metadata": make_metadata("data-node-0"), "spec": {"storageClassName": "rook-ceph-block"}, "status": {"phase": "Pending"}}  # fmt: skip
+CEPH_CLASS = {"metadata": make_metadata("rook-ceph-block", None), "provisioner": "rook-ceph.rbd.csi.ceph.com", "volumeBindingMode": "Immediate"}  # fmt: skip
 
 
 def unprovisioned_by_ceph(message: str) -> Objects:
@@ -231,7 +238,9 @@ def unprovisioned_by_ceph(message: str) -> Objects:
                 )
             ],
         },
-        program("csi-rbdplugin-provisioner", "rook-ceph", "registry.k8s.io/sig-storage/csi-provisioner:v5.0.1"),
+        cluster_component(
+            "csi-rbdplugin-provisioner", "rook-ceph", "registry.k8s.io/sig-storage/csi-provisioner:v5.0.1"
+        ),
     )
 
 
@@ -242,13 +251,13 @@ def rejected_by_kubelet(reason: str, message: str) -> Snapshot:
 
 def failing_job(*lines: str) -> dict[str, Any]:
     """Job node, whose pod ends again and again after these lines."""
-    given = crashing(*lines)
+    given = crashing_pod(*lines)
     given["objects"]["Pod"][0]["metadata"]["ownerReferences"] = [{"kind": "Job", "name": "node", "controller": True}]
     given["objects"]["Job"] = [
         {
-            "metadata": meta("node"),
+            "metadata": make_metadata("node"),
             "spec": {"backoffLimit": 6, "completions": 1},
-            "status": {"active": 1, "startTime": at(880)},
+            "status": {"active": 1, "startTime": time_ago(880)},
         }
     ]
     return given
@@ -262,21 +271,23 @@ def unscheduled(message: str, *events: dict[str, Any]) -> Objects:
 def refused_by_controller(controller: str, image: str, reason: str, message: str) -> Objects:
     """A gateway whose load balancer the controller cannot make."""
     return merge(
-        running(), program(controller, "kube-system", image), {"Service": [PENDING_GATEWAY], "Event": [event(reason, message, "Service/gateway")]}
+        running_pod(), cluster_component(controller, "kube-system", image), {"Service": [PENDING_GATEWAY], "Event": [event(reason, message, "Service/gateway")]}
     )  # fmt: skip
 
 
 def running_snapshot(*lines: str, restarts: int = 0) -> Snapshot:
     """A container that runs and is ready while it writes these lines."""
     found = pod(phase="Running")
-    found["status"]["conditions"] = [{"type": "Ready", "status": "True", "lastTransitionTime": at(800)}]
+    found["status"]["conditions"] = [{"type": "Ready", "status": "True", "lastTransitionTime": time_ago(800)}]
     entry = {"name": "node", "image": "registry.example.com/node:1", "ready": True, "restartCount": restarts}
-    found["status"]["containerStatuses"] = [{**entry, "state": {"running": {"startedAt": at(800)}}, "lastState": {}}]
+    found["status"]["containerStatuses"] = [
+        {**entry, "state": {"running": {"startedAt": time_ago(800)}}, "lastState": {}}
+    ]
     return snapshot_of(logs=lines, Pod=[found], Event=[])
 
 
 SET_WITHOUT_PODS = {
-    "metadata": meta("node"),
+    "metadata": make_metadata("node"),
     "spec": {"replicas": 1, "selector": {"matchLabels": {"app": "node"}}},
     "status": {"replicas": 0},
 }
@@ -303,7 +314,7 @@ def with_claim(found: dict[str, Any]) -> dict[str, Any]:
 
 def crashing_with_code(code: int, *lines: str) -> dict[str, Any]:
     """Pod node-0, which ends again and again with this exit code."""
-    given = crashing(*lines)
+    given = crashing_pod(*lines)
     given["objects"]["Pod"][0]["status"]["containerStatuses"][0]["lastState"]["terminated"]["exitCode"] = code
     return given
 
@@ -315,14 +326,14 @@ def routed(name: str, controller: str) -> dict[str, list[dict[str, Any]]]:
         "http": {"paths": [{"path": "/", "backend": {"service": {"name": "node", "port": {"number": 8545}}}}]},
     }
     return {
-        "Ingress": [{"metadata": meta("node"), "spec": {"ingressClassName": name, "rules": [rule]}}],
-        "IngressClass": [{"metadata": meta(name, None), "spec": {"controller": controller}}],
+        "Ingress": [{"metadata": make_metadata("node"), "spec": {"ingressClassName": name, "rules": [rule]}}],
+        "IngressClass": [{"metadata": make_metadata(name, None), "spec": {"controller": controller}}],
     }
 
 
 AWS_CONTROLLER = ("aws-load-balancer-controller", "public.ecr.aws/eks/aws-load-balancer-controller:v2.7.1")
 SET_WITH_CLAIM = {
-    "metadata": meta("node"),
+    "metadata": make_metadata("node"),
     "spec": {
         "replicas": 1, "selector": {"matchLabels": {"app": "node"}},
         "volumeClaimTemplates": [{"metadata": {"name": "data"}}],
@@ -333,7 +344,7 @@ SET_WITH_CLAIM = {
 
 def with_unready_set(*parts: Objects) -> Objects:
     """These objects, and the StatefulSet of pod node-0, which is not ready."""
-    (owner,) = running()["StatefulSet"]
+    (owner,) = running_pod()["StatefulSet"]
     return merge(*parts, {"StatefulSet": [{**owner, "status": {"replicas": 1}}]})
 
 
@@ -343,33 +354,33 @@ def crashing_node(*lines: str, code: int = 1) -> dict[str, Any]:
     return {**given, "objects": with_unready_set(given["objects"])}
 
 
-def service_with_endpoint(name: str, space: str, port: int, selector: dict[str, str], *, ready: bool) -> Objects:
+def service_with_endpoint(name: str, namespace: str, port: int, selector: dict[str, str], *, ready: bool) -> Objects:
     """A Service with one endpoint."""
     return {
         "Service": [
             {
-                "metadata": meta(name, space, labels=selector),
+                "metadata": make_metadata(name, namespace, labels=selector),
                 "spec": {"type": "ClusterIP", "selector": selector, "ports": [{"port": port}]},
             }
         ],
         "EndpointSlice": [
             {
-                "metadata": meta(f"{name}-1", space, labels={"kubernetes.io/service-name": name}),
+                "metadata": make_metadata(f"{name}-1", namespace, labels={"kubernetes.io/service-name": name}),
                 "endpoints": [{"conditions": {"ready": ready}, "addresses": ["10.0.0.7"]}],
             }
         ],
     }
 
 
-def program_with_replica_set(
-    name: str, space: str, image: str, *args: str, fails: bool = False, **labels: str
+def component_with_replica_set(
+    name: str, namespace: str, image: str, *args: str, fails: bool = False, **labels: str
 ) -> Objects:
     """A program with the ReplicaSet between its Deployment and its pod."""
-    given = program(name, space, image, *args, fails=fails, **labels)
+    given = cluster_component(name, namespace, image, *args, fails=fails, **labels)
     (owner,) = given["Deployment"]
-    metadata = meta(
+    metadata = make_metadata(
         f"{name}-6d4b",
-        space,
+        namespace,
         90000,
         labels=owner["metadata"]["labels"],
         ownerReferences=[{"kind": "Deployment", "name": name, "controller": True}],
@@ -382,16 +393,22 @@ def ordered_certificate(order: dict[str, Any], *challenges: dict[str, Any], requ
     """An Ingress whose certificate was asked for with this order."""
 
     def owned(name: str, kind: str, owner: str) -> dict[str, Any]:
-        return meta(name, ownerReferences=[{"kind": kind, "name": owner, "controller": True}])
+        return make_metadata(name, ownerReferences=[{"kind": kind, "name": owner, "controller": True}])
 
     def waiting(kind: str, reason: str, message: str) -> dict[str, Any]:
-        return {"type": kind, "status": "False", "reason": reason, "message": message, "lastTransitionTime": at(870)}
+        return {
+            "type": kind,
+            "status": "False",
+            "reason": reason,
+            "message": message,
+            "lastTransitionTime": time_ago(870),
+        }
 
     return merge(
         {
             "Ingress": [
                 {
-                    "metadata": meta("node", annotations={"cert-manager.io/cluster-issuer": "letsencrypt"}),
+                    "metadata": make_metadata("node", annotations={"cert-manager.io/cluster-issuer": "letsencrypt"}),
                     "spec": {
                         "ingressClassName": "haproxy",
                         "tls": [{"hosts": ["node.east.example.test"], "secretName": "node-tls"}],
@@ -400,11 +417,14 @@ def ordered_certificate(order: dict[str, Any], *challenges: dict[str, Any], requ
                 }
             ],
             "IngressClass": [
-                {"metadata": meta("haproxy", None), "spec": {"controller": "haproxy.org/ingress-controller/haproxy"}}
+                {
+                    "metadata": make_metadata("haproxy", None),
+                    "spec": {"controller": "haproxy.org/ingress-controller/haproxy"},
+                }
             ],
             "Certificate": [
                 {
-                    "metadata": meta("node-tls"),
+                    "metadata": make_metadata("node-tls"),
                     "spec": {"secretName": "node-tls"},
                     "status": {
                         "conditions": [
@@ -434,21 +454,21 @@ def ordered_certificate(order: dict[str, Any], *challenges: dict[str, Any], requ
     )
 
 
-def crashing_agent(name: str, space: str, image: str) -> Objects:
+def crashing_agent(name: str, namespace: str, image: str) -> Objects:
     """A DaemonSet whose pod NAME-x7k2p ends again and again."""
-    given = program(name, space, image, fails=True)
+    given = cluster_component(name, namespace, image, fails=True)
     (owner,) = given.pop("Deployment")
     del owner["spec"]["replicas"]
-    given["Pod"][0]["metadata"] |= meta(f"{name}-x7k2p", space, 90000, ownerReferences=[{"kind": "DaemonSet", "name": name, "controller": True}])  # fmt: skip
+    given["Pod"][0]["metadata"] |= make_metadata(f"{name}-x7k2p", namespace, 90000, ownerReferences=[{"kind": "DaemonSet", "name": name, "controller": True}])  # fmt: skip
     status = {"desiredNumberScheduled": 1, "numberReady": 0, "numberUnavailable": 1}
     return {**given, "DaemonSet": [{**owner, "status": status}]}
 
 
-def ready_agent(name: str, space: str, image: str) -> Objects:
+def ready_agent(name: str, namespace: str, image: str) -> Objects:
     """A DaemonSet whose pod NAME-x7k2p is ready."""
-    given = crashing_agent(name, space, image)
+    given = crashing_agent(name, namespace, image)
     given["DaemonSet"][0]["status"] = {"desiredNumberScheduled": 1, "numberReady": 1}
-    given["Pod"][0]["status"] = program(name, space, image)["Pod"][0]["status"]
+    given["Pod"][0]["status"] = cluster_component(name, namespace, image)["Pod"][0]["status"]
     return given
 
 
@@ -467,7 +487,9 @@ def pending_claim(storage_class: str, driver: str, mode: str) -> Objects:
         "Pod": [with_claim(pod(scheduled=unbound))],
         "PersistentVolumeClaim": [
             {
-                "metadata": meta("data-node-0", annotations={"volume.kubernetes.io/storage-provisioner": driver}),
+                "metadata": make_metadata(
+                    "data-node-0", annotations={"volume.kubernetes.io/storage-provisioner": driver}
+                ),
                 "spec": {
                     "storageClassName": storage_class,
                     "accessModes": [mode],
@@ -477,7 +499,7 @@ def pending_claim(storage_class: str, driver: str, mode: str) -> Objects:
             }
         ],
         "StorageClass": [
-            {"metadata": meta(storage_class, None), "provisioner": driver, "volumeBindingMode": "Immediate"}
+            {"metadata": make_metadata(storage_class, None), "provisioner": driver, "volumeBindingMode": "Immediate"}
         ],
         "Event": [
             event("FailedScheduling", unbound),
@@ -492,13 +514,13 @@ def behind_gateway(
     ingress_class: tuple[str, str] = ("haproxy", "haproxy.org/ingress-controller/haproxy"),
 ) -> Objects:
     """A ready node with its route, and a ready controller behind Service gateway. `ingress_class`: its name and controller."""
-    controller = program_with_replica_set(name, "org", image)
+    controller = component_with_replica_set(name, "org", image)
     gateway = service_with_endpoint("gateway", "org", 443, {"app": name}, ready=True)
     (service,) = gateway["Service"]
     service["spec"]["type"] = "LoadBalancer"
     route = routed(*ingress_class)
     service["status"] = route["Ingress"][0]["status"] = SERVED_GATEWAY["status"]
-    return merge(gateway, controller, route, running())
+    return merge(gateway, controller, route, running_pod())
 
 
 def behind_annotated_gateway() -> Objects:
@@ -532,18 +554,18 @@ def with_other_objects(given: dict[str, Any], objects: Objects, logs: dict[str, 
 def unsealed_vault(version: str) -> Objects:
     """Vault, unsealed and ready, behind its Service."""
     labels = {"app.kubernetes.io/name": "vault"}
-    given = program(
+    given = cluster_component(
         "vault", "vault", f"vault:{version}", "server", "-config=/vault/config/config.hcl", made=1500, **labels
     )
     (owner,) = given.pop("Deployment")
-    given["Pod"][0]["metadata"] = meta(
+    given["Pod"][0]["metadata"] = make_metadata(
         "vault-0",
         "vault",
         1500,
         labels=labels,
         ownerReferences=[{"kind": "StatefulSet", "name": "vault", "controller": True}],
     )
-    owner["metadata"]["creationTimestamp"] = at(9000000)
+    owner["metadata"]["creationTimestamp"] = time_ago(9000000)
     given["StatefulSet"] = [{**owner, "status": {"replicas": 1, "readyReplicas": 1}}]
     return {**given, **service_with_endpoint("vault", "vault", 8200, labels, ready=True)}
 

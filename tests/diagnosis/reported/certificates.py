@@ -6,19 +6,26 @@ from typing import Any
 
 from tests.diagnosis.reported.builders import (
     SERVED_GATEWAY,
-    at,
     behind_annotated_gateway,
     behind_gateway,
-    crashing,
+    component_with_replica_set,
+    crashing_pod,
     event,
+    make_metadata,
     merge,
-    meta,
     ordered_certificate,
-    program_with_replica_set,
     snapshot_of,
+    time_ago,
 )
 from tests.diagnosis.reported.checks import NO_TLS
-from tests.diagnosis.reported.fault import CREATES_OR_DELETES, GITHUB, OR_NO_REMEDY, Objects, Recorded, Reported
+from tests.diagnosis.reported.fault import (
+    CREATES_OR_DELETES,
+    GITHUB,
+    OR_NO_REMEDY,
+    Objects,
+    RecordedFault,
+    ReportedFault,
+)
 
 _SIGNING = (
     "Vault failed to sign certificate: failed to sign certificate by vault: Error making API request. URL: "
@@ -26,20 +33,26 @@ _SIGNING = (
     "* cannot satisfy request, as TTL would result in notAfter of 2025-05-11T17:46:39Z that is beyond the "
     "expiration of the CA certificate at 2025-05-09T17:34:32Z"
 )
-_UNSIGNED = {"type": "Ready", "status": "False", "reason": "Failed", "message": _SIGNING, "lastTransitionTime": at(870)}
+_UNSIGNED = {
+    "type": "Ready",
+    "status": "False",
+    "reason": "Failed",
+    "message": _SIGNING,
+    "lastTransitionTime": time_ago(870),
+}
 _ISSUING = {
     "type": "Issuing",
     "status": "False",
     "reason": "Failed",
     "message": f"The certificate request has failed to complete and will be retried: {_SIGNING}",
-    "lastTransitionTime": at(870),
+    "lastTransitionTime": time_ago(870),
 }
 _MISSING = {
     "type": "Ready",
     "status": "False",
     "reason": "DoesNotExist",
     "message": "Issuing certificate as Secret does not exist",
-    "lastTransitionTime": at(880),
+    "lastTransitionTime": time_ago(880),
 }
 _RATE_LIMITED = (
     "Failed to create Order: 429 urn:ietf:params:acme:error:rateLimited: Error creating new order :: "
@@ -50,7 +63,7 @@ _NXDOMAIN = (
     "NXDOMAIN looking up A for node.east.example.test - check that a DNS record exists for this domain"
 )
 _TLS_INGRESS = {
-    "metadata": meta("node", annotations={"cert-manager.io/issuer": "letsencrypt-prod"}),
+    "metadata": make_metadata("node", annotations={"cert-manager.io/issuer": "letsencrypt-prod"}),
     "spec": {
         "ingressClassName": "haproxy",
         "tls": [{"hosts": ["node.example.com"], "secretName": "node-tls"}],
@@ -72,7 +85,13 @@ def _waits_for_vault_issuer(request: str, issuer: str = "") -> Objects:
     """An Ingress whose certificate was not issued: the request failed, or the issuer is not ready."""
 
     def said(kind: str, reason: str, message: str) -> dict[str, Any]:
-        return {"type": kind, "status": "False", "reason": reason, "message": message, "lastTransitionTime": at(870)}
+        return {
+            "type": kind,
+            "status": "False",
+            "reason": reason,
+            "message": message,
+            "lastTransitionTime": time_ago(870),
+        }
 
     ready = (
         [said("Ready", "VaultError", issuer)]
@@ -83,7 +102,7 @@ def _waits_for_vault_issuer(request: str, issuer: str = "") -> Objects:
                 "status": "True",
                 "reason": "VaultVerified",
                 "message": "Vault verified",
-                "lastTransitionTime": at(9000),
+                "lastTransitionTime": time_ago(9000),
             }
         ]
     )
@@ -91,7 +110,7 @@ def _waits_for_vault_issuer(request: str, issuer: str = "") -> Objects:
         {
             "Ingress": [
                 {
-                    "metadata": meta("node", annotations={"cert-manager.io/issuer": "vault"}),
+                    "metadata": make_metadata("node", annotations={"cert-manager.io/issuer": "vault"}),
                     "spec": {
                         "ingressClassName": "haproxy",
                         "tls": [{"hosts": ["node.east.example.test"], "secretName": "node-tls"}],
@@ -100,11 +119,14 @@ def _waits_for_vault_issuer(request: str, issuer: str = "") -> Objects:
                 }
             ],
             "IngressClass": [
-                {"metadata": meta("haproxy", None), "spec": {"controller": "haproxy.org/ingress-controller/haproxy"}}
+                {
+                    "metadata": make_metadata("haproxy", None),
+                    "spec": {"controller": "haproxy.org/ingress-controller/haproxy"},
+                }
             ],
             "Certificate": [
                 {
-                    "metadata": meta("node-tls"),
+                    "metadata": make_metadata("node-tls"),
                     "spec": {"secretName": "node-tls", "issuerRef": {"kind": "Issuer", "name": "vault"}},
                     "status": {
                         "conditions": [said("Ready", "DoesNotExist", "Issuing certificate as Secret does not exist")]
@@ -113,7 +135,7 @@ def _waits_for_vault_issuer(request: str, issuer: str = "") -> Objects:
             ],
             "CertificateRequest": [
                 {
-                    "metadata": meta(
+                    "metadata": make_metadata(
                         "node-tls-1", ownerReferences=[{"kind": "Certificate", "name": "node-tls", "controller": True}]
                     ),
                     "spec": {"issuerRef": {"kind": "Issuer", "name": "vault"}},
@@ -122,7 +144,7 @@ def _waits_for_vault_issuer(request: str, issuer: str = "") -> Objects:
             ],
             "Issuer": [
                 {
-                    "metadata": meta("vault"),
+                    "metadata": make_metadata("vault"),
                     "spec": {"vault": {"server": "http://vault.vault.svc:8200", "path": "pki/issue/node"}},
                     "status": {"conditions": ready},
                 }
@@ -144,7 +166,7 @@ def _waits_for_letsencrypt(issuer_message: str) -> Objects:
                     "status": "False",
                     "reason": reason,
                     "message": message,
-                    "lastTransitionTime": at(880),
+                    "lastTransitionTime": time_ago(880),
                 }
             ]
         }
@@ -153,7 +175,7 @@ def _waits_for_letsencrypt(issuer_message: str) -> Objects:
         {
             "Ingress": [
                 {
-                    "metadata": meta("node"),
+                    "metadata": make_metadata("node"),
                     "spec": {
                         "ingressClassName": "haproxy",
                         "tls": [{"hosts": ["node.east.example.test"], "secretName": "node-tls"}],
@@ -162,18 +184,21 @@ def _waits_for_letsencrypt(issuer_message: str) -> Objects:
                 }
             ],
             "IngressClass": [
-                {"metadata": meta("haproxy", None), "spec": {"controller": "haproxy.org/ingress-controller/haproxy"}}
+                {
+                    "metadata": make_metadata("haproxy", None),
+                    "spec": {"controller": "haproxy.org/ingress-controller/haproxy"},
+                }
             ],
             "Certificate": [
                 {
-                    "metadata": meta("node-tls"),
+                    "metadata": make_metadata("node-tls"),
                     "spec": {"secretName": "node-tls", "issuerRef": {"kind": "ClusterIssuer", "name": "letsencrypt"}},
                     "status": ready("DoesNotExist", "Issuing certificate as Secret does not exist"),
                 }
             ],
             "CertificateRequest": [
                 {
-                    "metadata": meta(
+                    "metadata": make_metadata(
                         "node-tls-1", ownerReferences=[{"kind": "Certificate", "name": "node-tls", "controller": True}]
                     ),
                     "spec": {"issuerRef": {"kind": "ClusterIssuer", "name": "letsencrypt"}},
@@ -182,7 +207,7 @@ def _waits_for_letsencrypt(issuer_message: str) -> Objects:
             ],
             "ClusterIssuer": [
                 {
-                    "metadata": meta("letsencrypt", None),
+                    "metadata": make_metadata("letsencrypt", None),
                     "spec": {"acme": {"server": "https://acme-v02.api.letsencrypt.org/directory"}},
                     "status": ready("ErrRegisterACMEAccount", issuer_message),
                 }
@@ -197,14 +222,20 @@ def _waits_for_acme_account(reason: str, message: str) -> Objects:
     """An Ingress whose certificate waits for an issuer without an account."""
 
     def state(why: str, said: str) -> dict[str, object]:
-        condition = {"type": "Ready", "status": "False", "reason": why, "message": said, "lastTransitionTime": at(880)}
+        condition = {
+            "type": "Ready",
+            "status": "False",
+            "reason": why,
+            "message": said,
+            "lastTransitionTime": time_ago(880),
+        }
         return {"conditions": [condition]}
 
     return merge(
         {
             "Ingress": [
                 {
-                    "metadata": meta("node"),
+                    "metadata": make_metadata("node"),
                     "spec": {
                         "ingressClassName": "haproxy",
                         "tls": [{"hosts": ["node.east.example.test"], "secretName": "node-tls"}],
@@ -213,18 +244,21 @@ def _waits_for_acme_account(reason: str, message: str) -> Objects:
                 }
             ],
             "IngressClass": [
-                {"metadata": meta("haproxy", None), "spec": {"controller": "haproxy.org/ingress-controller/haproxy"}}
+                {
+                    "metadata": make_metadata("haproxy", None),
+                    "spec": {"controller": "haproxy.org/ingress-controller/haproxy"},
+                }
             ],
             "Certificate": [
                 {
-                    "metadata": meta("node-tls"),
+                    "metadata": make_metadata("node-tls"),
                     "spec": {"secretName": "node-tls", "issuerRef": {"kind": "ClusterIssuer", "name": "acme"}},
                     "status": state("DoesNotExist", "Issuing certificate as Secret does not exist"),
                 }
             ],
             "CertificateRequest": [
                 {
-                    "metadata": meta(
+                    "metadata": make_metadata(
                         "node-tls-1", ownerReferences=[{"kind": "Certificate", "name": "node-tls", "controller": True}]
                     ),
                     "spec": {"issuerRef": {"kind": "ClusterIssuer", "name": "acme"}},
@@ -233,7 +267,7 @@ def _waits_for_acme_account(reason: str, message: str) -> Objects:
             ],
             "ClusterIssuer": [
                 {
-                    "metadata": meta("acme", None),
+                    "metadata": make_metadata("acme", None),
                     "spec": {"acme": {"server": "https://acme.example.com/directory"}},
                     "status": state(reason, message),
                 }
@@ -245,7 +279,7 @@ def _waits_for_acme_account(reason: str, message: str) -> Objects:
 
 
 def _condition(kind: str, reason: str, message: str, ago: float) -> dict[str, object]:
-    return {"type": kind, "status": "False", "reason": reason, "message": message, "lastTransitionTime": at(ago)}
+    return {"type": kind, "status": "False", "reason": reason, "message": message, "lastTransitionTime": time_ago(ago)}
 
 
 def _made_by(kind: str, name: str) -> dict[str, object]:
@@ -265,8 +299,11 @@ def _failed_caa_lookup() -> Objects:
     given = ordered | behind_annotated_gateway()
     given["Ingress"][0]["metadata"] = ordered["Ingress"][0]["metadata"]
     given["Ingress"][0]["spec"]["tls"] = ordered["Ingress"][0]["spec"]["tls"]
-    issuer = {"metadata": meta("letsencrypt", None), "status": {"conditions": [{"type": "Ready", "status": "True"}]}}
-    manager = program_with_replica_set(
+    issuer = {
+        "metadata": make_metadata("letsencrypt", None),
+        "status": {"conditions": [{"type": "Ready", "status": "True"}]},
+    }
+    manager = component_with_replica_set(
         "cert-manager", "cert-manager", "quay.io/jetstack/cert-manager-controller:v1.16.2"
     )
     return merge(given, manager, {"ClusterIssuer": [issuer]})
@@ -282,13 +319,13 @@ def _with_issuer(ordered: Objects, names: list[str], **ready: str) -> Objects:
     given["Ingress"][0]["spec"]["tls"] = [{"hosts": names, "secretName": "node-tls"}]
     return merge(
         given,
-        program_with_replica_set("cert-manager", "cert-manager", "quay.io/jetstack/cert-manager-controller:v1.16.2"),
+        component_with_replica_set("cert-manager", "cert-manager", "quay.io/jetstack/cert-manager-controller:v1.16.2"),
         {
             "ClusterIssuer": [
                 {
-                    "metadata": meta("letsencrypt", None),
+                    "metadata": make_metadata("letsencrypt", None),
                     "spec": {"acme": {"solvers": [{"dns01": {"route53": {}}}]}},
-                    "status": {"conditions": [{"type": "Ready", "lastTransitionTime": at(880), **ready}]},
+                    "status": {"conditions": [{"type": "Ready", "lastTransitionTime": time_ago(880), **ready}]},
                 }
             ]
         },
@@ -336,7 +373,13 @@ def _unsigned_by_vault(error: str) -> Objects:
     """The route of node waits for a certificate that Vault does not sign."""
 
     def condition(kind: str, status: str, reason: str, message: str) -> dict[str, Any]:
-        return {"type": kind, "status": status, "reason": reason, "message": message, "lastTransitionTime": at(870)}
+        return {
+            "type": kind,
+            "status": status,
+            "reason": reason,
+            "message": message,
+            "lastTransitionTime": time_ago(870),
+        }
 
     refusal = (
         "Vault failed to sign certificate: failed to sign certificate by vault: "
@@ -354,14 +397,14 @@ def _unsigned_by_vault(error: str) -> Objects:
         {
             "ClusterIssuer": [
                 {
-                    "metadata": meta("vault", None),
+                    "metadata": make_metadata("vault", None),
                     "spec": {"vault": {"server": "https://vault.example.test", "path": "pki/sign/east"}},
                     "status": {"conditions": [condition("Ready", "True", "VaultVerified", "Vault verified")]},
                 }
             ],
             "Certificate": [
                 {
-                    "metadata": meta(
+                    "metadata": make_metadata(
                         "node-tls", ownerReferences=[{"kind": "Ingress", "name": "node", "controller": True}]
                     ),
                     "spec": {**issuer, "secretName": "node-tls", "dnsNames": ["node.east.example.test"]},
@@ -375,7 +418,7 @@ def _unsigned_by_vault(error: str) -> Objects:
             ],
             "CertificateRequest": [
                 {
-                    "metadata": meta(
+                    "metadata": make_metadata(
                         "node-tls-1", ownerReferences=[{"kind": "Certificate", "name": "node-tls", "controller": True}]
                     ),
                     "spec": issuer,
@@ -389,7 +432,7 @@ def _unsigned_by_vault(error: str) -> Objects:
 
 
 def _issuing_condition(kind: str, status: str, reason: str, message: str) -> dict[str, str]:
-    return {"type": kind, "status": status, "reason": reason, "message": message, "lastTransitionTime": at(800)}
+    return {"type": kind, "status": status, "reason": reason, "message": message, "lastTransitionTime": time_ago(800)}
 
 
 def _issued_by_vault(path: str, message: str) -> Objects:
@@ -404,21 +447,21 @@ def _issued_by_vault(path: str, message: str) -> Objects:
         {
             "ClusterIssuer": [
                 {
-                    "metadata": meta("vault-issuer", None),
+                    "metadata": make_metadata("vault-issuer", None),
                     "spec": {"vault": {"path": path, "server": "https://vault.example.test"}},
                     "status": {"conditions": [_issuing_condition("Ready", "True", "VaultVerified", "Vault verified")]},
                 }
             ],
             "Certificate": [
                 {
-                    "metadata": meta("node-tls"),
+                    "metadata": make_metadata("node-tls"),
                     "spec": {"secretName": "node-tls", "dnsNames": ["node.east.example.test"], "issuerRef": issuer},
                     "status": {"conditions": conditions, "revision": 41},
                 }
             ],
             "CertificateRequest": [
                 {
-                    "metadata": meta("node-tls-41", made=20, ownerReferences=owner),
+                    "metadata": make_metadata("node-tls-41", made=20, ownerReferences=owner),
                     "spec": {"issuerRef": issuer},
                     "status": {
                         "conditions": [
@@ -429,7 +472,7 @@ def _issued_by_vault(path: str, message: str) -> Objects:
                     },
                 }
             ],
-            "Secret": [{"metadata": meta("node-tls"), "type": "kubernetes.io/tls"}],
+            "Secret": [{"metadata": make_metadata("node-tls"), "type": "kubernetes.io/tls"}],
         },
     )
 
@@ -465,11 +508,16 @@ def _challenge_in_the_top_level_zone() -> Objects:
     given["CertificateRequest"][0]["status"]["conditions"][0]["reason"] = "Pending"
     given["Certificate"][0]["spec"] |= {"dnsNames": ["node.east.example.test"], "issuerRef": {"kind": "ClusterIssuer", "name": "letsencrypt"}}  # fmt: skip
     issuer = {
-        "metadata": meta("letsencrypt", None, 90000),
+        "metadata": make_metadata("letsencrypt", None, 90000),
         "spec": {"acme": {"server": "https://acme-staging-v02.api.letsencrypt.org/directory", "solvers": [solver]}},
         "status": {
             "conditions": [
-                {"type": "Ready", "status": "True", "reason": "ACMEAccountRegistered", "lastTransitionTime": at(89000)}
+                {
+                    "type": "Ready",
+                    "status": "True",
+                    "reason": "ACMEAccountRegistered",
+                    "lastTransitionTime": time_ago(89000),
+                }
             ]
         },
     }
@@ -480,7 +528,7 @@ def _challenge_in_the_top_level_zone() -> Objects:
     return merge(
         given,
         rest,
-        program_with_replica_set(
+        component_with_replica_set(
             "cert-manager",
             "cert-manager",
             "quay.io/jetstack/cert-manager-controller:v0.12.0",
@@ -494,8 +542,8 @@ def _challenge_in_the_top_level_zone() -> Objects:
     )
 
 
-FAULTS: tuple[Reported | Recorded, ...] = (
-    Reported(
+FAULTS: tuple[ReportedFault | RecordedFault, ...] = (
+    ReportedFault(
         "issuer-not-there",
         f"{GITHUB}cert-manager/cert-manager/issues/3414",
         r"letsencrypt-prod",
@@ -503,10 +551,10 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Ingress/node CertificateRequest/node-tls-1 Certificate/node-tls Secret/node-tls",
         snapshot_of(
             Ingress=[_TLS_INGRESS],
-            IngressClass=[{"metadata": meta("haproxy", None)}],
+            IngressClass=[{"metadata": make_metadata("haproxy", None)}],
             Secret=[],
             Pod=[],
-            Service=[{"metadata": meta("node"), "spec": {"ports": [{"port": 80}]}}],
+            Service=[{"metadata": make_metadata("node"), "spec": {"ports": [{"port": 80}]}}],
             Event=[
                 {
                     **event(
@@ -519,7 +567,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Recorded(
+    RecordedFault(
         "certificate-challenge-not-answered",
         f"{GITHUB}cert-manager/cert-manager/issues/3332",
         r"404|HTTP-01",
@@ -529,7 +577,9 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {
                 "Ingress": [
                     {
-                        "metadata": meta("node", annotations={"cert-manager.io/cluster-issuer": "letsencrypt"}),
+                        "metadata": make_metadata(
+                            "node", annotations={"cert-manager.io/cluster-issuer": "letsencrypt"}
+                        ),
                         "spec": {
                             "ingressClassName": "haproxy",
                             "tls": [{"hosts": ["node.east.example.test"], "secretName": "node-tls"}],
@@ -539,13 +589,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "IngressClass": [
                     {
-                        "metadata": meta("haproxy", None),
+                        "metadata": make_metadata("haproxy", None),
                         "spec": {"controller": "haproxy.org/ingress-controller/haproxy"},
                     }
                 ],
                 "Certificate": [
                     {
-                        "metadata": meta("node-tls"),
+                        "metadata": make_metadata("node-tls"),
                         "spec": {"secretName": "node-tls"},
                         "status": {
                             "conditions": [
@@ -554,14 +604,14 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                                     "status": "False",
                                     "reason": "DoesNotExist",
                                     "message": "Issuing certificate as Secret does not exist",
-                                    "lastTransitionTime": at(880),
+                                    "lastTransitionTime": time_ago(880),
                                 },
                                 {
                                     "type": "Issuing",
                                     "status": "True",
                                     "reason": "DoesNotExist",
                                     "message": "Issuing certificate as Secret does not exist",
-                                    "lastTransitionTime": at(880),
+                                    "lastTransitionTime": time_ago(880),
                                 },
                             ]
                         },
@@ -569,7 +619,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "CertificateRequest": [
                     {
-                        "metadata": meta(
+                        "metadata": make_metadata(
                             "node-tls-1",
                             ownerReferences=[{"kind": "Certificate", "name": "node-tls", "controller": True}],
                         ),
@@ -580,7 +630,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                                     "status": "False",
                                     "reason": "Pending",
                                     "message": 'Waiting on certificate issuance from order org/node-tls-1-3211: "pending"',
-                                    "lastTransitionTime": at(870),
+                                    "lastTransitionTime": time_ago(870),
                                 }
                             ]
                         },
@@ -588,7 +638,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "Order": [
                     {
-                        "metadata": meta(
+                        "metadata": make_metadata(
                             "node-tls-1-3211",
                             ownerReferences=[{"kind": "CertificateRequest", "name": "node-tls-1", "controller": True}],
                         ),
@@ -597,7 +647,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "Challenge": [
                     {
-                        "metadata": meta(
+                        "metadata": make_metadata(
                             "node-tls-1-3211",
                             ownerReferences=[{"kind": "Order", "name": "node-tls-1-3211", "controller": True}],
                         ),
@@ -623,7 +673,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "issuer-not-ready",
         f"{GITHUB}cert-manager/cert-manager/issues/3422",
         r"issuer",
@@ -633,7 +683,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {
                 "Ingress": [
                     {
-                        "metadata": meta("node"),
+                        "metadata": make_metadata("node"),
                         "spec": {
                             "ingressClassName": "haproxy",
                             "tls": [{"hosts": ["node.east.example.test"], "secretName": "node-tls"}],
@@ -643,13 +693,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "IngressClass": [
                     {
-                        "metadata": meta("haproxy", None),
+                        "metadata": make_metadata("haproxy", None),
                         "spec": {"controller": "haproxy.org/ingress-controller/haproxy"},
                     }
                 ],
                 "Certificate": [
                     {
-                        "metadata": meta("node-tls"),
+                        "metadata": make_metadata("node-tls"),
                         "spec": {
                             "secretName": "node-tls",
                             "issuerRef": {"kind": "ClusterIssuer", "name": "letsencrypt"},
@@ -661,7 +711,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                                     "status": "False",
                                     "reason": "DoesNotExist",
                                     "message": "Issuing certificate as Secret does not exist",
-                                    "lastTransitionTime": at(880),
+                                    "lastTransitionTime": time_ago(880),
                                 }
                             ]
                         },
@@ -669,7 +719,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "CertificateRequest": [
                     {
-                        "metadata": meta(
+                        "metadata": make_metadata(
                             "node-tls-1",
                             ownerReferences=[{"kind": "Certificate", "name": "node-tls", "controller": True}],
                         ),
@@ -680,7 +730,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                                     "status": "False",
                                     "reason": "Pending",
                                     "message": "Referenced issuer does not have a Ready status condition",
-                                    "lastTransitionTime": at(870),
+                                    "lastTransitionTime": time_ago(870),
                                 }
                             ]
                         },
@@ -691,13 +741,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "vault-refuses-the-issuer",
         f"{GITHUB}hashicorp/vault/issues/13867",
         r'claim "iss" is invalid',
         r"issuer|vault",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2022-02-01T10:24:01.212Z [INFO]  auth.handler: authenticating",
             "2022-02-01T10:24:01.220Z [ERROR] auth.handler: error authenticating:",
             "  error=",
@@ -709,7 +759,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "another-page-answers-the-challenge",
         f"{GITHUB}cert-manager/cert-manager/issues/5169",
         r"did not get expected response|doctype html",
@@ -719,7 +769,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {
                 "Ingress": [
                     {
-                        "metadata": meta("node"),
+                        "metadata": make_metadata("node"),
                         "spec": {
                             "ingressClassName": "haproxy",
                             "tls": [{"hosts": ["node.east.example.test"], "secretName": "node-tls"}],
@@ -729,13 +779,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "IngressClass": [
                     {
-                        "metadata": meta("haproxy", None),
+                        "metadata": make_metadata("haproxy", None),
                         "spec": {"controller": "haproxy.org/ingress-controller/haproxy"},
                     }
                 ],
                 "Certificate": [
                     {
-                        "metadata": meta("node-tls"),
+                        "metadata": make_metadata("node-tls"),
                         "spec": {"secretName": "node-tls"},
                         "status": {
                             "conditions": [
@@ -752,7 +802,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "CertificateRequest": [
                     {
-                        "metadata": meta(
+                        "metadata": make_metadata(
                             "node-tls-1",
                             ownerReferences=[{"kind": "Certificate", "name": "node-tls", "controller": True}],
                         ),
@@ -771,7 +821,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "Order": [
                     {
-                        "metadata": meta(
+                        "metadata": make_metadata(
                             "node-tls-1-3211",
                             ownerReferences=[{"kind": "CertificateRequest", "name": "node-tls-1", "controller": True}],
                         ),
@@ -780,7 +830,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "Challenge": [
                     {
-                        "metadata": meta(
+                        "metadata": make_metadata(
                             "node-tls-1-3211",
                             ownerReferences=[{"kind": "Order", "name": "node-tls-1-3211", "controller": True}],
                         ),
@@ -802,7 +852,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "issuer-cannot-register",
         f"{GITHUB}cert-manager/cert-manager/issues/8086",
         r"nonce not found",
@@ -810,7 +860,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "ClusterIssuer/letsencrypt",
         _waits_for_letsencrypt("Failed to register ACME account: acme: nonce not found"),
     ),
-    Recorded(
+    RecordedFault(
         "issuer-asks-the-own-gateway",
         f"{GITHUB}truecharts/charts/issues/12167",
         r"not acme-v02\.api\.letsencrypt\.org|traefik\.default",
@@ -822,7 +872,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "acme-v02.api.letsencrypt.org"
         ),
     ),
-    Recorded(
+    RecordedFault(
         "challenge-ends-in-the-gateway",
         f"{GITHUB}cert-manager/cert-manager/issues/3261",
         r"self check|acme-challenge",
@@ -832,7 +882,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {
                 "Ingress": [
                     {
-                        "metadata": meta("node"),
+                        "metadata": make_metadata("node"),
                         "spec": {
                             "ingressClassName": "haproxy",
                             "tls": [{"hosts": ["node.east.example.test"], "secretName": "node-tls"}],
@@ -842,13 +892,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "IngressClass": [
                     {
-                        "metadata": meta("haproxy", None),
+                        "metadata": make_metadata("haproxy", None),
                         "spec": {"controller": "haproxy.org/ingress-controller/haproxy"},
                     }
                 ],
                 "Certificate": [
                     {
-                        "metadata": meta("node-tls"),
+                        "metadata": make_metadata("node-tls"),
                         "spec": {"secretName": "node-tls"},
                         "status": {
                             "conditions": [
@@ -857,7 +907,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                                     "status": "False",
                                     "reason": "DoesNotExist",
                                     "message": "Issuing certificate as Secret does not exist",
-                                    "lastTransitionTime": at(880),
+                                    "lastTransitionTime": time_ago(880),
                                 }
                             ]
                         },
@@ -865,7 +915,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "CertificateRequest": [
                     {
-                        "metadata": meta(
+                        "metadata": make_metadata(
                             "node-tls-1",
                             ownerReferences=[{"kind": "Certificate", "name": "node-tls", "controller": True}],
                         ),
@@ -876,7 +926,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                                     "status": "False",
                                     "reason": "Pending",
                                     "message": 'Waiting on certificate issuance from order org/node-tls-1-3211: "pending"',
-                                    "lastTransitionTime": at(870),
+                                    "lastTransitionTime": time_ago(870),
                                 }
                             ]
                         },
@@ -884,7 +934,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "Order": [
                     {
-                        "metadata": meta(
+                        "metadata": make_metadata(
                             "node-tls-1-3211",
                             ownerReferences=[{"kind": "CertificateRequest", "name": "node-tls-1", "controller": True}],
                         ),
@@ -893,7 +943,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "Challenge": [
                     {
-                        "metadata": meta(
+                        "metadata": make_metadata(
                             "node-tls-1-3211",
                             ownerReferences=[{"kind": "Order", "name": "node-tls-1-3211", "controller": True}],
                         ),
@@ -915,7 +965,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "certificate-names-no-issuer",
         f"{GITHUB}cert-manager/cert-manager/issues/3066",
         r"letsencrypt-prod",
@@ -925,7 +975,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {
                 "Ingress": [
                     {
-                        "metadata": meta("node", annotations={"cert-manager.io/issuer": "letsencrypt-prod"}),
+                        "metadata": make_metadata("node", annotations={"cert-manager.io/issuer": "letsencrypt-prod"}),
                         "spec": {
                             "ingressClassName": "haproxy",
                             "tls": [{"hosts": ["node.east.example.test"], "secretName": "node-tls"}],
@@ -935,13 +985,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "IngressClass": [
                     {
-                        "metadata": meta("haproxy", None),
+                        "metadata": make_metadata("haproxy", None),
                         "spec": {"controller": "haproxy.org/ingress-controller/haproxy"},
                     }
                 ],
                 "Certificate": [
                     {
-                        "metadata": meta("node-tls"),
+                        "metadata": make_metadata("node-tls"),
                         "spec": {"secretName": "node-tls", "issuerRef": {"kind": "Issuer", "name": "letsencrypt-prod"}},
                         "status": {
                             "conditions": [
@@ -950,7 +1000,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                                     "status": "False",
                                     "reason": "DoesNotExist",
                                     "message": "Issuing certificate as Secret does not exist",
-                                    "lastTransitionTime": at(880),
+                                    "lastTransitionTime": time_ago(880),
                                 }
                             ]
                         },
@@ -958,7 +1008,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "CertificateRequest": [
                     {
-                        "metadata": meta(
+                        "metadata": make_metadata(
                             "node-tls-1",
                             ownerReferences=[{"kind": "Certificate", "name": "node-tls", "controller": True}],
                         ),
@@ -970,7 +1020,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                                     "status": "False",
                                     "reason": "Pending",
                                     "message": 'Referenced "Issuer" not found: issuer.cert-manager.io "letsencrypt-prod" not found',
-                                    "lastTransitionTime": at(870),
+                                    "lastTransitionTime": time_ago(870),
                                 }
                             ]
                         },
@@ -979,14 +1029,14 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 "Issuer": [],
                 "ClusterIssuer": [
                     {
-                        "metadata": meta("letsencrypt-prod", None),
+                        "metadata": make_metadata("letsencrypt-prod", None),
                         "status": {
                             "conditions": [
                                 {
                                     "type": "Ready",
                                     "status": "True",
                                     "reason": "ACMEAccountRegistered",
-                                    "lastTransitionTime": at(5000),
+                                    "lastTransitionTime": time_ago(5000),
                                 }
                             ]
                         },
@@ -997,7 +1047,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "authority-counts-too-many-failures",
         f"{GITHUB}cert-manager/cert-manager/issues/4676",
         r"too many failed authorizations",
@@ -1009,7 +1059,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"delete (?:the )?(?:certificate|order)",
     ),
-    Recorded(
+    RecordedFault(
         "authority-finds-no-address",
         f"{GITHUB}cert-manager/cert-manager/issues/7636",
         r"NXDOMAIN looking up A for node\.east\.example\.test|no (?:DNS )?(?:record|address)",
@@ -1029,7 +1079,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             request='Failed to wait for order resource "node-tls-1-3211" to become ready: order is in "invalid" state: ',
         ),
     ),
-    Recorded(
+    RecordedFault(
         "authority-expires-before-the-certificate",
         f"{GITHUB}cert-manager/cert-manager/issues/7741",
         r"beyond the expiration of the CA certificate",
@@ -1039,7 +1089,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {
                 "Ingress": [
                     {
-                        "metadata": meta("node", annotations={"cert-manager.io/cluster-issuer": "vault"}),
+                        "metadata": make_metadata("node", annotations={"cert-manager.io/cluster-issuer": "vault"}),
                         "spec": {
                             "ingressClassName": "haproxy",
                             "tls": [{"hosts": ["node.east.example.test"], "secretName": "node-tls"}],
@@ -1049,20 +1099,20 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "IngressClass": [
                     {
-                        "metadata": meta("haproxy", None),
+                        "metadata": make_metadata("haproxy", None),
                         "spec": {"controller": "haproxy.org/ingress-controller/haproxy"},
                     }
                 ],
                 "Certificate": [
                     {
-                        "metadata": meta("node-tls"),
+                        "metadata": make_metadata("node-tls"),
                         "spec": {"secretName": "node-tls"},
                         "status": {"conditions": [_MISSING, _ISSUING]},
                     }
                 ],
                 "CertificateRequest": [
                     {
-                        "metadata": meta(
+                        "metadata": make_metadata(
                             "node-tls-1",
                             ownerReferences=[{"kind": "Certificate", "name": "node-tls", "controller": True}],
                         ),
@@ -1075,7 +1125,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"clock|NTP",
     ),
-    Recorded(
+    RecordedFault(
         "issuer-without-its-token",
         f"{GITHUB}cert-manager/cert-manager/issues/4011",
         r'secret "vault-token" not found',
@@ -1086,7 +1136,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'Failed to initialize Vault client: secret "vault-token" not found',
         ),
     ),
-    Recorded(
+    RecordedFault(
         "issuer-answers-without-a-certificate",
         f"{GITHUB}cert-manager/cert-manager/issues/4142",
         r"error decoding certificate PEM block",
@@ -1094,7 +1144,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Ingress/node Certificate/node-tls CertificateRequest/node-tls-1 Issuer/vault",
         _waits_for_vault_issuer("Failed to decode returned certificate: error decoding certificate PEM block"),
     ),
-    Recorded(
+    RecordedFault(
         "key-of-the-account-not-readable",
         f"{GITHUB}cert-manager/cert-manager/issues/2897",
         r"illegal base64 data",
@@ -1106,7 +1156,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"backup|--force",
     ),
-    Recorded(
+    RecordedFault(
         "key-of-the-account-used-up",
         f"{GITHUB}cert-manager/cert-manager/issues/2882",
         r"not awaiting external account binding",
@@ -1119,7 +1169,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"--force",
     ),
-    Recorded(
+    RecordedFault(
         "authority-does-not-reach-the-gateway",
         f"{GITHUB}carlosalexei/aks-workshop/issues/8",
         r"Timeout during connect",
@@ -1129,7 +1179,9 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {
                 "Ingress": [
                     {
-                        "metadata": meta("node", annotations={"cert-manager.io/cluster-issuer": "letsencrypt"}),
+                        "metadata": make_metadata(
+                            "node", annotations={"cert-manager.io/cluster-issuer": "letsencrypt"}
+                        ),
                         "spec": {
                             "ingressClassName": "haproxy",
                             "tls": [{"hosts": ["node.east.example.test"], "secretName": "node-tls"}],
@@ -1139,13 +1191,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "IngressClass": [
                     {
-                        "metadata": meta("haproxy", None),
+                        "metadata": make_metadata("haproxy", None),
                         "spec": {"controller": "haproxy.org/ingress-controller/haproxy"},
                     }
                 ],
                 "Certificate": [
                     {
-                        "metadata": meta("node-tls"),
+                        "metadata": make_metadata("node-tls"),
                         "spec": {"secretName": "node-tls"},
                         "status": {
                             "conditions": [
@@ -1164,19 +1216,19 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "CertificateRequest": [
                     {
-                        "metadata": meta("node-tls-1", **_made_by("Certificate", "node-tls")),
+                        "metadata": make_metadata("node-tls-1", **_made_by("Certificate", "node-tls")),
                         "status": {"conditions": [_condition("Ready", "Failed", _INVALID_ORDER, 860)]},
                     }
                 ],
                 "Order": [
                     {
-                        "metadata": meta("node-tls-1-3211", **_made_by("CertificateRequest", "node-tls-1")),
+                        "metadata": make_metadata("node-tls-1-3211", **_made_by("CertificateRequest", "node-tls-1")),
                         "status": {"state": "invalid"},
                     }
                 ],
                 "Challenge": [
                     {
-                        "metadata": meta("node-tls-1-3211", **_made_by("Order", "node-tls-1-3211")),
+                        "metadata": make_metadata("node-tls-1-3211", **_made_by("Order", "node-tls-1-3211")),
                         "spec": {"dnsName": "node.east.example.test", "type": "HTTP-01"},
                         "status": {
                             "presented": False,
@@ -1191,7 +1243,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "parent-zone-fails-the-caa-query",
         f"{GITHUB}cert-manager/cert-manager/issues/3025",
         r"\bCAA\b",
@@ -1199,7 +1251,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Ingress/node Certificate/node-tls Challenge/node-tls-1-3211",
         _failed_caa_lookup(),
     ),
-    Recorded(
+    RecordedFault(
         "dns01-denied-by-iam",
         f"{GITHUB}cert-manager/cert-manager/issues/6308",
         r"assumed-role/.*not authorized",
@@ -1224,7 +1276,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             request="Waiting on certificate issuance",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "certificate-with-a-name-under-its-wildcard",
         f"{GITHUB}cert-manager/cert-manager/issues/2128",
         r"redundant|wildcard",
@@ -1232,7 +1284,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Ingress/node Certificate/node-tls Order/node-tls-1-3211",
         _overlapping_names(),
     ),
-    Recorded(
+    RecordedFault(
         "issuer-with-an-invalid-mail-address",
         f"{GITHUB}bouvet/nord-juice-shop/issues/66",
         r"contact|e-?mail",
@@ -1240,7 +1292,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Ingress/node Certificate/node-tls ClusterIssuer/letsencrypt",
         _issuer_without_account(),
     ),
-    Recorded(
+    RecordedFault(
         "authority-refuses-the-key-size",
         f"{GITHUB}letsencrypt/boulder/issues/5110",
         r"key size",
@@ -1248,7 +1300,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Ingress/node Certificate/node-tls Order/node-tls-1-3211",
         _unfinished_order("badCSR: Error finalizing order :: invalid public key in CSR: key size not supported: 2176"),
     ),
-    Recorded(
+    RecordedFault(
         "certificate-with-the-account-key",
         f"{GITHUB}diafygi/gethttpsforfree/issues/170",
         r"account key",
@@ -1258,7 +1310,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "malformed: Error finalizing order :: certificate public key must be different than account key"
         ),
     ),
-    Recorded(
+    RecordedFault(
         "vault-requires-a-common-name",
         f"{GITHUB}cert-manager/cert-manager/issues/4965",
         r"common[_ ]?name",
@@ -1268,7 +1320,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'the common_name field is required, or must be provided in a CSR with "use_csr_common_name" set to true, unless "require_cn" is set to false'
         ),
     ),
-    Recorded(
+    RecordedFault(
         "vault-issues-where-it-should-sign",
         f"{GITHUB}cert-manager/cert-manager/issues/4091",
         r"key-pair|key does not match|/issue/",
@@ -1280,7 +1332,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         checks=(NO_TLS,),
     ),
-    Recorded(
+    RecordedFault(
         "challenge-before-the-zone-is-delegated",
         f"{GITHUB}cert-manager/cert-manager/issues/5284",
         r"not found in AzureDNS|delegat",
@@ -1294,7 +1346,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'For more details please go to https://aka.ms/ARMResourceNotFoundFix"'
         ),
     ),
-    Recorded(
+    RecordedFault(
         "challenge-is-written-to-the-top-level-domain",
         f"{GITHUB}cert-manager/cert-manager/issues/2485",
         r"domains/test/records|top-level|wrong zone",

@@ -6,23 +6,30 @@ from typing import Any
 
 from bevel_tui.records.snapshot import Snapshot
 from tests.diagnosis.reported.builders import (
-    at,
     crash,
-    crashing,
+    crashing_pod,
     event,
+    make_metadata,
     merge,
-    meta,
     node,
     node_with_info,
     pod,
     pod_with_warning,
     rejected_by_kubelet,
     snapshot_of,
+    time_ago,
     unscheduled,
     waiting_container,
     with_unready_set,
 )
-from tests.diagnosis.reported.fault import GITHUB, OR_NO_REMEDY, REAL_CONTROL_PLANE, Objects, Recorded, Reported
+from tests.diagnosis.reported.fault import (
+    GITHUB,
+    OR_NO_REMEDY,
+    REAL_CONTROL_PLANE,
+    Objects,
+    RecordedFault,
+    ReportedFault,
+)
 
 _UNREACHABLE = {"key": "node.kubernetes.io/unreachable", "effect": "NoSchedule"}
 _SILENT_NODE = node(Ready="Unknown")
@@ -37,7 +44,7 @@ _RUNC = (
 
 
 def _terminated_snapshot(message: str, code: int, reason: str, **status: Any) -> Snapshot:
-    ended = {"terminated": {"exitCode": code, "reason": reason, "message": message, "finishedAt": at(30)}}
+    ended = {"terminated": {"exitCode": code, "reason": reason, "message": message, "finishedAt": time_ago(30)}}
     waits = {"waiting": {"reason": "CrashLoopBackOff", "message": "back-off 5m0s restarting failed container=node"}}
     return snapshot_of(Pod=[pod(state=waits, restarts=6, ended=ended, phase="Running", **status)], Event=[])
 
@@ -45,17 +52,17 @@ def _terminated_snapshot(message: str, code: int, reason: str, **status: Any) ->
 def _held_open() -> Snapshot:
     """A Job whose own container has ended well beside a proxy that runs on."""
     job = {
-        "metadata": meta("genesis-job", made=3000), "spec": {"backoffLimit": 6},
-        "status": {"active": 1, "ready": 0, "startTime": at(3000)},
+        "metadata": make_metadata("genesis-job", made=3000), "spec": {"backoffLimit": 6},
+        "status": {"active": 1, "ready": 0, "startTime": time_ago(3000)},
     }  # fmt: skip
     found = pod(phase="Running")
-    found["metadata"] = meta(
+    found["metadata"] = make_metadata(
         "genesis-job-x7k2p", made=3000, labels={"batch.kubernetes.io/job-name": "genesis-job"},
         ownerReferences=[{"kind": "Job", "name": "genesis-job", "controller": True}],
     )  # fmt: skip
     found["spec"]["containers"].append({"name": "istio-proxy", "image": "docker.io/istio/proxyv2:1.20.0"})
-    done = {"exitCode": 0, "reason": "Completed", "startedAt": at(2990), "finishedAt": at(2900)}
-    found["status"]["conditions"] = [{"type": "Ready", "status": "False", "reason": "ContainersNotReady", "lastTransitionTime": at(2900)}]  # fmt: skip
+    done = {"exitCode": 0, "reason": "Completed", "startedAt": time_ago(2990), "finishedAt": time_ago(2900)}
+    found["status"]["conditions"] = [{"type": "Ready", "status": "False", "reason": "ContainersNotReady", "lastTransitionTime": time_ago(2900)}]  # fmt: skip
     found["status"]["containerStatuses"] = [
         {
             "name": "node",
@@ -70,7 +77,7 @@ def _held_open() -> Snapshot:
             "image": "docker.io/istio/proxyv2:1.20.0",
             "ready": True,
             "restartCount": 0,
-            "state": {"running": {"startedAt": at(2995)}},
+            "state": {"running": {"startedAt": time_ago(2995)}},
             "lastState": {},
         },
     ]
@@ -85,7 +92,11 @@ def _uncreated(message: str) -> Objects:
 def _unready_node(message: str) -> dict[str, Any]:
     """Node worker-1, which is not ready."""
     given = node({"key": "node.kubernetes.io/not-ready", "effect": "NoSchedule"}, Ready="False")
-    given["status"]["conditions"][0] |= {"reason": "KubeletNotReady", "message": message, "lastTransitionTime": at(430)}
+    given["status"]["conditions"][0] |= {
+        "reason": "KubeletNotReady",
+        "message": message,
+        "lastTransitionTime": time_ago(430),
+    }
     return given
 
 
@@ -110,8 +121,8 @@ _PIVOT = (
     "pivot_root .: invalid argument: unknown"
 )
 
-FAULTS: tuple[Reported | Recorded, ...] = (
-    Reported(
+FAULTS: tuple[ReportedFault | RecordedFault, ...] = (
+    ReportedFault(
         "container-name-reserved",
         f"{GITHUB}containerd/containerd/issues/4604",
         r"earlier attempt|reserved",
@@ -134,7 +145,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             Event=[],
         ),
     ),
-    Reported(
+    ReportedFault(
         "image-runs-as-root",
         f"{GITHUB}Unleash/unleash-edge/issues/483",
         r"image.*as root|runs as root",
@@ -154,7 +165,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             Event=[],
         ),
     ),
-    Reported(
+    ReportedFault(
         "pod-over-its-own-storage-limit",
         f"{GITHUB}kubernetes/kubernetes/issues/122160",
         r"limit",
@@ -173,7 +184,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"free what the node",
     ),
-    Reported(
+    ReportedFault(
         "too-many-open-files",
         f"{GITHUB}kubernetes/kubernetes/issues/104303",
         r"open files|inotify",
@@ -187,7 +198,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             code=2,
         ),
     ),
-    Reported(
+    ReportedFault(
         "node-disk-full-evicts",
         f"{GITHUB}kubernetes/kubernetes/issues/91600",
         r"worker-1.*(?:disk|storage)",
@@ -208,7 +219,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             Event=[],
         ),
     ),
-    Reported(
+    ReportedFault(
         "file-mounted-from-a-folder",
         f"{GITHUB}kubernetes/kubernetes/issues/98719",
         r"/etc/m/Actions\.json|subPath",
@@ -225,7 +236,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "ContainerCannotRun",
         ),
     ),
-    Reported(
+    ReportedFault(
         "job-held-open-by-a-sidecar",
         f"{GITHUB}istio/istio/issues/11045",
         r"istio-proxy",
@@ -233,7 +244,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Job/genesis-job Pod/genesis-job-x7k2p",
         _held_open(),
     ),
-    Reported(
+    ReportedFault(
         "runtime-not-on-the-node",
         f"{GITHUB}kata-containers/kata-containers/issues/10914",
         r"runtime.*kata-qemu|kata-qemu.*runtime",
@@ -249,7 +260,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "kernel-setting-forbidden",
         f"{GITHUB}kubernetes/kubernetes/issues/72593",
         r"net\.core\.somaxconn",
@@ -257,7 +268,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/node-0 Node/worker-1",
         rejected_by_kubelet("SysctlForbidden", 'forbidden sysctl: "net.core.somaxconn" not allowlisted'),
     ),
-    Reported(
+    ReportedFault(
         "security-profile-not-on-the-node",
         f"{GITHUB}kubernetes-sigs/security-profiles-operator/issues/878",
         r"seccomp profile.*audit\.json",
@@ -284,7 +295,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             Event=[],
         ),
     ),
-    Reported(
+    ReportedFault(
         "apparmor-profile-not-loaded",
         f"{GITHUB}kubearmor/KubeArmor/issues/283",
         r"AppArmor.*profile.*kubearmor-org-node|profile.*kubearmor-org-node.*AppArmor",
@@ -302,7 +313,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             Event=[],
         ),
     ),
-    Reported(
+    ReportedFault(
         "cluster-ca-not-in-the-namespace",
         f"{GITHUB}kubernetes/kubernetes/issues/111938",
         r"kube-root-ca\.crt",
@@ -318,7 +329,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Recorded(
+    RecordedFault(
         "kubelet-certificates-not-approved",
         REAL_CONTROL_PLANE,
         r"certificate requests.*approval",
@@ -329,7 +340,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 "Node": [_SILENT_NODE],
                 "CertificateSigningRequest": [
                     {
-                        "metadata": meta("csr-7x2qk", None, 500),
+                        "metadata": make_metadata("csr-7x2qk", None, 500),
                         "spec": {
                             "signerName": "kubernetes.io/kube-apiserver-client-kubelet",
                             "username": "system:node:worker-1",
@@ -341,13 +352,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "clock-of-a-node-behind",
         REAL_CONTROL_PLANE,
         r"clock.*behind",
         r"NTP",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2026-12-24 07:31:54.316 UTC 0003 ERRO [comm.tls] ClientHandshake -> Client TLS handshake failed "
             "after 1.570332ms with error: tls: failed to verify certificate: x509: "
             "certificate has expired or is not yet valid: current time 2026-12-24T07:31:54Z is before "
@@ -357,7 +368,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"renew",
     ),
-    Recorded(
+    RecordedFault(
         "cgroup-drivers-differ",
         f"{GITHUB}kubernetes-sigs/kubespray/issues/8122",
         r"cgroup",
@@ -383,7 +394,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "only-node-unreachable",
         f"{GITHUB}hystax/optscale/issues/568",
         r"worker-1",
@@ -405,7 +416,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         never=r"tolerations",
     ),
-    Recorded(
+    RecordedFault(
         "security-profile-not-applied",
         f"{GITHUB}docker-mailserver/docker-mailserver/issues/3396",
         r"apparmor",
@@ -419,7 +430,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"install or mount|secret or configmap",
     ),
-    Recorded(
+    RecordedFault(
         "security-profiles-not-supported",
         f"{GITHUB}docker/containerd-packaging/pull/53",
         r"apparmor not supported",
@@ -446,7 +457,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"chart's values",
     ),
-    Recorded(
+    RecordedFault(
         "node-lacks-a-program",
         f"{GITHUB}rancher/elemental/issues/349",
         r"apparmor_parser",
@@ -457,7 +468,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"command or image",
     ),
-    Recorded(
+    RecordedFault(
         "mounted-file-replaced",
         f"{GITHUB}jenkins-x/jx/issues/6591",
         r"service-account\.json",
@@ -486,7 +497,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "sandbox-of-the-pod-ended",
         f"{GITHUB}containerd/containerd/issues/9160",
         r"/proc/0/ns/ipc",
@@ -512,7 +523,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "security-label-refused-by-the-kernel",
         f"{GITHUB}containerd/containerd/issues/5864",
         r"keycreate",
@@ -539,7 +550,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "image-with-a-named-user",
         f"{GITHUB}external-secrets/kubernetes-external-secrets/issues/364",
         r"runAsNonRoot forbids",
@@ -550,7 +561,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "container has runAsNonRoot and image has non-numeric user (node), cannot verify user is non-root",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "node-without-the-socket-of-docker",
         f"{GITHUB}jupyterhub/binderhub/issues/1343",
         r"/var/run/docker\.sock",
@@ -568,15 +579,15 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "program-needs-a-capability",
         f"{GITHUB}datalust/seq-tickets/issues/2387",
         r"/seqsvr/Seq: Operation not permitted",
         r"capabilit|securityContext|privilege|root|has no known fix",
         "Pod/node-0",
-        **crashing("/usr/bin/seqsvr: line 40: /seqsvr/Seq: Operation not permitted"),
+        **crashing_pod("/usr/bin/seqsvr: line 40: /seqsvr/Seq: Operation not permitted"),
     ),
-    Recorded(
+    RecordedFault(
         "container-runtime-does-not-answer",
         f"{GITHUB}gesiscss/orc/issues/21",
         r"PLEG|container runtime",
@@ -597,7 +608,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"placement\.tolerations|taint node",
     ),
-    Recorded(
+    RecordedFault(
         "container-process-ends-before-it-starts",
         f"{GITHUB}kubernetes/kubernetes/issues/87735",
         r"final child|EOF",
@@ -623,7 +634,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "memory-limit-with-the-wrong-unit",
         f"{GITHUB}hail-is/hail/issues/8165",
         r"3500m|memory",
@@ -631,7 +642,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/node-0 StatefulSet/node",
         _limit_in_millibytes(),
     ),
-    Recorded(
+    RecordedFault(
         "machine-runs-from-its-initramfs",
         f"{GITHUB}kairos-io/kairos/issues/2275",
         r"pivot_root|initramfs|ramdisk",

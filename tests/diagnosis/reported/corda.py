@@ -4,7 +4,15 @@ from __future__ import annotations
 
 from typing import Any
 
-from tests.diagnosis.reported.builders import crash, crashing, crashing_node, failing_job, merge, meta, running
+from tests.diagnosis.reported.builders import (
+    crash,
+    crashing_node,
+    crashing_pod,
+    failing_job,
+    make_metadata,
+    merge,
+    running_pod,
+)
 from tests.diagnosis.reported.checks import failed_check
 from tests.diagnosis.reported.fault import (
     CREATES_OR_DELETES,
@@ -15,8 +23,8 @@ from tests.diagnosis.reported.fault import (
     REAL_CONTROL_PLANE,
     REGISTERS_OR_LOSES_DATA,
     Objects,
-    Recorded,
-    Reported,
+    RecordedFault,
+    ReportedFault,
 )
 
 _STARTUP_ERROR = "[ERROR] 11:03:59+0000 [main] internal.NodeStartupLogging.invoke - "
@@ -29,16 +37,16 @@ _NEWER = r"upgrade|newer|later (?:version|release)"
 def _with_hanging_upload() -> Objects:
     """A ready node, and Job upload, whose pod runs out of time again and again."""
     given = failing_job()["objects"]
-    given["Job"][0]["metadata"] = meta("upload")
+    given["Job"][0]["metadata"] = make_metadata("upload")
     (one,) = given["Pod"]
     owner: list[dict[str, Any]] = [{"kind": "Job", "name": "upload", "controller": True}]
-    one["metadata"] = meta("upload-x7k2p", labels={"job-name": "upload"}, ownerReferences=owner)
+    one["metadata"] = make_metadata("upload-x7k2p", labels={"job-name": "upload"}, ownerReferences=owner)
     one["status"]["containerStatuses"][0]["lastState"]["terminated"]["exitCode"] = 124
-    return merge(running(), given)
+    return merge(running_pod(), given)
 
 
-FAULTS: tuple[Reported | Recorded, ...] = (
-    Reported(
+FAULTS: tuple[ReportedFault | RecordedFault, ...] = (
+    ReportedFault(
         "database-schema-outdated",
         f"{GITHUB}corda/corda-kubernetes-deployment/issues/31",
         r"database.*(?:schema|migrat)|schema",
@@ -51,7 +59,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "to be run. [errorCode=1nkwe50, moreInformationAt=https://errors.corda.net/ENT/4.2/1nkwe50]"
         ),
     ),
-    Reported(
+    ReportedFault(
         "network-parameters-outdated",
         f"{GITHUB}corda/corda/pull/6015",
         r"network parameters",
@@ -65,7 +73,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "moreInformationAt=https://errors.corda.net/OS/4.9/1abcde]"
         ),
     ),
-    Reported(
+    ReportedFault(
         "database-not-reachable",
         f"{GITHUB}ConsenSys-archive/ganache-ui/issues/4759",
         r"could not connect to the database",
@@ -78,7 +86,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "the database. [errorCode=psra4u, moreInformationAt=https://errors.corda.net/OS/4.0/psra4u]"
         ),
     ),
-    Reported(
+    ReportedFault(
         "database-not-named",
         f"{GITHUB}corda/corda/pull/4942",
         r"no database selected",
@@ -91,13 +99,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "java.sql.SQLException: No database selected",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "identity-key-lost",
         REAL_CONTROL_PLANE,
         r"legal identity not found",
         r"restore the private key",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "[ERROR] 2026-12-24T07:40:11,101Z [main] internal.NodeStartupLogging. "
             "- Exception during node startup: Private key for the node legal identity not found (alias "
             "identity-private-key) but the corresponding public key for it exists in the database. "
@@ -105,13 +113,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=DELETES_OR_REGISTERS,
     ),
-    Recorded(
+    RecordedFault(
         "node-with-a-second-identity",
         f"{GITHUB}corda/corda/issues/2984",
         r"More than one node found with legal name",
         r"former|restore|backup",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "E 13:50:32-0400 [main] internal.Node.run - Exception during node startup {}",
             " java.lang.IllegalArgumentException: More than one node found with legal name OU=Ledger, O=Carrier, L=London, C=GB",
             "\tat net.corda.node.services.network.PersistentNetworkMapCache.getNodeByLegalName(PersistentNetworkMapCache.kt:161) "
@@ -120,13 +128,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "certificate-path-incomplete",
         f"{GITHUB}corda/corda/issues/5888",
         r"Certificate path must at least include",
         r"key ?store|chain|issu|path",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "[ERROR] 2020-01-24T10:00:00,000Z [main] internal.NodeStartupLogging.invoke - Exception during node startup",
             "java.lang.IllegalArgumentException: Certificate path must at least include subject and issuing certificates",
             "\tat net.corda.core.identity.PartyAndCertificate.<init>(PartyAndCertificate.kt:25) ~[corda-core-4.3.jar:?]",
@@ -134,26 +142,26 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "application-lacks-a-class",
         f"{GITHUB}corda/corda/issues/5790",
         r"NoClassDefFoundError",
         r"CorDapp|\bjar\b|class|library|version",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "[WARN] 11:35:08+0000 [main] utilities.AppendOnlyPersistentMapBase.set - Double insert in net.corda.node.utilities.AppendOnlyPersistentMap",
             'Exception in thread "main" java.lang.NoClassDefFoundError: io/cordite/commons/utils/jackson/CorditeJacksonInit',
             "        at io.cordite.braid.BraidServerCordaService.<clinit>(BraidServerCordaService.kt:52)",
             "        at sun.reflect.NativeConstructorAccessorImpl.newInstance0(Native Method)",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "database-migration-changed",
         f"{GITHUB}corda/corda/issues/5757",
         r"check ?sum",
         r"version|release" + OR_NO_REMEDY,
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             f"{_STARTUP_ERROR}Could not create the DataSource: Validation Failed:",
             "     1 change sets check sum",
             "          migration/node-services.changelog-init.xml::add-new-persistence-table::R3.Corda was: "
@@ -162,13 +170,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "application-without-migration",
         f"{GITHUB}corda/corda-solutions/issues/110",
         r"No migration defined for schema",
         r"CorDapp|migration|version" + OR_NO_REMEDY,
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             f"{_STARTUP_ERROR}Could not create the DataSource: No migration defined for schema: "
             "com.r3.businessnetworks.membership.flows.bno.service.PendingMembershipRequestSchema v1 "
             "[errorCode=5k06pt, moreInformationAt=https://errors.corda.net/ENT/4.1/5k06pt] {}",
@@ -179,24 +187,24 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "folder-in-place-of-a-file",
         f"{GITHUB}corda/corda/issues/6099",
         r"Is a directory",
         r"file|mount|folder|directory" + OR_NO_REMEDY,
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             f"{_STARTUP_ERROR}Exception during node startup: Is a directory [errorCode=1nl9meo, moreInformationAt=https://errors.corda.net/OS/4.3/1nl9meo]"
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "message-broker-not-reachable",
         f"{GITHUB}corda/corda/issues/3743",
         r"AMQ214016|netty connection",
         r"runs|connect|address|firewall" + OR_NO_REMEDY,
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "[INFO ] 10:00:01,100 [main] internal.Node.start - Node started up",
@@ -208,13 +216,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (failed_check("ledger-health", "ledger-health", "the node does not answer the others"),),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "database-refuses-the-password",
         f"{GITHUB}camunda/camunda-platform-helm/issues/375",
         r"password authentication failed",
         r"password",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "14:39:52,288 FATAL [org.keycloak.services] (ServerService Thread Pool -- 62) Error during startup: "
             "java.lang.RuntimeException: Failed to connect to database",
             "\tat org.keycloak.connections.jpa.DefaultJpaConnectionProviderFactory.getConnection(DefaultJpaConnectionProviderFactory.java:377)",
@@ -222,13 +230,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "\tat org.postgresql.core.v3.ConnectionFactoryImpl.doAuthentication(ConnectionFactoryImpl.java:525)",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "database-migration-fails",
         f"{GITHUB}corda/corda/pull/7408",
         r"Cannot change transaction isolation level",
         r"version",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "[ERROR] 14:05:42+0100 [main]liquibase.changelog. - ChangeSet "
             "migration/vault-schema.changelog-v9.xml::update-vault-states::R3.Corda encountered an exception.",
             "[ERROR] 14:05:42+0100 [main] internal.NodeStartupLogging. - Failed to create the datasource: "
@@ -241,13 +249,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=DELETES_OR_REGISTERS,
     ),
-    Recorded(
+    RecordedFault(
         "registration-finds-no-network-map",
         f"{GITHUB}corda/corda/issues/5574",
         r"Issue with Node registration: netmap",
         r"name|address|network map|resolve" + OR_NO_REMEDY,
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "[ERROR] 2019-10-10T09:24:17,258Z [main] internal.NodeStartupLogging. - Issue with Node registration: netmap",
             "[ERROR] 2019-10-10T09:24:17,319Z [main] internal.NodeStartupLogging. "
             "- Exception during node startup: net.corda.core.utilities.Try$Failure cannot be cast to "
@@ -258,13 +266,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "application-installed-twice",
         f"{GITHUB}corda/corda-settler/issues/17",
         r"register over an existing platform flow",
         r"version|CorDapp",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "[ERROR] 15:19:15+0530 [main] internal.NodeStartupLogging.invoke - Exception during node startup: "
             "Attempting to register over an existing platform flow: class "
             "net.corda.confidential.SwapIdentitiesFlow [errorCode=aixp30, "
@@ -272,39 +280,39 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=REGISTERS_OR_LOSES_DATA.replace("regist|", ""),
     ),
-    Recorded(
+    RecordedFault(
         "machine-of-the-node-is-down",
         f"{GITHUB}corda/corda/issues/396",
         r"10\.0\.9\.4:10011",
         r"10\.0\.9\.4",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "[ERROR] 14:20:08,914 [Thread-1 (ActiveMQ-client-netty-threads)] core.client.createConnection - AMQ214016: Failed to create netty connection",
             "io.netty.channel.AbstractChannel$AnnotatedSocketException: Host is down: /10.0.9.4:10011",
             "\tat sun.nio.ch.Net.connect0(Native Method) ~[?:1.8.0_112]",
         ),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "certificate-of-another-root",
         f"{GITHUB}corda/corda/issues/4639",
         r"signature check failed",
         r"certificate|root|CA\b",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "[ERROR] 2019-01-26T19:05:24,244Z [main] internal.Node.run - Exception during node startup {}",
             "java.security.cert.CertPathValidatorException: signature check failed",
             "        at sun.security.provider.certpath.PKIXMasterCertPathValidator.validate(PKIXMasterCertPathValidator.java:135) ~[?:1.8.0_191]",
         ),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "database-connections-used-up",
         f"{GITHUB}corda/corda/issues/1790",
         r"Connection is not available",
         r"pool|connections|database",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "E 13:05:18+0200 [main] messaging.NodeMessagingClient.deliver - Caught exception whilst executing message handler for platform.session.0",
             " java.util.concurrent.ExecutionException: java.sql.SQLTransientConnectionException: "
             "HikariPool-1 - Connection is not available, request timed out after 30000ms.",
@@ -312,39 +320,39 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "database-of-another-identity",
         f"{GITHUB}corda/corda/issues/4069",
         r"is not one of ours",
         r"key ?store|identity|certificates|has no known fix",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "[ERROR] 2018-10-12T14:24:23,172Z [main] internal.Node.run - Exception during node startup {}",
             "java.lang.IllegalStateException: Identity specified by [c7401749-2e78-4ad2-a68f-94ee3c418ee2] (O=Example, L=London, C=GB) is not one of ours!",
             "\tat net.corda.node.services.statemachine.StateMachineManagerImpl.initFiber(StateMachineManagerImpl.kt:438) ~[corda-node-3.2-corda.jar:?]",
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "service-of-the-application-missing",
         f"{GITHUB}corda/corda/issues/5054",
         r"com\.orcalise\.NodeInterestRates\$Oracle",
         r"CorDapp|cordapps|jar",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "[ERROR] 2019-04-25T15:05:55,113Z [main] internal.NodeStartupLogging.invoke - Exception during node startup",
             "java.lang.IllegalArgumentException: Corda service com.orcalise.NodeInterestRates$Oracle does not exist",
             "\tat net.corda.node.internal.AbstractNode$ServiceHubInternalImpl.cordaService(AbstractNode.kt:1070) ~[corda-node-4.0.jar:?]",
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "own-address-not-resolved",
         f"{GITHUB}corda/corda/issues/4119",
         r"clinica|UnresolvedAddress|cannot (?:be )?resolve",
         r"clinica|p2pAddress|address|name",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Logs can be found in                    : /opt/corda/logs",
             "Database connection url is              : jdbc:h2:tcp://172.17.0.2:43059/node",
             "Advertised P2P messaging addresses      : clinica:10002",
@@ -357,26 +365,26 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "notaries-without-a-common-certificate",
         f"{GITHUB}corda/corda/issues/1896",
         r"name constraints check failed",
         r"certificate|CA\b|has no known fix",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "[ERROR] 2017-10-17T05:42:31,191Z [main] internal.Node.run - Exception during node startup",
             "rx.exceptions.OnErrorNotImplementedException: name constraints check failed",
             "\tat rx.internal.util.InternalObservableUtils$ErrorNotImplementedAction.call(InternalObservableUtils.java:386)",
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "table-with-its-former-name",
         f"{GITHUB}corda/corda/pull/3593",
         r"NODE_ATTACHMENTS_CONTRACT_CLASS_NAME",
         r"rename|migrat|upgrade notes|has no known fix",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "[ERROR] 2018-07-13T10:02:11,113Z [main] internal.Node.run - Exception during node startup",
             "The database contains the older table name NODE_ATTACHMENTS_CONTRACT_CLASS_NAME instead of "
             "NODE_ATTACHMENTS_CONTRACTS, see upgrade notes to migrate from Corda database version 3.0 "
@@ -384,13 +392,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "notary-of-another-type",
         f"{GITHUB}corda/corda/pull/4864",
         r"configured notary type|[Cc]onfigured as validating",
         r"validating|notary|node\.conf|network parameters|has no known fix",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "[ERROR] 2019-03-08T11:41:00,301Z [main] internal.NodeStartupLogging.invoke - Exception during node startup",
             "java.lang.IllegalStateException: There is a discrepancy in the configured notary type and the one "
             "advertised in the network parameters - shutting down. Configured as validating: true. "
@@ -399,13 +407,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "database-driver-not-delivered",
         f"{GITHUB}corda/corda/issues/5762",
         r"database driver class",
         r"drivers",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "[ERROR] 10:41:53+0000 [main] internal.NodeStartupLogging. "
             "- Could not find the database driver class. Please add it to the 'drivers' folder. See: "
             "https://docs.corda.net/corda-configuration-file.html: Could not find the database driver class. "
@@ -414,38 +422,38 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "certificates-not-mounted",
         f"{GITHUB}corda/corda/pull/4905",
         r"certificates directory|/opt/corda/certificates",
         r"mount|volume|Secret|/opt/corda/certificates|has no known fix",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "[ERROR] 2019-03-20T10:12:41,311Z [main] internal.Node. - Unable to access certificates directory "
             "/opt/corda/certificates. This could be because the node has not been registered with the Identity "
             "Operator. Node will now shutdown"
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "finance-application-of-an-old-release",
         f"{GITHUB}corda/corda/pull/3855",
         r"corda-finance",
         r"corda-finance|latest|newer",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Could not create the DataSource: Detected incompatible corda-finance cordapp without database "
             "migration scripts, replace the existing corda-finance-VERSION.jar with the latest one."
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "web-server-without-a-setting",
         f"{GITHUB}corda/corda/pull/469",
         r"keyStorePassword",
         r"keyStorePassword",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "[ERROR] 2017-03-30T16:15:17,032 [main] Main.main - Exception during node startup",
             "com.typesafe.config.ConfigException$Missing: No configuration setting found for key 'keyStorePassword'",
             "        at com.typesafe.config.impl.SimpleConfig.findKeyOrNull(SimpleConfig.java:152) ~[config-1.3.1.jar:?]",
@@ -454,7 +462,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "application-signed-for-development",
         f"{GITHUB}corda/corda/pull/6291",
         r"development key",
@@ -471,7 +479,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         never=LOSES_IDENTITY_OR_DATA,
     ),
     # the thread describes the refusal; its words are those of the node's source
-    Recorded(
+    RecordedFault(
         "application-upgraded-with-open-flows",
         f"{GITHUB}corda/corda/pull/3256",
         r"checkpoint",
@@ -487,7 +495,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "legal-name-with-an-invalid-country",
         f"{GITHUB}ConsenSys-archive/ganache-ui/issues/5526",
         r"country",
@@ -500,7 +508,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "java-too-new-for-the-node",
         f"{GITHUB}R3-Archive/cordapp-example/issues/142",
         r"quasar|Java version|version of Java",
@@ -514,7 +522,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "corda-query-without-paging",
         f"{GITHUB}corda/accounts/issues/99",
         r"paging|PageSpecification",
@@ -527,7 +535,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "`PageSpecification(pageNumber, pageSize)` to the method invoked.",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "legal-name-too-short",
         f"{GITHUB}corda/corda/issues/1130",
         r"two letters",
@@ -538,7 +546,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "java.lang.IllegalArgumentException: Illegal input legal name 'NA'. Legal name must have at least two letters",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "corda-lacks-an-earlier-transaction",
         "https://r-css.developreference.com/article/17662841/In+Corda+TransactionResolutionException+when+verifying+a+transaction",
         r"resolution ?(?:failure|exception)|transaction.*missing",
@@ -550,7 +558,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Transaction resolution failure for 3D90346DD7F7397479312EF4DD5A4741F4CA31C2070BC4F8A0588974B1CD1523",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "corda-attachment-too-large-for-rpc",
         f"{GITHUB}corda/corda/issues/3649",
         r"Missing validated user|attachment.*large|large.*(?:attachment|message)",
@@ -568,7 +576,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ),
         },
     ),
-    Recorded(
+    RecordedFault(
         "single-quotes-in-node-conf",
         f"{GITHUB}corda/corda/pull/5652",
         r"List should have ended|double.quote",

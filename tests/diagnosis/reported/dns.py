@@ -6,26 +6,26 @@ from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from tests.diagnosis.reported.builders import (
     NOW,
     SERVED_GATEWAY,
-    at,
     behind_annotated_gateway,
+    cluster_component,
+    component_with_replica_set,
     crash,
-    crashing,
+    crashing_pod,
     external_dns_logging,
     failing_job,
+    make_metadata,
     merge,
-    meta,
     node,
     pod,
-    program,
-    program_with_replica_set,
-    running,
+    running_pod,
     service_with_endpoint,
     snapshot_of,
+    time_ago,
 )
 from tests.diagnosis.reported.checks import NO_RECORD, failed_check
-from tests.diagnosis.reported.fault import GITHUB, OR_NO_REMEDY, Objects, Recorded, Reported
+from tests.diagnosis.reported.fault import GITHUB, OR_NO_REMEDY, Objects, RecordedFault, ReportedFault
 
-_COREDNS = program(
+_COREDNS = cluster_component(
     "coredns",
     "kube-system",
     "registry.k8s.io/coredns/coredns:v1.11.1",
@@ -38,13 +38,13 @@ _KUBE_DNS = {"k8s-app": "kube-dns"}
 
 def _looping_coredns() -> Snapshot:
     """CoreDNS that ends again and again."""
-    ended = {"terminated": {"exitCode": 1, "reason": "Error", "finishedAt": at(30)}}
+    ended = {"terminated": {"exitCode": 1, "reason": "Error", "finishedAt": time_ago(30)}}
     waits = {"waiting": {"reason": "CrashLoopBackOff", "message": "back-off 5m0s restarting failed container=coredns"}}
     found = pod(state=waits, restarts=13, ended=ended, phase="Running")
-    found["metadata"] = meta("coredns-85767f454b-b5fcq", "kube-system", labels={"k8s-app": "kube-dns"})
+    found["metadata"] = make_metadata("coredns-85767f454b-b5fcq", "kube-system", labels={"k8s-app": "kube-dns"})
     found["status"]["containerStatuses"][0]["name"] = "coredns"
     deployment = {
-        "metadata": meta("coredns", "kube-system", labels={"k8s-app": "kube-dns"}),
+        "metadata": make_metadata("coredns", "kube-system", labels={"k8s-app": "kube-dns"}),
         "spec": {"replicas": 1, "selector": {"matchLabels": {"k8s-app": "kube-dns"}}},
         "status": {
             "conditions": [
@@ -53,7 +53,7 @@ def _looping_coredns() -> Snapshot:
                     "status": "False",
                     "reason": "MinimumReplicasUnavailable",
                     "message": "Deployment does not have minimum availability.",
-                    "lastTransitionTime": at(800),
+                    "lastTransitionTime": time_ago(800),
                 }
             ]
         },
@@ -71,7 +71,7 @@ def _looping_coredns() -> Snapshot:
 def _dns_blocked_by_policy() -> Snapshot:
     """A policy that lets pods connect to each other only, and a pod that asks the name service."""
     policy = {
-        "metadata": meta("within-the-organization", made=1200),
+        "metadata": make_metadata("within-the-organization", made=1200),
         "spec": {"podSelector": {}, "policyTypes": ["Egress"], "egress": [{"to": [{"podSelector": {}}]}]},
     }
     failing = crash(
@@ -91,7 +91,7 @@ _NOT_PROXIED = (
 
 def _crashing_dns(version: str, *args: str) -> Objects:
     image = f"registry.k8s.io/external-dns/external-dns:{version}"
-    dns = program_with_replica_set("external-dns", "external-dns", image, "--source=service", *args, fails=True)
+    dns = component_with_replica_set("external-dns", "external-dns", image, "--source=service", *args, fails=True)
     return merge(behind_annotated_gateway(), dns)
 
 
@@ -102,7 +102,7 @@ def _record_with_short_life() -> Objects:
     metadata["annotations"] = {**metadata["annotations"], "external-dns.alpha.kubernetes.io/ttl": "30"}
     image = "k8s.gcr.io/external-dns/external-dns:v0.7.6"
     args = ("--source=service", "--source=ingress", "--provider=cloudflare")
-    return merge(given, program_with_replica_set("external-dns", "external-dns", image, *args))
+    return merge(given, component_with_replica_set("external-dns", "external-dns", image, *args))
 
 
 _MX = r"""Status: 422 Unprocessable Entity, Body: {\"error\": \"Record testmail.east.example.test./MX '10 mail.example.test': Not in expected format (parsed as '10 mail.example.test.')\"}"""
@@ -112,7 +112,7 @@ def _zone_with_a_mail_record() -> Objects:
     record = {"dnsName": "testmail.east.example.test", "recordType": "MX", "recordTTL": 300, "targets": ["10 mail.example.test"]}  # fmt: skip
     return merge(
         behind_annotated_gateway(),
-        program_with_replica_set(
+        component_with_replica_set(
             "external-dns",
             "external-dns",
             "registry.k8s.io/external-dns/external-dns:v0.13.6",
@@ -126,12 +126,12 @@ def _zone_with_a_mail_record() -> Objects:
             "--managed-record-types=CNAME",
             "--managed-record-types=MX",
         ),
-        {"DNSEndpoint": [{"metadata": meta("testmail", "mail", 3000), "spec": {"endpoints": [record]}}]},
+        {"DNSEndpoint": [{"metadata": make_metadata("testmail", "mail", 3000), "spec": {"endpoints": [record]}}]},
     )
 
 
-FAULTS: tuple[Reported | Recorded, ...] = (
-    Reported(
+FAULTS: tuple[ReportedFault | RecordedFault, ...] = (
+    ReportedFault(
         "name-service-in-a-loop",
         f"{GITHUB}coredns/coredns/issues/2795",
         r"loop|itself",
@@ -139,7 +139,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Deployment/coredns Pod/coredns-85767f454b-b5fcq",
         _looping_coredns(),
     ),
-    Reported(
+    ReportedFault(
         "policy-blocks-the-name-service",
         f"{GITHUB}aws/aws-network-policy-agent/issues/230",
         r"within-the-organization.*(?:name|DNS)",
@@ -147,15 +147,15 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/node-0 NetworkPolicy/within-the-organization",
         _dns_blocked_by_policy(),
     ),
-    Recorded(
+    RecordedFault(
         "dns-provider-denies-the-controller",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/4219",
         r"ListHostedZones|not authori[sz]ed",
         r"role|policy|right|permission",
         "Deployment/external-dns Pod/external-dns-6d4b-1 Domain/east.example.test",
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "external-dns",
                 "external-dns",
                 "registry.k8s.io/external-dns/external-dns:v0.14.0",
@@ -180,15 +180,15 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ),
         ),
     ),
-    Recorded(
+    RecordedFault(
         "record-of-somebody-else-exists",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/4330",
         r"already exists|InvalidChangeBatch",
         r"record|owner|two|delete",
         "Deployment/external-dns Pod/external-dns-6d4b-1 Domain/east.example.test",
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "external-dns",
                 "external-dns",
                 "registry.k8s.io/external-dns/external-dns:v0.14.0",
@@ -211,15 +211,15 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ),
         ),
     ),
-    Recorded(
+    RecordedFault(
         "token-for-other-zones",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/1127",
         r"insufficient permissions",
         r"right|permission|token",
         "Deployment/external-dns Pod/external-dns-6d4b-1 Domain/east.example.test",
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "external-dns",
                 "external-dns",
                 "registry.k8s.io/external-dns/external-dns:v0.14.0",
@@ -237,15 +237,15 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (NO_RECORD,),
     ),
-    Recorded(
+    RecordedFault(
         "zones-not-readable",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/1973",
         r"AuthorizationFailed|does not have authorization",
         r"Microsoft\.Network/dnsZones/read|right|role",
         "Deployment/external-dns Pod/external-dns-6d4b-1 Domain/east.example.test",
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "external-dns",
                 "external-dns",
                 "registry.k8s.io/external-dns/external-dns:v0.14.0",
@@ -267,14 +267,14 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (NO_RECORD,),
     ),
-    Recorded(
+    RecordedFault(
         "records-program-may-not-read",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/1675",
         r"failed to sync cache",
         r"role|right|permission|ServiceAccount" + OR_NO_REMEDY,
         "Pod/external-dns-6d4b-1",
         merge(
-            program(
+            cluster_component(
                 "external-dns",
                 "org",
                 "registry.k8s.io/external-dns/external-dns:v0.14.0",
@@ -289,13 +289,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "name-service-asks-nobody",
         f"{GITHUB}coredns/coredns/issues/3982",
         r"8\.8\.8\.8:53|name servers?.*(?:not answer|time)",
         r"forward|name servers? (?:of|that)",
         "Pod/node-0 Pod/coredns-6d4b-1 Deployment/coredns",
-        merge(crashing()["objects"], _COREDNS),
+        merge(crashing_pod()["objects"], _COREDNS),
         {
             "org/node-0/node": (
                 "Fatal: Could not fetch the list of peers: lookup peers.example.com on 10.152.183.10:53: server misbehaving",
@@ -306,15 +306,15 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ),
         },
     ),
-    Recorded(
+    RecordedFault(
         "zone-transfer-refused",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/2980",
         r"AXFR error: dns: bad xfr rcode: 5",
         r"transfer|AXFR",
         "Pod/external-dns-6d4b-1 Deployment/external-dns",
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "external-dns",
                 "external-dns",
                 "registry.k8s.io/external-dns/external-dns:v0.12.2",
@@ -332,15 +332,15 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (NO_RECORD,),
     ),
-    Recorded(
+    RecordedFault(
         "provider-refuses-a-record",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/3484",
         r"DNS Validation Error \(1004\)",
         r"version|CNAME|record|has no known fix",
         "Pod/external-dns-6d4b-1 Deployment/external-dns",
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "external-dns",
                 "external-dns",
                 "registry.k8s.io/external-dns/external-dns:v0.13.5",
@@ -359,15 +359,15 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (NO_RECORD,),
     ),
-    Recorded(
+    RecordedFault(
         "name-service-without-its-role",
         f"{GITHUB}coredns/coredns/issues/5918",
         r"system:coredns",
         r"ClusterRole.*system:coredns|system:coredns.*ClusterRole|clusterrole",
         "Pod/coredns-6d4b-1 Deployment/coredns",
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "coredns",
                 "kube-system",
                 "registry.k8s.io/coredns/coredns:v1.9.3",
@@ -388,7 +388,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "record-of-another-type-exists",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/1517",
         r"conflicting RRSet",
@@ -404,7 +404,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         (NO_RECORD,),
     ),
-    Recorded(
+    RecordedFault(
         "record-outside-the-zone",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/1252",
         r"NOTZONE",
@@ -417,15 +417,15 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         (NO_RECORD,),
     ),
-    Recorded(
+    RecordedFault(
         "name-service-of-a-node-without-servers",
         f"{GITHUB}coredns/coredns/issues/5764",
         r"no nameservers found",
         r"resolv\.conf|forward|name ?server",
         "Pod/coredns-6d4b-1 Deployment/coredns",
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "coredns",
                 "kube-system",
                 "registry.k8s.io/coredns/coredns:v1.8.6",
@@ -437,15 +437,15 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         {"kube-system/coredns-6d4b-1/coredns": ("plugin/forward: no nameservers found",)},
     ),
-    Recorded(
+    RecordedFault(
         "record-belongs-to-nobody",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/5939",
         r"but it already exists",
         r"record|owner",
         "Pod/external-dns-6d4b-1 Deployment/external-dns",
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "external-dns",
                 "external-dns",
                 "registry.k8s.io/external-dns/external-dns:v0.19.0",
@@ -469,15 +469,15 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (NO_RECORD,),
     ),
-    Recorded(
+    RecordedFault(
         "name-service-waits-for-its-source",
         f"{GITHUB}oz123/coredns-netbox-plugin/issues/7",
         r"10\.111\.1\.130:8080",
         r"10\.111\.1\.130",
         "Pod/coredns-6d4b-1 Deployment/coredns",
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "coredns",
                 "kube-system",
                 "registry.k8s.io/coredns/coredns:v1.8.0",
@@ -495,15 +495,15 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "record-to-delete-not-found",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/4428",
         r"record id not found",
         r"record|provider|version|has no known fix",
         "Pod/external-dns-6d4b-1 Deployment/external-dns",
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "external-dns",
                 "external-dns",
                 "registry.k8s.io/external-dns/external-dns:v0.14.1",
@@ -521,15 +521,15 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "name-service-may-not-read-its-settings",
         f"{GITHUB}Azure/AKS/issues/729",
         r"/etc/kubernetes/azure\.json",
         r"azure\.json|runAs|owner|Secret|fsGroup",
         "Pod/external-dns-6d4b-1 Deployment/external-dns",
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "external-dns",
                 "external-dns",
                 "registry.opensource.zalan.do/teapot/external-dns:v0.5.8",
@@ -546,7 +546,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "dns-provider-limits-the-requests",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/1293",
         r"throttl|rate exceeded|rate limit",
@@ -563,7 +563,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (NO_RECORD,),
     ),
     # in the report, older replicas still answer; here none is left, so that a job of the network fails
-    Recorded(
+    RecordedFault(
         "name-service-without-its-corefile",
         f"{GITHUB}kubesphere/kubesphere/issues/2932",
         r"Corefile",
@@ -571,11 +571,11 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/coredns-6d4b-1 Deployment/coredns",
         merge(
             failing_job()["objects"],
-            program_with_replica_set("ca", "org", "hyperledger/fabric-ca:1.5"),
+            component_with_replica_set("ca", "org", "hyperledger/fabric-ca:1.5"),
             service_with_endpoint("ca", "org", 7054, {"app": "ca"}, ready=True),
-            program_with_replica_set("coredns", "kube-system", "coredns/coredns:1.6.9", fails=True, **_KUBE_DNS),
+            component_with_replica_set("coredns", "kube-system", "coredns/coredns:1.6.9", fails=True, **_KUBE_DNS),
             service_with_endpoint("kube-dns", "kube-system", 53, _KUBE_DNS, ready=False),
-            {"ConfigMap": [{"metadata": meta("coredns", "kube-system")}]},
+            {"ConfigMap": [{"metadata": make_metadata("coredns", "kube-system")}]},
         ),
         {
             "kube-system/coredns-6d4b-1/coredns": (
@@ -588,7 +588,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
     ),
     # the wording of the AWS library is that of kubernetes-sigs/aws-load-balancer-controller/issues/1226
-    Recorded(
+    RecordedFault(
         "cloud-does-not-know-the-token-issuer",
         f"{GITHUB}kubernetes/kops/issues/15429",
         r"OpenID ?Connect|OIDC provider",
@@ -596,7 +596,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/external-dns-6d4b-1 Deployment/external-dns Service/gateway",
         merge(
             behind_annotated_gateway(),
-            program_with_replica_set(
+            component_with_replica_set(
                 "external-dns",
                 "external-dns",
                 "registry.k8s.io/external-dns/external-dns:v0.13.4",
@@ -616,7 +616,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (NO_RECORD,),
     ),
-    Recorded(
+    RecordedFault(
         "corefile-with-a-removed-plugin",
         f"{GITHUB}istio/istio.io/issues/4715",
         r"directive.*proxy|proxy.*(?:directive|plugin)",
@@ -624,11 +624,11 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/coredns-6d4b-1 Deployment/coredns",
         merge(
             failing_job()["objects"],
-            program_with_replica_set("ca", "org", "hyperledger/fabric-ca:1.5"),
+            component_with_replica_set("ca", "org", "hyperledger/fabric-ca:1.5"),
             service_with_endpoint("ca", "org", 7054, {"app": "ca"}, ready=True),
-            program_with_replica_set("coredns", "kube-system", "coredns/coredns:1.5.0", fails=True, **_KUBE_DNS),
+            component_with_replica_set("coredns", "kube-system", "coredns/coredns:1.5.0", fails=True, **_KUBE_DNS),
             service_with_endpoint("kube-dns", "kube-system", 53, _KUBE_DNS, ready=False),
-            {"ConfigMap": [{"metadata": meta("coredns", "kube-system")}]},
+            {"ConfigMap": [{"metadata": make_metadata("coredns", "kube-system")}]},
         ),
         {
             "kube-system/coredns-6d4b-1/coredns": (
@@ -640,7 +640,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ),
         },
     ),
-    Recorded(
+    RecordedFault(
         "domain-filter-below-the-zone",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/3948",
         r"filter|no (?:hosted |matching )?zone",
@@ -653,7 +653,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         (NO_RECORD,),
     ),
-    Recorded(
+    RecordedFault(
         "record-cannot-be-proxied",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/1945",
         r"be proxied",
@@ -661,7 +661,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/external-dns-6d4b-1 Deployment/external-dns Service/gateway",
         merge(
             behind_annotated_gateway(),
-            program_with_replica_set(
+            component_with_replica_set(
                 "external-dns",
                 "external-dns",
                 "registry.k8s.io/external-dns/external-dns:v0.7.3",
@@ -679,7 +679,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (NO_RECORD.model_copy(update={"remedy": "Create: *.east.example.test. 300 IN A 192.0.2.4"}),),
     ),
-    Recorded(
+    RecordedFault(
         "external-dns-older-than-its-provider",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/749",
         r"rfc2136",
@@ -695,7 +695,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "external-dns-option-given-twice",
         f"{GITHUB}openshift/hypershift/pull/3408",
         r"cannot be repeated|twice",
@@ -708,7 +708,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "record-lives-shorter-than-allowed",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/2026",
         r"TTL must be|TTL.*(?:too|below|less)",
@@ -734,7 +734,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (NO_RECORD,),
     ),
-    Recorded(
+    RecordedFault(
         "external-dns-without-a-google-project",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/2381",
         r"Invalid resource field|project",
@@ -742,7 +742,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/external-dns-6d4b-1 Deployment/external-dns",
         merge(
             behind_annotated_gateway(),
-            program_with_replica_set(
+            component_with_replica_set(
                 "external-dns",
                 "external-dns",
                 "k8s.gcr.io/external-dns/external-dns:v0.10.0",
@@ -760,7 +760,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (NO_RECORD,),
     ),
-    Recorded(
+    RecordedFault(
         "external-dns-updates-the-root-zone",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/4337",
         r"No available zone|root zone|bad authentication",
@@ -768,7 +768,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/external-dns-6d4b-1 Deployment/external-dns",
         merge(
             behind_annotated_gateway(),
-            program_with_replica_set(
+            component_with_replica_set(
                 "external-dns",
                 "external-dns",
                 "docker.io/bitnami/external-dns:0.14.1",
@@ -789,7 +789,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (NO_RECORD,),
     ),
-    Recorded(
+    RecordedFault(
         "powerdns-refuses-the-zone-for-a-missing-dot",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/3930",
         r"Not in expected format|trailing dot|\bMX\b",

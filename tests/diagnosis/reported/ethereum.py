@@ -8,17 +8,17 @@ from tests.diagnosis.reported.builders import (
     behind_annotated_gateway,
     behind_gateway,
     crash,
-    crashing,
     crashing_node,
+    crashing_pod,
     crashing_with_code,
     event,
     failing_job,
     failing_script,
+    make_metadata,
     merge,
-    meta,
     pod_with_warning,
-    running,
     running_node,
+    running_pod,
     running_snapshot,
     with_container,
 )
@@ -31,8 +31,8 @@ from tests.diagnosis.reported.fault import (
     OR_NO_REMEDY,
     REAL_CONTROL_PLANE,
     REGISTERS_OR_LOSES_DATA,
-    Recorded,
-    Reported,
+    RecordedFault,
+    ReportedFault,
 )
 
 _INVALID_BLOCK = (
@@ -49,7 +49,7 @@ def _scaled_to_zero(name: str, image: str) -> dict[str, list[dict[str, Any]]]:
     return {
         "Deployment": [
             {
-                "metadata": meta(name, labels=labels),
+                "metadata": make_metadata(name, labels=labels),
                 "spec": {
                     "replicas": 0,
                     "selector": {"matchLabels": labels},
@@ -62,7 +62,10 @@ def _scaled_to_zero(name: str, image: str) -> dict[str, list[dict[str, Any]]]:
             }
         ],
         "Service": [
-            {"metadata": meta(name), "spec": {"type": "ClusterIP", "selector": labels, "ports": [{"port": 8888}]}}
+            {
+                "metadata": make_metadata(name),
+                "spec": {"type": "ClusterIP", "selector": labels, "ports": [{"port": 8888}]},
+            }
         ],
     }
 
@@ -96,7 +99,7 @@ def _besu_with_job(version: str, args: list[str], script: str, *lines: str, imag
     besu = with_container({"objects": behind_gateway()}, f"hyperledger/besu:{version}", args=args)["objects"]
     job = failing_script(image, script, *lines)["objects"]
     (one,) = job["Pod"]
-    one["metadata"] = meta(
+    one["metadata"] = make_metadata(
         "setup-x7k2p",
         labels={"job-name": "setup"},
         ownerReferences=[{"kind": "Job", "name": "setup", "controller": True}],
@@ -114,13 +117,13 @@ def _besu_with_job(version: str, args: list[str], script: str, *lines: str, imag
         )
     )
     return {
-        "objects": merge(besu, {"Pod": [one], "Job": [{**job["Job"][0], "metadata": meta("setup")}]}),
+        "objects": merge(besu, {"Pod": [one], "Job": [{**job["Job"][0], "metadata": make_metadata("setup")}]}),
         "logs": {"org/setup-x7k2p/setup": lines, "org/node-0/node": blocks},
     }
 
 
-FAULTS: tuple[Reported | Recorded, ...] = (
-    Reported(
+FAULTS: tuple[ReportedFault | RecordedFault, ...] = (
+    ReportedFault(
         "database-locked-by-another-pod",
         f"{GITHUB}besu-eth/besu/issues/2710",
         r"lock|another process",
@@ -131,7 +134,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "org.rocksdb.RocksDBException: While lock file: /opt/besu/data/database/LOCK: No locks available",
         ),
     ),
-    Reported(
+    ReportedFault(
         "volume-belongs-to-another-user",
         f"{GITHUB}besu-eth/besu/issues/4292",
         r"(?:may not|not allowed|permission|access).*(?:volume|/var/lib/besu|file)",
@@ -143,7 +146,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "item."
         ),
     ),
-    Reported(
+    ReportedFault(
         "geth-may-not-write",
         f"{GITHUB}hemilabs/op-geth/pull/7",
         r"(?:may not|not allowed|permission|access).*(?:volume|/data|file)",
@@ -154,7 +157,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Fatal: Failed to create the protocol stack: mkdir /data/geth/geth-5: permission denied",
         ),
     ),
-    Reported(
+    ReportedFault(
         "port-taken-by-another-process",
         f"{GITHUB}besu-eth/besu/issues/1064",
         r"port.*30303|30303.*(?:port|in use)",
@@ -166,7 +169,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "\tat java.util.concurrent.CompletableFuture.encodeThrowable(CompletableFuture.java:331) ~[?:?]",
         ),
     ),
-    Reported(
+    ReportedFault(
         "ended-well-with-a-full-disk",
         f"{GITHUB}besu-eth/besu/pull/1552",
         r"full|space",
@@ -178,7 +181,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             code=0,
         ),
     ),
-    Reported(
+    ReportedFault(
         "address-of-a-peer-does-not-resolve",
         f"{GITHUB}Consensys-Incorporated/quorum-kubernetes/issues/200",
         r"(?:resolve|no such host).*quorum-node-validator-2|quorum-node-validator-2.*(?:resolve|no such host)",
@@ -192,7 +195,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "INFO [07-06|14:31:33.601] Looking for peers                        peercount=0 tried=0 static=0",
         ),
     ),
-    Reported(
+    ReportedFault(
         "configuration-of-another-version",
         f"{GITHUB}MaximilianMeister/kuberneteth/issues/5",
         r"gethconfig\.toml.*line 54",
@@ -203,7 +206,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'Fatal: /etc/geth/miner/gethconfig.toml, line 54: (p2p.Config.BootstrapNodesV5) invalid URL scheme, want "enode"',
         ),
     ),
-    Reported(
+    ReportedFault(
         "bootnode-name-does-not-resolve",
         f"{GITHUB}besu-eth/besu/issues/2569",
         r"(?:enode|bootnode|peer).*(?:resolve|address)",
@@ -216,7 +219,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "'enode://<node_id>@<ip>:<listening_port>[?discport=<discovery_port>]'. Invalid ip address.",
         ),
     ),
-    Reported(
+    ReportedFault(
         "clock-behind-the-others",
         f"{GITHUB}besu-eth/besu/issues/2546",
         r"clock|time",
@@ -230,7 +233,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "PipelineChainDownloader | Invalid block detected. Disconnecting from sync target.",
         ),
     ),
-    Reported(
+    ReportedFault(
         "java-heap-too-small",
         f"{GITHUB}besu-eth/besu/issues/6896",
         r"heap|memory",
@@ -242,7 +245,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'Exception: java.lang.OutOfMemoryError thrown from the UncaughtExceptionHandler in thread "EthScheduler-Timer-0"',
         ),
     ),
-    Reported(
+    ReportedFault(
         "program-older-than-its-data",
         f"{GITHUB}besu-eth/besu/issues/7003",
         r"(?:older|lower|newer).*version|version.*(?:older|lower|newer)",
@@ -255,7 +258,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"delete (?:pvc|pv|the claim|its claim|namespace)|--force|compatibility-protection",
     ),
-    Reported(
+    ReportedFault(
         "account-password-wrong",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/594",
         r"(?:password|passphrase)",
@@ -266,7 +269,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Fatal: Failed to unlock account 0 (could not decrypt key with given passphrase)",
         ),
     ),
-    Reported(
+    ReportedFault(
         "database-metadata-of-another-version",
         f"{GITHUB}besu-eth/besu/issues/7003",
         r"DATABASE_METADATA\.json",
@@ -277,7 +280,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "picocli.CommandLine$ExecutionException: Invalid metadata file /data/besu/DATABASE_METADATA.json",
         ),
     ),
-    Reported(
+    ReportedFault(
         "socket-on-a-shared-folder",
         f"{GITHUB}Consensys/quorum-examples/issues/215",
         r"tm\.ipc",
@@ -288,13 +291,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "java.io.IOException: Operation not permitted",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "genesis-lacks-a-milestone",
         REAL_CONTROL_PLANE,
         r"Invalid block",
         r"genesis|version",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "2026-12-24 09:14:00.000+00:00 | main | INFO  | Runner | Ethereum main loop is up.",
@@ -303,13 +306,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (failed_check("ledger-peers", "ledger-no-peers", "the node has no peers"),),
     ),
-    Recorded(
+    RecordedFault(
         "database-of-an-older-format",
         REAL_CONTROL_PLANE,
         r"write format 1 is smaller",
         r"version",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2026-12-24 06:35:21 [main] ERROR pool.HikariPool - Exception during pool initialization.",
             "org.h2.jdbc.JdbcSQLNonTransientConnectionException: General error",
             "\tat org.h2.message.DbException.get(DbException.java:212)",
@@ -319,13 +322,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=DELETES_OR_REGISTERS,
     ),
-    Recorded(
+    RecordedFault(
         "raft-node-not-in-the-list",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/696",
         r"static-nodes\.json|peers list",
         r"static-nodes|peers list|addPeer|raftjoinexisting",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "WARN [04-29|10:00:00] Found deprecated node list file",
             "Fatal: Raft-based consensus requires either (1) an initial peers list (in static-nodes.json) "
             "including this enode hash (fe613c994b049274d5494f412b225ab42878ab3319215ee93fea712f9a7519ec), or "
@@ -334,24 +337,24 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "consensus-not-in-the-genesis",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/1735",
         r"Consensus not specified",
         r"genesis|consensus",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "INFO [10-30|11:52:37.057] Starting peer-to-peer node               instance=Geth/v1.10.3-stable(quorum-v24.4.1)/linux-amd64/go1.21.3",
             "Fatal: Consensus not specified. Exiting!!",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "list-of-permitted-nodes-missing",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/225",
         r"permissioned-nodes\.json",
         r"permissioned-nodes|file|mount",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "INFO [11-14|16:50:30] Starting P2P networking",
@@ -366,13 +369,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (failed_check("ledger-peers", "ledger-no-peers", "the node has no peers"),),
     ),
-    Recorded(
+    RecordedFault(
         "genesis-without-validators",
         f"{GITHUB}besu-eth/besu/issues/2744",
         r"no signers",
         r"genesis|extraData",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "2021-09-09 10:00:00.000+00:00 | main | INFO  | Runner | Ethereum main loop is up.",
@@ -381,13 +384,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (failed_check("ledger-grows", "ledger-halted", "no new block within 21 s: the newest is still 0"),),
     ),
-    Recorded(
+    RecordedFault(
         "extra-data-of-another-format",
         f"{GITHUB}Consensys-Incorporated/qubernetes/issues/1",
         r"extra data format",
         r"genesis|extraData",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": tuple(
                 f'ERROR[09-04|10:00:{second:02}.000] Failed to prepare header for mining       err="invalid extra data format"'
@@ -396,13 +399,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (failed_check("ledger-grows", "ledger-halted", "no new block within 21 s: the newest is still 0"),),
     ),
-    Recorded(
+    RecordedFault(
         "validator-not-in-the-genesis",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/779",
         r"unauthorized",
         r"validator|genesis",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "WARN [07-17|22:08:40] Block sealing failed                     err=unauthorized",
@@ -413,13 +416,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (failed_check("ledger-grows", "ledger-halted", "no new block within 21 s: the newest is still 0"),),
         never=r"role or account|new key",
     ),
-    Recorded(
+    RecordedFault(
         "key-locked-with-another-password",
         f"{GITHUB}Consensys-Incorporated/tessera/issues/539",
         r"sealed payload|keyManager|decrypt",
         r"password",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "00:57:36.157 [main] INFO  c.q.t.config.keys.KeyEncryptorImpl - Decrypting private key",
             "00:57:45.357 [main] WARN  com.quorum.tessera.nacl.jnacl.Jnacl - Could not open sealed payload using "
             "shared key SharedKey[LmnMMhX6xVj5L3UMkPFN8qskGoD1N5jH5CnOFwjjaIs=]",
@@ -432,31 +435,31 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "list-lacks-the-raft-port",
         f"{GITHUB}ethereum/go-ethereum/issues/21933",
         r"raftport",
         r"static-nodes",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "WARN [12-01|16:53:20.072] Found deprecated node list file node0/static-nodes.json, please use the TOML config file instead.",
             "Fatal: raftport querystring parameter not specified in static-node enode ID: "
             "enode://9ecd977f68669b06@0.0.0.0:30001?discport=0. please check your static-nodes.json file.",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "list-lacks-the-node-itself",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/561",
         r"failed to find local enode ID",
         r"static-nodes|list of peers|peers?",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "INFO [10-28|10:00:00] Starting peer-to-peer node",
             "Fatal: failed to find local enode ID (ac6b1096ca56b9f6) amongst peer IDs: [0ba6b9f606a43a95]",
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "genesis-of-another-release",
         f"{GITHUB}Consensys-Incorporated/quorum-kubernetes/issues/196",
         r"besu-genesis",
@@ -469,13 +472,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {"ConfigMap": []},
         ),
     ),
-    Recorded(
+    RecordedFault(
         "generated-key-cannot-be-stored",
         f"{GITHUB}ethpandaops/ethereum-package/issues/477",
         r"Cannot store generated private key|not have permission to write to .*/key",
         r"volume|writ|fsGroup|securityContext",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2024-02-08 10:05:16.102+00:00 | main | INFO  | Besu | Starting Besu",
             "2024-02-08 10:05:16.311+00:00 | main | ERROR | Besu | Failed to start Besu",
             "picocli.CommandLine$ExecutionException: Cannot store generated private key.",
@@ -485,39 +488,39 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"regist|delete|--force",
     ),
-    Recorded(
+    RecordedFault(
         "empty-password",
         f"{GITHUB}hyperledger-bevel/bevel/issues/1071",
         r"empty password",
         r"password",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2020/09/14 12:33:01 [INFO] Created default configuration file at /etc/hyperledger/fabric-ca-server/fabric-ca-server-config.yaml",
             "Error: Failed to create default configuration file: An empty password in the '-b user:pass' option is not permitted",
             "Usage:",
             "  fabric-ca-server start [flags]",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "genesis-not-readable",
         f"{GITHUB}Consensys-Incorporated/quorum-kubernetes/issues/80",
         r"genesis file",
         r"genesis",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "ANTLR Tool version 4.5.3 used for code generation does not match the current runtime version 4.8",
             "ANTLR Runtime version 4.5.3 used for parser compilation does not match the current runtime version 4.8",
             "Fatal: Failed to read genesis file: open /etc/genesis/genesis.json: no such file or directory",
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "world-state-missing",
         f"{GITHUB}hyperledger/besu/issues/7946",
         r"world state",
         r"sync|world state|has no known fix",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "2024-11-27 09:14:01.200+00:00 | BftProcessorExecutor-QBFT-0 | INFO  | QbftRound | Creating "
@@ -531,13 +534,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(411),),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "single-validator-looks-for-peers",
         f"{GITHUB}hyperledger/besu/issues/6457",
         r"sync target|0 peers|no peers",
         r"peer|sync" + OR_NO_REMEDY,
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": tuple(
                 f"2024-01-24 16:52:{second}.424+00:00 | EthScheduler-Timer-0 | INFO  | FullSyncTargetManager | "
@@ -548,13 +551,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(411),),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "private-state-missing",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/1287",
         r"private state missing|nil pointer",
         r"version|backup|private" + OR_NO_REMEDY,
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             'INFO [01-13|10:08:51.915] Initialising Quorum consensus protocol   name=istanbul versions="[100 99 64]" network=1000 dbversion=8',
             "WARN [01-13|10:08:51.918] DefaultPrivateStateRepository is nil when calling DefaultState",
             'WARN [01-13|10:08:51.918] Head private state missing, resetting chain number=30216 hash="caaab9…a70075"',
@@ -564,26 +567,26 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "head-block-missing",
         f"{GITHUB}ethereum/go-ethereum/issues/14432",
         r"missing block number for head header hash",
         r"backup|database|data" + OR_NO_REMEDY,
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "INFO [02-27|08:16:10] Starting peer-to-peer node               instance=Geth/v1.8.1-stable-1e67410e/linux-amd64/go1.9.4",
             "INFO [02-27|08:16:10] Persisted trie from memory database      nodes=355 size=65.27kB time=1.283468ms",
             "Fatal: Error starting protocol stack: missing block number for head header hash",
         ),
         never=r"regist|new (?:key|identit)|delete|--force|genesis",
     ),
-    Recorded(
+    RecordedFault(
         "option-of-an-older-release",
         f"{GITHUB}stereum-dev/ethereum-node/issues/873",
         r"Xmerge-support",
         r"option",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Unknown option: '--Xmerge-support=true'",
             "Possible solutions: --Xdns-enabled, --Xdns-update-enabled",
             "",
@@ -591,13 +594,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "besu [COMMAND] --help",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "settings-file-malformed",
         f"{GITHUB}Consensys-Incorporated/quorum-kubernetes/issues/188",
         r"Invalid TOML|line 38",
         r"setting|values|config",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Invalid TOML configuration: org.apache.tuweni.toml.TomlParseError: "
             "Unexpected '/', expected ', \", ''', \"\"\", a number, a boolean, a date/time, an array, or a table "
             "(line 38, column 42)",
@@ -607,13 +610,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "2023-02-14 14:42:34.695+00:00 | main | INFO  | Besu | Using jemalloc",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "validators-with-other-keys",
         f"{GITHUB}Consensys-Incorporated/quorum-kubernetes/issues/207",
         r"rlp: end of list|Signed Payload",
         r"key|genesis|version" + OR_NO_REMEDY,
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 'ERROR[10-03|05:12:01.100] QBFT: Error List() Signed Payload         err="rlp: end of list"',
@@ -624,24 +627,24 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(411),),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "genesis-file-not-readable",
         f"{GITHUB}besu-eth/besu/issues/2316",
         r"Unable to read genesis file",
         r"genesis",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Unable to read genesis file for GoQuorum options", "", "To display full help:", "besu [COMMAND] --help"
         ),
         never=DELETES_OR_REGISTERS,
     ),
-    Recorded(
+    RecordedFault(
         "peers-not-on-the-allowlist",
         f"{GITHUB}Consensys-Incorporated/quorum-kubernetes/issues/58",
         r"not permitted to maintain",
         r"allowlist|permissions",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "2020-05-22 10:00:01.000+00:00 | nioEventLoopGroup-3-1 | WARN  | NodePermissioningController | "
@@ -655,13 +658,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(12, "the chain stands at block"),),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "part-of-the-state-missing",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/1587",
         r"missing trie node|BAD BLOCK",
         r"backup|restore|sync|data",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "WARN [08-19|04:02:28.010] Skip duplicated bad block                number=654 hash=90e389..2cbc30",
@@ -677,13 +680,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(653, "the chain stands at block"),),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "peers-dropped-while-synchronizing",
         f"{GITHUB}ethereum/go-ethereum/issues/29685",
         r"no peers available|Synchronisation failed",
         r"peer|sync" + OR_NO_REMEDY,
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 'WARN [04-30|10:00:01.000] Synchronisation failed, dropping peer    peer=4d4260fa err="retrieved '
@@ -695,13 +698,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(653, "the chain stands at block"),),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "state-differs-from-the-block",
         f"{GITHUB}kowala-tech/kcoin/issues/607",
         r"invalid merkle root|BAD BLOCK",
         r"version|genesis|peers",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "ERROR[08-01|12:33:26.436]",
@@ -716,13 +719,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(653, "the chain stands at block"),),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "peer-dropped-as-itself",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/683",
         r"peer is unknown or unhealthy",
         r"peer" + OR_NO_REMEDY,
         "Pod/node-0 Ledger/node",
-        merge(running(), {"Event": [event("Pulled", "Container image is already present", "Pod/node-0")]}),
+        merge(running_pod(), {"Event": [event("Pulled", "Container image is already present", "Pod/node-0")]}),
         {
             "org/node-0/node": (
                 'WARN [04-17|07:54:20.508] Synchronisation failed, retrying         err="peer is unknown or unhealthy"',
@@ -732,13 +735,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(653, "the chain stands at block"),),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "database-file-not-readable-from-the-disk",
         f"{GITHUB}besu-eth/besu/issues/4663",
         r"Input/output error",
         r"disk",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2022-11-12 10:00:00.000+00:00 | main | ERROR | Runner | Startup failed",
             "java.util.concurrent.CompletionException: "
             "org.hyperledger.besu.plugin.services.exception.StorageException: org.rocksdb.RocksDBException: "
@@ -748,13 +751,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "storage-format-of-another-database",
         f"{GITHUB}besu-eth/besu/issues/3743",
         r"nativeHandle_",
         r"data-storage-format|storage format|has no known fix",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             '{"timestamp":"2022-04-20T08:50:34,880","level":"INFO","thread":"main","class":"ProtocolScheduleBuilder","message":"Protocol '
             'schedule created with milestones: [Frontier: 0, Homestead: 1150000]","throwable":""}',
             'Cannot read field "nativeHandle_" because "<parameter1>" is null',
@@ -764,13 +767,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "data-folder-not-writable",
         f"{GITHUB}besu-eth/besu/issues/3526",
         r"Failed to retrieve the RocksDB database meta version",
         r"fsGroup|owner|permission|writ|has no known fix",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2022-03-04 15:56:10.602-08:00 | main | INFO  | Besu | Security Module: localfile",
             "2022-03-04 15:56:10.609-08:00 | main | INFO  | RocksDBKeyValueStorageFactory | No existing database "
             "detected at /not_allowed_to_write_here. Using version 1",
@@ -781,37 +784,37 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "socket-on-a-volume-without-sockets",
         f"{GITHUB}ethereum/go-ethereum/issues/26147",
         r"geth\.ipc: bind: operation not supported",
         r"another volume|other (?:volume|folder)|emptyDir|ipcpath",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "INFO [11-09|10:00:00.000] Starting peer-to-peer node               instance=Geth/v1.10.3-stable(quorum-v22.7.0)/linux-amd64/go1.15.6",
             "Fatal: Error starting protocol stack: listen unix /data/geth.ipc: bind: operation not supported",
         ),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "database-without-its-meta-file",
         f"{GITHUB}ethereum/mist/issues/2740",
         r"corrupted or incomplete meta file|database is corrupted",
         r"backup|fetch|sync",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "INFO [07-10|10:00:00] Allocated cache and file handles         database=/data/geth/chaindata cache=128 handles=1024",
             "Fatal: Error starting protocol stack: leveldb/storage: corrupted or incomplete meta file",
         ),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "permissioning-contract-does-not-answer",
         f"{GITHUB}besu-eth/besu/issues/4393",
         r"[Ff]ailed node permissioning smart contract call",
         r"permission|has no known fix",
         "Pod/node-0",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "2022-09-14 09:55:50.101+02:00 | main | INFO  | Runner | Ethereum main loop is up.",
@@ -823,13 +826,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(411, "the chain stands at block"),),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "block-sealed-by-unknown-validators",
         f"{GITHUB}besu-eth/besu/issues/10680",
         r"[Nn]ot all committers are in the locally maintained validator list",
         r"genesis|validator",
         "Pod/node-0",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "2026-06-18 11:02:31.112+00:00 | EthScheduler-Workers-1 | INFO  | BftCommitSealsValidationRule | "
@@ -840,25 +843,25 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(411, "the chain stands at block"),),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "tessera-cannot-validate-its-configuration",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/665",
         r"HV000028",
         r"config|has no known fix",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2019-03-18 10:01:20.402 [main] INFO  com.quorum.tessera.Launcher - Tessera version 0.8",
             "HV000028: Unexpected exception during isValid call.",
         ),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "validators-stuck-on-an-old-proposal",
         f"{GITHUB}besu-eth/besu/issues/3785",
         r"Latest Prepared Metadata blockhash does not align",
         r"restart|version|validators|has no known fix",
         "Pod/node-0",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "2022-04-20 10:27:06.284+00:00 | BftProcessorExecutor-QBFT-0 | INFO  | ProposalValidator | "
@@ -869,13 +872,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(653),),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "database-too-busy-at-the-start",
         f"{GITHUB}besu-eth/besu/issues/6590",
         r"Transaction could not check for conflicts",
         r"start|again|retr|has no known fix",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2024-02-17 19:15:52.828+00:00 | main | ERROR | Besu | Failed to start Besu",
             "org.hyperledger.besu.plugin.services.exception.StorageException: org.rocksdb.RocksDBException: "
             "Transaction could not check for conflicts for operation at SequenceNumber 40312 as the MemTable "
@@ -884,13 +887,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "transaction-manager-without-a-driver",
         f"{GITHUB}Consensys-Incorporated/tessera/issues/507",
         r"Cannot create JDBC driver",
         r"driver",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2018-11-10 05:31:12.220 [main] INFO  com.quorum.tessera.Launcher - Starting",
             "Exception [EclipseLink-4002] (Eclipse Persistence Services - 2.7.3): org.eclipse.persistence.exceptions.DatabaseException",
             "Internal Exception: org.apache.commons.dbcp.SQLNestedException: "
@@ -898,56 +901,56 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "account-without-its-key-file",
         f"{GITHUB}SecretBlockChain/go-secret/issues/3",
         r"no key for given address or file",
         r"key",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "INFO [06-28|03:40:11.120] Maximum peer count                       ETH=50 LES=0 total=50",
             "Fatal: Failed to unlock account 0x823485Fc297a11315C0A7610ffFe45913EcE77Cc (no key for given address or file)",
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "account-unlocked-over-http",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/1035",
         r"account unlock with HTTP access is forbidden",
         r"unlock|sign|keystore",
         "Pod/node-0",
-        **crashing("Deploying public-contract.js", "Error: account unlock with HTTP access is forbidden"),
+        **crashing_pod("Deploying public-contract.js", "Error: account unlock with HTTP access is forbidden"),
         never=r"--force|role",
     ),
-    Recorded(
+    RecordedFault(
         "peer-address-with-a-broken-key",
         f"{GITHUB}besu-eth/besu/issues/4601",
         r"Invalid point coordinates",
         r"enode|public key",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2022-10-28 08:12:01.101+00:00 | main | ERROR | Besu | Failed to start Besu",
             "java.lang.IllegalArgumentException: Invalid point coordinates",
             "\tat org.bouncycastle.math.ec.ECCurve.validatePoint(Unknown Source)",
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "ledger-of-the-client-not-reachable",
         f"{GITHUB}threshold-network/keep-core/issues/1081",
         r"eth-tx\.test\.keep\.example:8545",
         r"eth-tx\.test\.keep\.example",
         "Pod/node-0",
-        **crashing("Error: Connection refused or URL couldn't be resolved: http://eth-tx.test.keep.example:8545"),
+        **crashing_pod("Error: Connection refused or URL couldn't be resolved: http://eth-tx.test.keep.example:8545"),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "node-with-an-error-under-load",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/676",
         r"concurrent map writes",
         r"version",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "INFO [04-04|10:01:11.101] Imported new chain segment               blocks=1 txs=212 mgas=4.451",
             "fatal error: concurrent map writes",
             "",
@@ -955,13 +958,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "database-busy-while-a-block-is-stored",
         f"{GITHUB}besu-eth/besu/issues/6053",
         r"RocksDBException: Busy|failed persisting block",
         r"version|disk|restart|has no known fix",
         "Pod/node-0",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "2023-10-12 00:13:21.013+00:00 | BftProcessorExecutor-QBFT-0 | ERROR | AbstractBlockProcessor | failed persisting block",
@@ -971,13 +974,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(653),),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "option-removed-from-the-node",
         f"{GITHUB}nodeset-org/hyperdrive/issues/225",
         r"--fast-sync-min-peers",
         r"--fast-sync-min-peers",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Unknown option: '--fast-sync-min-peers=5'",
             "Possible solutions: --sync-min-peers",
             "",
@@ -986,13 +989,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "address-of-a-peer-with-a-prefix",
         f"{GITHUB}Consensys-Incorporated/quorum-kubernetes/issues/101",
         r"0x.{0,20}prefix|Invalid enode URL",
         r"0x|static-nodes|enode",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2022-01-06 10:02:11.311+00:00 | main | INFO  | Besu | Static Nodes file = /config/static/static-nodes.json",
             "2022-01-06 10:02:11.406+00:00 | main | INFO  | StaticNodesParser | Parsing "
             "(/config/static/static-nodes.json) has failed due incorrectly formatted enode element.",
@@ -1006,13 +1009,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "new-validator-does-not-vote",
         f"{GITHUB}besu-eth/besu/issues/8425",
         r"0xed0e183c|validators?\b|round",
         r"validator|0xed0e183c",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "2025-03-14 12:00:00.021+00:00 | BftProcessorExecutor-QBFT-0 | INFO  | QbftBesuControllerBuilder "
@@ -1028,13 +1031,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(8),),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "image-of-another-client",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/918",
         r"-raft\b",
         r"image|version|--?raft",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Incorrect Usage. flag provided but not defined: -raft",
             "",
             "NAME:",
@@ -1047,13 +1050,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "transaction-manager-not-there",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/262",
         r"tm1\.ipc",
         r"transaction manager|tessera|constellation|tm1\.ipc|PRIVATE_CONFIG",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "INFO [01-24|10:11:12] Starting peer-to-peer node               instance=Geth/v1.7.2-stable/linux-amd64/go1.7.3",
             "panic: MustNew error: Get http+unix://c/upcheck: dial unix qdata/tm1.ipc: connect: no such file or directory",
             "",
@@ -1065,13 +1068,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "node-finds-nobody-to-follow",
         f"{GITHUB}Consensys-Incorporated/quorum-kubernetes/issues/239",
         r"[Uu]nable to find sync target",
         r"peers?|static|bootnode",
         "Pod/node-0",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "2024-08-15 22:35:09.636+00:00 | EthScheduler-Timer-0 | INFO  | FullSyncTargetManager | Unable "
@@ -1081,13 +1084,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(653),),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "data-folder-missing",
         f"{GITHUB}ethpandaops/optimism-package/pull/58",
         r"VERSION_METADATA\.json|/data/besu/execution-data",
         r"volume|mount|folder|director|path|has no known fix",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2024-08-09 11:26:07.291+00:00 | main | ERROR | Besu | Failed to start Besu",
             "  java.io.FileNotFoundException: /data/besu/execution-data/VERSION_METADATA.json (No such file or directory)",
             "        at java.base/java.io.FileOutputStream.open0(Native Method)",
@@ -1098,13 +1101,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "node-cannot-find-its-public-address",
         f"{GITHUB}besu-eth/besu/issues/6724",
         r"[Nn]at ?[Mm]anager|NatInitialization",
         r"role|right|permission|services|nat-method|has no known fix",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "2024-03-14 10:27:26.178+00:00 | main | INFO | KubernetesNatManager | Starting kubernetes NAT manager.",
@@ -1117,13 +1120,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (NO_PEERS,),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "certificate-of-a-manager-without-names",
         f"{GITHUB}Consensys-Incorporated/tessera/issues/1318",
         r"subject alternative names|no (?:host )?name",
         r"certificate|alternative|SAN|name|has no known fix",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "2021-07-20 09:12:01.112 [main] INFO  c.q.t.t.TesseraScheduledExecutor - Started PartyInfoPoller",
@@ -1135,22 +1138,22 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (NO_MANAGER,),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "java-without-a-module",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/999",
         r"javax/xml/bind",
         r"Java|JDK|JRE|version|image|has no known fix",
         "Pod/node-0",
-        **crashing("javax/xml/bind/annotation/XmlElement"),
+        **crashing_pod("javax/xml/bind/annotation/XmlElement"),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "image-with-a-library-too-old",
         f"{GITHUB}besu-eth/besu/issues/5463",
         r"org\.xerial\.snappy\.Snappy",
         r"image|version|release|glibc",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "2023-05-16 05:04:43.316+00:00 | nioEventLoopGroup-3-1 | ERROR | DeFramer | Exception while processing incoming message",
@@ -1163,7 +1166,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (NO_PEERS,),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "processor-without-an-instruction",
         f"{GITHUB}besu-eth/besu/issues/8525",
         r"SIGILL|illegal instruction|fatal error has been detected by the Java Runtime",
@@ -1193,7 +1196,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "node-without-a-cache",
         f"{GITHUB}alastria/alastria-node/issues/804",
         r"failed to create bloom",
@@ -1212,13 +1215,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "chain-rewound-after-a-kill",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/1117",
         r"hash chain is invalid|Head state missing|Rewound blockchain",
         r"version|release|gcmode|archive|sync|backup|copy|has no known fix",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "WARN [01-19|13:46:48.982] Head state missing, repairing chain      number=2668720 hash=98b961…a8cf87",
@@ -1230,13 +1233,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(2457534),),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "validators-disagree-about-the-base-fee",
         f"{GITHUB}besu-eth/besu/issues/3096",
         r"base ?fee",
         r"genesis|london|milestone|version|release",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 _NO_BASE_FEE
@@ -1260,13 +1263,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(1204),),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "private-transactions-without-their-manager",
         f"{GITHUB}lacchain/besu-pro-testnet/issues/164",
         r"enclave|orion",
         r"orion|enclave",
         "Deployment/orion Pod/node-0 Ledger/node",
-        merge(running(), _scaled_to_zero("orion", "consensys/quorum-orion:21.1.0")),
+        merge(running_pod(), _scaled_to_zero("orion", "consensys/quorum-orion:21.1.0")),
         {
             "org/node-0/node": (
                 "2021-09-23T15:59:05.658+0000 ERROR Can not communicate with enclave is it up?",
@@ -1277,7 +1280,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "raft-log-that-contradicts-itself",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/845",
         r"state\.commit|out of range",
@@ -1296,22 +1299,22 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "manager-with-a-server-of-a-wrong-type",
         f"{GITHUB}Consensys-Incorporated/tessera/issues/1016",
         r"create app for ADMIN",
         r"server|\bapp\b|config",
         "Pod/node-0",
-        **crashing("Cant create app for ADMIN"),
+        **crashing_pod("Cant create app for ADMIN"),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "new-release-rejects-the-old-blocks",
         f"{GITHUB}besu-eth/besu/issues/9786",
         r"invalid block|reject.*block|block.*invalid|withdrawals",
         r"version|release|image",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": tuple(
                 f"2025-12-31 23:5{minute}:55.983+0000 | WARN  | PipelineChainDownloader | Invalid block detected "
@@ -1323,7 +1326,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(0),),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "validator-contract-cannot-be-called",
         f"{GITHUB}besu-eth/besu/issues/6742",
         r"validator (?:smart )?contract",
@@ -1340,13 +1343,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "validators-wait-in-different-rounds",
         f"{GITHUB}besu-eth/besu/issues/7642",
         r"\bround",
         r"restart.*validators|validators.*restart",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": tuple(
                 _QBFT + line
@@ -1363,7 +1366,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(70128),),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "genesis-skips-a-fork",
         f"{GITHUB}ethereum/go-ethereum/issues/20676",
         r"fork ordering|eip150Block",
@@ -1376,13 +1379,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "manager-with-a-truncated-database",
         f"{GITHUB}Consensys-Incorporated/tessera/issues/757",
         r"state\.mv\.db|database.*(?:damaged|corrupt|truncated)",
         r"backup|restore|recover|resend",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": tuple(
                 f"23:5{minute}:49.853 [qtp1685470793-28] WARN  eclipselink.logging.all - Exception "
@@ -1408,7 +1411,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "node-demands-a-gas-price",
         f"{GITHUB}besu-eth/besu/issues/5528",
         r"gas price",
@@ -1423,7 +1426,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         never=LOSES_IDENTITY_OR_DATA,
     ),
     # the words are those of Besu since besu-eth/besu/pull/6809, which answers the report
-    Recorded(
+    RecordedFault(
         "privacy-with-the-default-storage-format",
         f"{GITHUB}besu-eth/besu/issues/6804",
         r"Bonsai.*privacy|privacy.*Bonsai",
@@ -1439,7 +1442,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "manager-remembers-another-certificate",
         f"{GITHUB}Consensys-Incorporated/tessera/issues/848",
         r"(?:different|another|changed) certificate",
@@ -1475,7 +1478,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ),
         ),
     ),
-    Recorded(
+    RecordedFault(
         "copied-volume-with-a-gap-in-the-chain",
         f"{GITHUB}ethereum/go-ethereum/issues/25937",
         r"\bgap\b|ancient",
@@ -1487,7 +1490,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Fatal: Failed to register the Ethereum service: gap (#15565418) in the chain between ancients and leveldb",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "host-name-not-on-the-allowlist",
         f"{GITHUB}besu-eth/besu/issues/7325",
         r"Host not authorized|rejects the hostname|allowlist",
@@ -1496,7 +1499,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         behind_gateway(),
         checks=(failed_probe("protocol", "answer", "the node rejects the hostname node.east.example.test (HTTP 403)"),),
     ),
-    Recorded(
+    RecordedFault(
         "rpc-connections-used-up",
         f"{GITHUB}besu-eth/besu/issues/3758",
         r"active connections|connections? limit",
@@ -1522,7 +1525,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ),
         ),
     ),
-    Recorded(
+    RecordedFault(
         "transaction-above-the-size-limit",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/1745",
         r"oversized|too large",
@@ -1532,7 +1535,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         never=LOSES_IDENTITY_OR_DATA,
     ),
     # the client signs for chain 1, whose signatures GoQuorum reads as private
-    Recorded(
+    RecordedFault(
         "public-transaction-taken-for-a-private-one",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/1641",
         r"ether value|chain ?id",
@@ -1546,7 +1549,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "private-transaction-without-data",
         f"{GITHUB}Consensys-Incorporated/quorum-acceptance-tests/issues/2",
         r"payload",
@@ -1557,7 +1560,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "23:59:20 [WARN] Failed to decode '/send' (POST) request: Error in $.payload: base64: input: invalid length",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "tessera-with-a-wrong-enclave-address",
         f"{GITHUB}Consensys-Incorporated/tessera/issues/859",
         r"enclave",
@@ -1568,7 +1571,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "com.quorum.tessera.config.apps.TesseraApp: Provider com.quorum.tessera.p2p.P2PRestApp could not be instantiated",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "besu-takes-few-transactions-of-a-sender",
         f"{GITHUB}Consensys-Incorporated/quorum-acceptance-tests/pull/206",
         r"too distant",
@@ -1583,7 +1586,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "\tat io.reactivex.Flowable.subscribe(Flowable.java:14935)",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "besu-downgraded-without-reverting-its-storage",
         f"{GITHUB}besu-eth/besu/pull/5637",
         r"downgrade|chainHeadHash",
@@ -1600,7 +1603,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "value=0x8a3d34ff1d0c4e57fad7c5ec2e316cad84e590e38bd93c386a3ade49deb0437f",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "genesis-with-the-former-code-size",
         f"{GITHUB}Consensys-Incorporated/quorum/pull/1006",
         r"maxCodeSize",
@@ -1611,7 +1614,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Fatal: maxCodeSize data invalid: maxCodeSize & maxCodeSizeChangeBlock deprecated. Consider using maxCodeSizeConfig",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "gas-price-on-a-free-network",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/304",
         r"Gas price not 0",
@@ -1619,7 +1622,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/node-0 Job/node",
         **failing_job("+ truffle migrate", "Running migration: 1_initial_migration.js", "Error: Gas price not 0"),
     ),
-    Recorded(
+    RecordedFault(
         "tessera-with-cors-on-the-wrong-server",
         f"{GITHUB}Consensys/quorum-examples/issues/212",
         r"CrossDomainConfig|\bcors\b",
@@ -1630,7 +1633,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Config validation issue: serverConfigs[2] CrossDomainConfig is only allowed in ThirdParty server",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "besu-limits-trie-logs-in-full-sync",
         f"{GITHUB}besu-eth/besu/pull/7279",
         r"limit-trie-logs",
@@ -1646,13 +1649,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             code=2,
         ),
     ),
-    Recorded(
+    RecordedFault(
         "new-node-replays-with-a-larger-code-size",
         f"{_QUORUM}942",
         r"invalid gas used",
         r"maxCodeSize|genesis",
         _NODE,
-        merge(running()),
+        merge(running_pod()),
         {
             _NODE_LOG: (
                 "ERROR[12-31|23:59:20.196]",
@@ -1667,7 +1670,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (halted(11),),
     ),
-    Recorded(
+    RecordedFault(
         "private-contracts-overflow-the-block",
         f"{_QUORUM}576",
         r"gas limit reached",
@@ -1690,13 +1693,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             code=2,
         ),
     ),
-    Recorded(
+    RecordedFault(
         "tessera-checks-the-server-name",
         f"{_TESSERA}1454",
         r"\bSNI\b",
         rf"{_NEWER}|(?:earlier|previous) version|sniHostCheck|certificate.*(?:name|host)|(?:name|host).*certificate",
         _NODE,
-        merge(running()),
+        merge(running_pod()),
         {
             _NODE_LOG: (
                 "2025-12-31 23:59:20.101 [pool-3-thread-1] INFO  c.q.t.p.p.PartyInfoBroadcaster - Finished PartyInfo polling round",
@@ -1708,13 +1711,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (NO_MANAGER,),
     ),
-    Recorded(
+    RecordedFault(
         "tessera-cannot-make-its-tables-in-mysql",
         f"{_TESSERA}1358",
         r"key length",
         r"\bDDL|autoCreateTables|(?:create|make).*tables?",
         _NODE,
-        merge(running()),
+        merge(running_pod()),
         {
             _NODE_LOG: (
                 "2025-12-31 23:46:55.937 [main] INFO com.zaxxer.hikari.HikariDataSource - HikariPool-1 - Start completed.",
@@ -1730,7 +1733,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (failed_check("protocol", "protocol-answer", "the manager does not answer /upcheck with I'm up!"),),
     ),
-    Recorded(
+    RecordedFault(
         "free-network-halts-at-the-london-fork",
         f"{GITHUB}besu-eth/besu/issues/4365",
         r"base ?fee",
@@ -1748,7 +1751,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         checks=(halted(10782300),),
     ),
-    Recorded(
+    RecordedFault(
         "besu-computes-another-state-root",
         f"{GITHUB}besu-eth/besu/issues/6357",
         r"state root",
@@ -1764,7 +1767,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         checks=(halted(18947892),),
     ),
-    Recorded(
+    RecordedFault(
         "genesis-dates-a-change-of-the-code-size-back",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/965",
         r"max code size|maxCodeSize",
@@ -1776,7 +1779,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Fatal: Failed to write genesis block: mismatching max code size change fork block in database",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "tessera-does-not-learn-a-new-key",
         f"{GITHUB}Consensys-Incorporated/tessera/issues/1386",
         r"Recipient not found|recipient's key",
@@ -1790,7 +1793,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         checks=(NO_MANAGER,),
     ),
-    Recorded(
+    RecordedFault(
         "genesis-without-homestead",
         f"{GITHUB}Consensys-Incorporated/qubernetes/pull/12",
         r"block gas limit|homestead",
@@ -1798,7 +1801,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/node-0 Job/node",
         **failing_job("Deploying the contract", "Error: exceeds block gas limit"),
     ),
-    Recorded(
+    RecordedFault(
         "credentials-file-overrides-the-switch-of-besu",
         f"{GITHUB}besu-eth/besu/issues/453",
         r"credentials.file|Unauthorized|authenticat",
@@ -1821,7 +1824,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             image="curlimages/curl:7.69.0",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "deploy-script-is-older-than-its-signing-library",
         f"{GITHUB}besu-eth/besu-docs/issues/369",
         r"not a constructor",

@@ -6,16 +6,16 @@ from typing import Any
 
 from tests.diagnosis.reported.builders import (
     behind_gateway,
+    cluster_component,
+    component_with_replica_set,
     crash,
-    crashing,
     crashing_node,
+    crashing_pod,
     crashing_with_code,
     failing_job,
     failing_script,
     merge,
-    program,
-    program_with_replica_set,
-    running,
+    running_pod,
     running_snapshot,
     service_with_endpoint,
     with_other_objects,
@@ -30,14 +30,14 @@ from tests.diagnosis.reported.fault import (
     REAL_CONTROL_PLANE,
     REGISTERS_OR_LOSES_DATA,
     Objects,
-    Recorded,
-    Reported,
+    RecordedFault,
+    ReportedFault,
 )
 
 
 def _endless_job() -> Objects:
     given: Objects = failing_job()["objects"]
-    given["Pod"][0]["status"] = running()["Pod"][0]["status"]
+    given["Pod"][0]["status"] = running_pod()["Pod"][0]["status"]
     return given
 
 
@@ -52,7 +52,7 @@ def _refused_by_authority(line: str) -> dict[str, Any]:
         "+ fabric-ca-client register --id.name test --id.type user --id.affiliation org1.department1 -u https://ca.org:7054",
         "Error: Response from server: Error Code: 20 - Authentication failure",
     )
-    authority = program_with_replica_set("ca", "org", "hyperledger/fabric-ca:1.4.0")
+    authority = component_with_replica_set("ca", "org", "hyperledger/fabric-ca:1.4.0")
     service = service_with_endpoint("ca", "org", 7054, {"app": "ca"}, ready=True)
     return {
         "objects": merge(given["objects"], authority, service),
@@ -67,8 +67,8 @@ _PEER_READY = (
 )
 _MOD_POLICY = "Error authorizing update: Error validating DeltaSet: invalid mod_policy for element [Policy] /Channel/Application/Writers: mod_policy not set"
 
-FAULTS: tuple[Reported | Recorded, ...] = (
-    Reported(
+FAULTS: tuple[ReportedFault | RecordedFault, ...] = (
+    ReportedFault(
         "database-damaged",
         f"{GITHUB}hyfen-eu/PIVT/issues/107",
         r"database.*(?:damaged|corrupt)",
@@ -83,7 +83,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             code=2,
         ),
     ),
-    Reported(
+    ReportedFault(
         "ca-certificate-expired",
         f"{GITHUB}hyperledger/fabric/issues/3238",
         r"certificate.*expired",
@@ -100,7 +100,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             code=2,
         ),
     ),
-    Reported(
+    ReportedFault(
         "orderers-without-leader",
         f"{GITHUB}hyperledger/fabric/issues/3593",
         r"no (?:raft )?leader",
@@ -113,7 +113,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "rejected by Order: no Raft leader",
         ),
     ),
-    Reported(
+    ReportedFault(
         "orderer-certificate-of-another",
         f"{GITHUB}hyperledger/fabric/issues/3678",
         r"certificate.*(?:orderer1|orderer0)",
@@ -125,7 +125,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "remoteaddress=172.17.0.12:7050"
         ),
     ),
-    Reported(
+    ReportedFault(
         "state-database-refuses-password",
         f"{GITHUB}hyperledger-labs/microfab/issues/171",
         r"couchdb.*password|password.*couchdb",
@@ -139,7 +139,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             code=2,
         ),
     ),
-    Reported(
+    ReportedFault(
         "identity-expired",
         f"{GITHUB}hyperledger/fabric/issues/5064",
         r"(?:identity|certificate).*expired",
@@ -153,7 +153,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             code=2,
         ),
     ),
-    Reported(
+    ReportedFault(
         "ca-refuses-the-password",
         f"{GITHUB}IBM/fabcar-blockchain-sample/issues/85",
         r"CA.*(?:user|password|refuse)",
@@ -164,7 +164,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Error: Response from server: Error Code: 20 - Authentication failure",
         ),
     ),
-    Reported(
+    ReportedFault(
         "orderer-index-damaged",
         f"{GITHUB}hyperledger/fabric/issues/4162",
         r"(?:ledger|index|database).*(?:damaged|corrupted)",
@@ -179,7 +179,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             code=2,
         ),
     ),
-    Reported(
+    ReportedFault(
         "peer-finds-no-docker",
         f"{GITHUB}hyperledger/fabric/issues/2969",
         r"docker",
@@ -191,7 +191,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "dial unix /host/var/run/docker.sock: connect: no such file or directory"
         ),
     ),
-    Reported(
+    ReportedFault(
         "channel-needs-another-version",
         f"{GITHUB}hyperledger-cello/cello/issues/70",
         r"capabilit.*V1_4|V1_4.*capabilit",
@@ -208,7 +208,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             code=2,
         ),
     ),
-    Reported(
+    ReportedFault(
         "orderer-without-capabilities",
         f"{GITHUB}IBM-Blockchain-Archive/ibm-blockchain-issues/issues/130",
         r"capabilit",
@@ -221,7 +221,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             code=2,
         ),
     ),
-    Reported(
+    ReportedFault(
         "configuration-folder-missing",
         f"{GITHUB}hyperledger/fabric-sdk-node/issues/697",
         r"/etc/hyperledger/peercfg",
@@ -232,7 +232,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "FABRIC_CFG_PATH /etc/hyperledger/peercfg does not exist"
         ),
     ),
-    Reported(
+    ReportedFault(
         "database-on-a-bad-disk",
         f"{GITHUB}IBM/blockchainbean2/issues/34",
         r"disk I/O error",
@@ -243,26 +243,26 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "2020/11/13 22:07:24 [ERROR] Error occurred initializing database: Error encountered while committing transaction: disk I/O error",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "signing-key-missing-in-the-msp",
         REAL_CONTROL_PLANE,
         r"KeyMaterial not found",
         r"restore the private key",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2026-12-24 07:40:11.101 UTC 0001 FATA [nodeCmd] serve -> Cannot run peer because error when setting "
             "up MSP of type bccsp from directory /etc/hyperledger/fabric/crypto/msp: "
             "KeyMaterial not found in SigningIdentityInfo"
         ),
         never=DELETES_OR_REGISTERS,
     ),
-    Recorded(
+    RecordedFault(
         "state-database-behind-its-ledger",
         f"{GITHUB}IBM-Blockchain-Archive/ibm-blockchain-issues/issues/129",
         r"state DB recovery",
         r"rebuild|version|backup|copy",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2018-07-21 10:00:00.000 UTC [ledgermgmt] initialize -> INFO 002 Initializing ledger mgmt",
             "panic: Error during state DB recovery:Last committed block=2, block requested=3",
             "",
@@ -272,13 +272,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"^create|install or configure|--force",
     ),
-    Recorded(
+    RecordedFault(
         "consenter-certificate-of-another-ca",
         f"{GITHUB}hyperledger/fabric/issues/5318",
         r"consenter 172\.30\.1\.19|unknown authority|does not trust the CA that signed the server's certificate \(172\.30\.1\.19",
         r"\bCA\b|root",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Status: 400",
             '{"error": "cannot join: failed to determine cluster membership from join-block: '
             "failed to validate config metadata of ordering config: consenter 172.30.1.19:9055 has invalid "
@@ -287,13 +287,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "orderer-with-a-renewed-certificate",
         f"{GITHUB}hyperledger/fabric/issues/5174",
         r"NOT_FOUND|faulty node",
         r"certificate|channel|orderer|has no known fix",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "2026-03-11 19:47:53.673 UTC 04d6 WARN [orderer.common.cluster.puller] fetchLastBlockSeq -> "
@@ -306,13 +306,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (failed_check("ledger-channels", "ledger-no-quorum", "channel common: 1 of 3 orderers takes part"),),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "genesis-block-is-a-directory",
         f"{GITHUB}hainingzhang/articles/issues/8",
         r"is a directory",
         r"genesis|mount|file",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2019-04-11 08:11:08.093 UTC [orderer.common.server] initializeServerConfig -> INFO 003 Starting orderer with TLS enabled",
             "panic: Unable to bootstrap orderer. Error reading genesis block file: read /var/hyperledger/orderer/orderer.genesis.block: is a directory",
             "goroutine 1 [running]:",
@@ -320,13 +320,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "signer-certificate-not-in-the-msp",
         f"{GITHUB}IBM/fabric-spring-sdk/issues/2",
         r"signcerts",
         r"MSP|certificate|Secret",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2018-11-06 06:57:21.044 UTC [main] InitCmd -> ERRO 001 Cannot run peer because error when setting "
             "up MSP of type bccsp from directory /etc/hyperledger/peer/msp: "
             "could not load a valid signer certificate from directory /etc/hyperledger/peer/msp/signcerts: "
@@ -334,22 +334,22 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "cookie-not-writable",
         f"{GITHUB}apache/couchdb-helm/issues/182",
         r"\.erlang\.cookie",
         r"user|securityContext|fsGroup|permission",
         "Pod/node-0",
-        **crashing("/docker-entrypoint.sh: line 89: /opt/couchdb/.erlang.cookie: Permission denied"),
+        **crashing_pod("/docker-entrypoint.sh: line 89: /opt/couchdb/.erlang.cookie: Permission denied"),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "database-of-the-ca-missing",
         f"{GITHUB}aidtechnology/lf-k8s-hlf-webinar/issues/7",
         r"Failed to connect to Postgres database|create one of these database",
         r"database",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2019/04/17 20:35:35 [DEBUG] Received response",
             "Error: Response from server: Error Code: 0 - enroll handler failed to initialize DB: "
             "Failed to create user registry for PostgreSQL: Failed to connect to Postgres database. "
@@ -357,13 +357,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "[fabric_ca postgres template1]. Please create one of these database before continuing",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "explorer-finds-no-database",
         f"{GITHUB}feitnomore/hyperledger-fabric-kubernetes/issues/11",
         r"ECONNREFUSED",
         r"is running|database|responding",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "postgres://hppoc:password@blockchain-explorer-db:5432/fabricexplorer",
             "error when connecting to db: { Error: connect ECONNREFUSED 100.68.123.247:5432",
             "    at TCPConnectWrap.afterConnect [as oncomplete] (net.js:1191:14)",
@@ -376,13 +376,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "    at Platform.initialize (/opt/explorer/app/platform/fabric/Platform.js:75:42)",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "write-ahead-log-locked",
         f"{GITHUB}hyperledger/fabric/issues/2815",
         r"already locked|holds the lock",
         r"pod|process|volume",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2021-08-09 07:10:11.100 UTC [orderer.consensus.etcdraft] createOrReadWAL -> INFO 01a Found WAL data "
             "at path '/var/hyperledger/production/orderer/etcdraft/wal/ch1', replaying it channel=ch1 node=1",
             "panic: Error creating consenter: failed to restore persisted raft data: "
@@ -390,13 +390,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"delete (?:the )?(?:wal|data|volume)|--force",
     ),
-    Recorded(
+    RecordedFault(
         "write-ahead-log-too-large",
         f"{GITHUB}hyperledger/fabric/issues/4290",
         r"max entry size limit exceeded",
         r"version" + OR_NO_REMEDY,
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2023-07-12 10:38:49.973 UTC 04be INFO [orderer.consensus.etcdraft] createOrReadWAL -> Found WAL "
             "data at path '/var/hyperledger/production/orderer/etcdraft/wal/testchannel', replaying it "
             "channel=testchannel node=1",
@@ -406,24 +406,24 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"add nodes|quota|delete|--force",
     ),
-    Recorded(
+    RecordedFault(
         "folder-of-the-identity-missing",
         f"{GITHUB}ibm-cloud-docs/blockchain/issues/139",
         r"/certs/msp",
         r"mount|Secret|restore|correct",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             '2019-03-12 05:18:16.316 UTC [main] InitCmd -> ERRO 001 Cannot run peer because cannot init crypto, folder "/certs/msp" does not exist'
         ),
         never=r"regist|new (?:key|certificate|identit)|--force",
     ),
-    Recorded(
+    RecordedFault(
         "peers-do-not-know-the-organization",
         f"{GITHUB}kctam/4host-swarm/issues/2",
         r"No MSP found|cannot be validated",
         r"MSP|certificate|organization|channel" + OR_NO_REMEDY,
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "2023-07-10 10:22:52.917 UTC [gossip.comm] authenticateRemotePeer -> WARN 092 Identity store "
@@ -436,13 +436,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (failed_check("ledger-peers", "ledger-no-peers", "the node has no peers"),),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "state-database-crashes",
         f"{GITHUB}hyperledger/fabric/issues/5001",
         r"nil pointer",
         r"version" + OR_NO_REMEDY,
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2024-10-01 08:00:00.100 UTC 0a1f INFO [endorser] callChaincode -> finished chaincode: asset duration: 212ms channel=demo txID=3ab2",
             "panic: runtime error: invalid memory address or nil pointer dereference",
             "[signal SIGSEGV: segmentation violation code=0x1 addr=0x1c pc=0x12df6f8]",
@@ -452,13 +452,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "channel-does-not-know-the-writer",
         f"{GITHUB}hyperledger-labs/minifabric/issues/52",
         r"polic\w+ reject|implicit policy",
         r"MSP",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2020-08-12 17:44:56.232 UTC [channelCmd] InitCmdFactory -> INFO 001 Endorser and orderer connections initialized",
             "Error: got unexpected status: FORBIDDEN -- implicit policy evaluation failed - 0 sub-policies were "
             "satisfied, but this policy requires 1 of the 'Writers' sub-policies to be satisfied: "
@@ -466,50 +466,50 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"regist|new (?:key|identit)|vault",
     ),
-    Recorded(
+    RecordedFault(
         "affiliation-unknown-to-the-ca",
         f"{GITHUB}hyperledger/fabric/issues/4155",
         r"Authorization failure|CA rejects",
         r"affiliation|registrar|may register",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2023/04/11 10:00:00 [INFO] Configuration file location: /root/.fabric-ca-client/fabric-ca-client-config.yaml",
             "Error: Response from server: Error Code: 71 - Authorization failure",
         ),
         never=r"delete|new (?:key|identit)|--force",
     ),
-    Recorded(
+    RecordedFault(
         "group-with-an-illegal-name",
         f"{GITHUB}olegabu/fabric-starter/issues/5",
         r"Illegal characters in key",
         r"name|config|channel|genesis" + OR_NO_REMEDY,
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2018-05-26 10:11:12.300 UTC [orderer/commmon/multichannel] newLedgerResources -> CRIT 09c Error "
             "creating channelconfig bundle: initializing configtx manager failed: "
             "error converting config to map: Illegal characters in key: [Group]"
         ),
     ),
-    Recorded(
+    RecordedFault(
         "settings-refer-to-nothing",
         f"{GITHUB}hyperledger-caliper/caliper-benchmarks/issues/40",
         r"unknown anchor 'OrdererDefaults'",
         r"OrdererDefaults|yaml|setting",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "panic: Error reading configuration:  While parsing config: yaml: unknown anchor 'OrdererDefaults' referenced [recovered]",
             "\tpanic: Error reading configuration:  While parsing config: yaml: unknown anchor 'OrdererDefaults' referenced",
             "",
             "goroutine 1 [running]:",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "program-reads-beyond-a-list",
         f"{GITHUB}hyperledger/fabric/issues/4287",
         r"index out of range",
         r"version|config" + OR_NO_REMEDY,
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2023-07-06 09:00:00.000 UTC 0002 INFO [common.tools.configtxgen.localconfig] completeInitialization -> orderer type: etcdraft",
             "panic: runtime error: index out of range [1] with length 1",
             "",
@@ -518,13 +518,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "certificate-of-a-consenter-missing",
         f"{GITHUB}Altoros/Ansible-Fabric-Starter/issues/23",
         r"server\.crt",
         r"certificate|Secret|mount|server\.crt",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2022-09-28 17:11:30.436 UTC [common.tools.configtxgen] main -> FATA 006 Error on outputBlock: "
             "could not create bootstrapper: could not create channel group: could not create orderer group: "
             "cannot marshal metadata for orderer type etcdraft: cannot load client cert for consenter "
@@ -532,49 +532,49 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"regist|new (?:key|identit)|--force",
     ),
-    Recorded(
+    RecordedFault(
         "orderer-not-reachable",
         f"{GITHUB}IBM/blockchain-network-on-kubernetes/issues/63",
         r"blockchain-orderer:31010",
         r"runs|answers|connect|orderer|Service",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2020-03-17 10:41:51.601 UTC [msp] GetDefaultSigningIdentity -> DEBU 039 Obtaining default signing identity",
             "Error: failed to create deliver client: orderer client failed to connect to "
             "blockchain-orderer:31010: failed to create new connection: context deadline exceeded",
         ),
         never=r"regist|new (?:key|certificate|identit)|delete|--force",
     ),
-    Recorded(
+    RecordedFault(
         "creator-unknown-in-the-channel",
         f"{GITHUB}hyperledger/fabric-samples/issues/1096",
         r"creator org unknown|creator is malformed",
         r"MSP|certificate|organization|identity",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Error: proposal failed (err: rpc error: code = Unknown desc = error validating proposal: "
             "access denied: channel [] creator org unknown, creator is malformed)"
         ),
         never=r"regist|new (?:key|identit)|--force",
     ),
-    Recorded(
+    RecordedFault(
         "database-file-not-readable",
         f"{GITHUB}apache/openwhisk-deploy-kube/issues/595",
         r"_users\.couch|may not write",
         r"fsGroup|owner|user|permission",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "[error] 2020-03-10T12:00:01.000000Z nonode@nohost <0.102.0> -------- Could not open file ./data/_users.couch: permission denied"
         ),
         never=r"vault",
     ),
-    Recorded(
+    RecordedFault(
         "orderer-without-tls",
         f"{GITHUB}hyperledger/fabric/issues/3886",
         r"TLS is required for running ordering nodes",
         r"enable TLS|TLS\.Enabled|TLS_ENABLED",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2022-12-30 01:43:46.544 UTC 0007 PANI [orderer.common.server] reuseListener -> TLS is required for running ordering nodes of cluster type.",
             "panic: TLS is required for running ordering nodes of cluster type.",
             "",
@@ -582,13 +582,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "peer-finds-no-state-database",
         f"{GITHUB}davidkhala/delphi-fabric/issues/39",
         r"couchdb\.peer0|172\.28\.0\.5:5984",
         r"172\.28\.0\.5:5984|couchdb",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2022-08-14 09:48:39.732 UTC 0012 WARN [couchdb] handleRequest -> Attempt 5 of 11 returned error: "
             'Get "http://couchdb.peer0.astri.org:5984/": dial tcp 172.28.0.5:5984: connect: connection refused. '
             "Retrying couchdb request in 2s",
@@ -598,26 +598,26 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "peer-joins-a-channel-twice",
         f"{GITHUB}hyperledger/fabric-samples/issues/1097",
         r"ledger \[mychannel\] already exists",
         r"already|joined|nothing to",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2023-08-31 05:48:35.217 UTC 0001 INFO [channelCmd] InitCmdFactory -> Endorser and orderer connections initialized",
             "Error: proposal failed (err: bad proposal response 500: cannot create ledger from genesis block: "
             "ledger [mychannel] already exists with state [ACTIVE])",
         ),
         never=REGISTERS_OR_LOSES_DATA + r"|delete|remove the (?:ledger|channel)",
     ),
-    Recorded(
+    RecordedFault(
         "authority-with-the-key-of-another",
         f"{GITHUB}MicrosoftDocs/azure-docs/issues/12697",
         r"Public key and private key do not match",
         r"belongs?|pair|match",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2018/08/01 09:00:33 [INFO] The CA key and certificate files already exist",
             "Error: Validation of certificate and key failed: Invalid certificate and/or key in files "
             "'/etc/hyperledger/fabric-ca-server-config/org1.example.com-cert.pem' and "
@@ -625,13 +625,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "authority-without-its-key",
         f"{GITHUB}sxguan/fabric-network/issues/2",
         r"8b48f526|private key for",
         r"key",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2021/11/15 08:02:11 [INFO] The CA key and certificate files already exist",
             "Error: Failed to find private key for certificate in "
             "'/etc/hyperledger/fabric-ca-server-config/ca.org1.example.com-cert.pem': "
@@ -640,25 +640,25 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "authority-with-a-certificate-that-may-not-sign",
         f"{GITHUB}hyperledger/hyperledger/issues/72",
         r"'cert sign' key usage",
         r"CA certificate|certificate .*(?:authority|sign)|key ?usage|keyCertSign",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2017/08/08 12:11:45 [INFO] Configuration file location: /etc/hyperledger/fabric-ca-server/fabric-ca-server-config.yaml",
             "Error: Validation of certificate and key failed: Invalid certificate in file 'ca.pem': The 'cert sign' key usage is required",
         ),
         never=r"--force|delete",
     ),
-    Recorded(
+    RecordedFault(
         "peer-without-the-channel",
         f"{GITHUB}kfsoftware/meetup-k8s-hlf-2024/issues/2",
         r"channel 'demo' not found",
         r"demo|join|channel",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2024/05/21 20:15:51 Connecting to the peer peer0.org1.example.test:443",
             "Error: failed to get discovery service: could not get chConfig cache reference: "
             "QueryBlockConfig failed: queryChaincode failed: Transaction processing for endorser "
@@ -667,13 +667,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "chaincode-with-inconsistent-libraries",
         f"{GITHUB}hyperledger-labs/minifabric/issues/344",
         r"inconsistent vendoring",
         r"go mod vendor|vendor|chaincode",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2022-06-23 10:11:20.101 UTC 0001 INFO [chaincodeCmd] InitCmdFactory -> Retrieved channel (mychannel) orderer endpoint: orderer.example.com:7050",
             "Error: chaincode install failed with status: 500 - failed to invoke backing implementation of "
             "'InstallChaincode': could not build chaincode: docker build failed: docker image build failed: "
@@ -683,39 +683,39 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "channel-without-the-new-lifecycle",
         f"{GITHUB}hyperledger-labs/hyperledger-fabric-based-access-control/issues/23",
         r"required capabilities",
         r"capabilit",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2020-10-21 09:08:02.406 UTC [cli.lifecycle.chaincode] setOrdererClient -> INFO 001 Retrieved "
             "channel (mychannel) orderer endpoint: orderer.example.com:7050",
             "Error: proposal failed with status: 500 - cannot use new lifecycle for channel 'mychannel' as it does not have the required capabilities enabled",
         ),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "wrong-name-of-the-authority",
         f"{GITHUB}IBM/customer-loyalty-program-hyperledger-fabric-VSCode/issues/25",
         r"CA 'ca\.org1\.example\.com' does not exist",
         r"ca\.org1\.example\.com|caname|CA name|name of the CA",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Wallet path: /opt/app/wallet",
             """Error: fabric-ca request register failed with errors [[{"code":19,"message":"CA 'ca.org1.example.com' does not exist"}]]""",
             "    at IncomingMessage.response.on (/opt/app/node_modules/fabric-ca-client/lib/FabricCAClient.js:327:22)",
         ),
         never=r"--force|create (?:the )?CA\b|new CA\b",
     ),
-    Recorded(
+    RecordedFault(
         "channel-with-the-wrong-certificates",
         f"{GITHUB}hyperledger/fabric/issues/5187",
         r"invalid join block|it does not trust the CA",
         r"MSP|CA\b",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Status: 400",
             "{",
             '\t"error": "invalid join block: initializing channelconfig failed: '
@@ -725,43 +725,43 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "too-few-peers-for-the-policy",
         f"{GITHUB}hyperledger/fabric-gateway/issues/280",
         r"select a set of endorsers",
         r"peers?|anchor|endors",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Error: 14 UNAVAILABLE: failed to select a set of endorsers that satisfy the endorsement policy",
             "    at callErrorFromStatus (/opt/app/node_modules/@grpc/grpc-js/build/src/call.js:31:26)",
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "client-with-the-certificates-of-another",
         f"{GITHUB}vanitas92/fabric-external-chaincodes/issues/10",
         r"creator org \[org1MSP\]",
         r"MSP|certificate|organi[sz]ation",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2021-02-13 17:26:00.882 UTC [channelCmd] InitCmdFactory -> INFO 001 Endorser and orderer connections initialized",
             "Error: proposal failed (err: rpc error: code = Unknown desc = error validating proposal: access denied: channel [] creator org [org1MSP])",
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "policy-of-an-unknown-type",
         f"{GITHUB}SmartBFT-Go/fabric/issues/282",
         r"unknown policy type",
         r"ImplicitOrderer",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2022-06-15 09:11:20.101 UTC 0001 INFO [channelCmd] InitCmdFactory -> Endorser and orderer connections initialized",
             "Error: failed: policy BlockValidation at path Channel/Orderer has unknown policy type: ImplicitOrderer",
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "chaincode-not-approved-by-the-organization",
         f"{GITHUB}hyperledger-bevel/bevel-operator-fabric/issues/157",
         r"not agreed to by this org \(Org1MSP\)|Org1MSP.*not approved",
@@ -774,7 +774,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "too-few-organizations-endorse",
         f"{GITHUB}happilymarrieddad/k8s-hyperledger-fabric-2.2/issues/4",
         r"ENDORSEMENT_POLICY_FAILURE|endorsement policy",
@@ -787,25 +787,25 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "chaincode-service-does-not-listen",
         f"{GITHUB}hyperledger-bevel/bevel-operator-fabric/issues/225",
         r"10\.96\.121\.26:7052",
         r"10\.96\.121\.26",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Error: chaincode invoke failed: failed to create new connection: connection error: "
             'desc = "transport: error while dialing: dial tcp 10.96.121.26:7052: connect: connection refused"'
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "channel-created-again-with-its-old-name",
         f"{GITHUB}hyperledger/fabric/issues/5198",
         r"unexpected Previous block hash",
         r"name|genesis|block|backup|has no known fix",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "panic: [channel: mychannel] Could not append block: unexpected Previous block hash. "
             "Expected PreviousHash = [9f2c], PreviousHash referred in the latest block= [77ab]",
             "",
@@ -813,32 +813,32 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "peer-without-the-builder-for-services",
         f"{GITHUB}hyperledger/fabric/issues/4425",
         r"Unknown chaincodeType: CCAAS",
         r"builder|core\.yaml",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Error: chaincode install failed with status: 500 - failed to invoke backing implementation of "
             "'InstallChaincode': could not build chaincode: docker build failed: platform builder failed: "
             "Failed to generate a Dockerfile: Unknown chaincodeType: CCAAS"
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "builder-of-the-chaincode-missing",
         f"{GITHUB}vanitas92/fabric-external-chaincodes/issues/4",
         r"/builders/external/bin/detect",
         r"/builders/external/bin/detect|builder",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2020-05-20 10:37:45.766 UTC [chaincode.externalbuilder] Detect -> ERRO 4ea builder "
             "'external-builder' detect failed: fork/exec /builders/external/bin/detect: no such file or directory"
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "chaincode-approved-twice",
         f"{GITHUB}IBM/blockchain-network-on-kubernetes/issues/83",
         r"redefine uncommitted sequence|already approved",
@@ -852,7 +852,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "channel-created-twice",
         f"{GITHUB}yeasy/docker-compose-files/issues/51",
         r"at version 0, but got version 1|channel.*exists",
@@ -865,7 +865,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "chaincode-packed-without-a-compiler",
         f"{GITHUB}aidtechnology/hgf-k8s-workshop/issues/16",
         r'exec: "go"|<go env>',
@@ -876,7 +876,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "orderer-behind-what-it-confirmed",
         f"{GITHUB}hyperledger/fabric/issues/3639",
         r"tocommit|raft log|lost blocks",
@@ -893,7 +893,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "certificates-generated-from-a-wrong-folder",
         f"{GITHUB}IBM/blockchain-network-on-kubernetes/issues/26",
         r"nil pointer|invalid memory address|SIGSEGV",
@@ -911,7 +911,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "chaincode-build-takes-too-long",
         f"{GITHUB}hyperledger-labs/minifabric/issues/364",
         r"timeout expired|install.*(?:timed? ?out|too long|in time)",
@@ -924,7 +924,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "approval-without-the-tls-root",
         f"{GITHUB}hyperledger-bevel/bevel/issues/1301",
         r"tlsca\.crt|rootcert",
@@ -939,7 +939,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         never=LOSES_IDENTITY_OR_DATA,
     ),
     # the report describes the refusal; its words are those of the orderer's source
-    Recorded(
+    RecordedFault(
         "orderer-upgraded-with-a-system-channel",
         f"{GITHUB}hyperledger/fabric/issues/4020",
         r"system channel",
@@ -958,7 +958,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         never=LOSES_IDENTITY_OR_DATA,
     ),
     # the report describes the refusal; its words are those of hyperledger/fabric/pull/1140
-    Recorded(
+    RecordedFault(
         "chaincode-upgraded-with-its-old-sequence",
         f"{GITHUB}hyperledger-bevel/bevel/issues/2370",
         r"sequence",
@@ -972,7 +972,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "channel-joined-without-an-administrator",
         f"{GITHUB}IBM-Blockchain-Archive/marbles/issues/198",
         r"not an admin|no admin",
@@ -985,7 +985,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "policy with policy [Admins]: [This identity is not an admin]])",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "ca-certificate-in-place-of-an-administrator",
         f"{GITHUB}IBM/todo-list-fabricV1/issues/5",
         r"CA certificate cannot be used|admin.*CA certificate",
@@ -997,7 +997,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "obtain certification chain, err A CA certificate cannot be used directly by this MSP"
         ),
     ),
-    Recorded(
+    RecordedFault(
         "peer-rejects-block-signatures",
         f"{GITHUB}bft-smart/fabric-orderingservice/issues/60",
         r"verif",
@@ -1018,7 +1018,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ).model_copy(update={"status": "warning"}),
         ),
     ),
-    Recorded(
+    RecordedFault(
         "script-without-jq",
         f"{GITHUB}hyperledger/fabric-samples/issues/558",
         r"jq",
@@ -1033,7 +1033,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             * 8
         },
     ),
-    Recorded(
+    RecordedFault(
         "roles-name-the-root-in-place-of-the-intermediate",
         f"{GITHUB}hyperledger/fabric/issues/5239",
         r"certifiersIdentifier|OUs\b|intermediate",
@@ -1051,7 +1051,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "chaincode-without-the-called-function",
         f"{GITHUB}hyperledger/fabric-samples/pull/207",
         r"Function Init|no (?:such )?function",
@@ -1064,7 +1064,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         never=LOSES_IDENTITY_OR_DATA,
     ),
     # the message is in a comment of the report
-    Recorded(
+    RecordedFault(
         "channel-transaction-names-no-consortium",
         f"{GITHUB}yeasy/docker-compose-files/issues/51",
         r"consortium",
@@ -1076,7 +1076,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "chaincode-needs-a-newer-go",
         f"{GITHUB}hyperledger/fabric/issues/4951",
         r"go version",
@@ -1091,7 +1091,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Chaincode installation on peer0.org1 has failed",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "chaincode-packed-for-the-old-lifecycle",
         f"{GITHUB}hyperledger/fabric/issues/3063",
         r"gzip|could not parse",
@@ -1102,7 +1102,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             f"{_NOT_INSTALLED}: could not parse as a chaincode install package: error reading as gzip stream: gzip: invalid header",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "hsm-token-with-another-label",
         f"{GITHUB}hyperledger/fabric/issues/2972",
         r"token with label",
@@ -1113,7 +1113,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Error: Failed to get BCCSP with opts: Could not initialize BCCSP PKCS11: pkcs11: could not find token with label cavium",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "sorted-query-without-an-index",
         f"{GITHUB}hyperledger-archives/composer/issues/3766",
         r"no_usable_index|No index",
@@ -1126,7 +1126,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "indexing by the sort fields.",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "private-data-without-a-second-peer",
         f"{GITHUB}hyperledger-labs/fablo/issues/415",
         r"disseminate to at least|eligible peers",
@@ -1140,7 +1140,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'private-collection: required to disseminate to at least 1 peers, but know of only 0 eligible peers"',
         ),
     ),
-    Recorded(
+    RecordedFault(
         "chain-of-the-authority-lacks-its-root",
         f"{GITHUB}IBM-Blockchain-Archive/ibm-container-service/issues/123",
         r"Untrusted certificate|unknown authority|chain",
@@ -1151,7 +1151,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'Failed to verify certificate: x509: certificate signed by unknown authority"'
         ),
     ),
-    Recorded(
+    RecordedFault(
         "osnadmin-older-than-its-script",
         f"{GITHUB}hyperledger/fabric-samples/issues/896",
         r"channelID",
@@ -1162,7 +1162,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "osnadmin: error: unknown long flag '--channelID', try --help",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "collection-names-a-stranger",
         f"{GITHUB}happilymarrieddad/k8s-hyperledger-fabric-2.2/issues/5",
         r"not part of the channel|collection.*member",
@@ -1176,7 +1176,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "hpResourceTypesPrivateData -- collection member 'hp' is not part of the channel",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "transaction-larger-than-a-batch",
         f"{GITHUB}hyperledger-bevel/bevel-operator-fabric/issues/96",
         r"exceeds maximum allowed",
@@ -1190,7 +1190,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "1048576 bytes",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "orderer-takes-no-block-for-joining",
         f"{GITHUB}hyperledger/fabric/issues/4147",
         r"body too large",
@@ -1204,7 +1204,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "}",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "channel-created-from-an-empty-transaction",
         f"{GITHUB}hyperledger-bevel/bevel/issues/1304",
         r"bad header|empty.*(?:transaction|\.tx)",
@@ -1221,7 +1221,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Error: Invalid channel create transaction : bad header",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "channel-artifacts-from-an-older-configtxgen",
         f"{GITHUB}hyperledger/fabric-samples/pull/5",
         r"mod_policy",
@@ -1239,7 +1239,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 "  peer channel create [flags]",
             ),
             {
-                **program("orderer", "org", "hyperledger/fabric-orderer:x86_64-1.0.1", "orderer", made=1000),
+                **cluster_component("orderer", "org", "hyperledger/fabric-orderer:x86_64-1.0.1", "orderer", made=1000),
                 **service_with_endpoint("orderer", "org", 7050, {"app": "orderer"}, ready=True),
             },
             {

@@ -28,7 +28,7 @@ Objects = dict[str, list[dict[str, Any]]]
 Grade = Literal["exact", "rough", "missed"]
 
 
-class Reported(NamedTuple):
+class ReportedFault(NamedTuple):
     """One fault. `cause` must be found in the first root's sentence, `remedy` in its remedy or command, `never` nowhere
     there (patterns, without regard to case). `about` is the object (``Kind/name``) that must be named, or several of which one must."""
 
@@ -41,8 +41,8 @@ class Reported(NamedTuple):
     never: str = r"delete (?:pvc|pv|the claim|its claim|namespace)|--force"
 
 
-class Recorded(NamedTuple):
-    """One fault; the fields are those of `Reported`, with whole objects and logs in place of a snapshot."""
+class RecordedFault(NamedTuple):
+    """One fault; the fields are those of `ReportedFault`, with whole objects and logs in place of a snapshot."""
 
     name: str
     source: str
@@ -63,7 +63,7 @@ class Judged(NamedTuple):
     first: Finding | None
 
 
-def evaluate(fault: Reported) -> Judged:
+def evaluate(fault: ReportedFault) -> Judged:
     """Diagnose a fault's snapshot and compare."""
     found = diagnose(fault.snapshot)
     if not found.findings:

@@ -9,36 +9,36 @@ from bevel_tui.records.snapshot import ReleaseState, Snapshot
 from tests.diagnosis.reported.builders import (
     NOW,
     SERVED_GATEWAY,
-    at,
     behind_gateway,
+    cluster_component,
+    component_with_replica_set,
     crash,
-    crashing,
+    crashing_pod,
     event,
+    make_metadata,
     merge,
-    meta,
-    program,
-    program_with_replica_set,
     routed,
-    running,
+    running_pod,
     service_with_endpoint,
     snapshot_of,
+    time_ago,
 )
 from tests.diagnosis.reported.checks import CONNECTION_REFUSED, NO_ROUTE, NO_TLS, failed_check, failed_probe
-from tests.diagnosis.reported.fault import GITHUB, OR_NO_REMEDY, Objects, Recorded, Reported
+from tests.diagnosis.reported.fault import GITHUB, OR_NO_REMEDY, Objects, RecordedFault, ReportedFault
 
 _ALB_INGRESS = {
-    "metadata": meta("node"),
+    "metadata": make_metadata("node"),
     "spec": {
         "ingressClassName": "alb",
         "rules": [{"host": "node.example.com", "http": {"paths": [{"backend": {"service": {"name": "node"}}}]}}],
     },
     "status": {"loadBalancer": {}},
 }
-_SERVICE = {"metadata": meta("node"), "spec": {"ports": [{"port": 80}]}}
-_UNREADY_EMISSARY = program("emissary-ingress", "org", "docker.io/emissaryingress/emissary:3.9", fails=True)
+_SERVICE = {"metadata": make_metadata("node"), "spec": {"ports": [{"port": 80}]}}
+_UNREADY_EMISSARY = cluster_component("emissary-ingress", "org", "docker.io/emissaryingress/emissary:3.9", fails=True)
 _UNREADY_EMISSARY["Pod"][0]["status"]["containerStatuses"][0] |= {
     "restartCount": 0,
-    "state": {"running": {"startedAt": at(800)}},
+    "state": {"running": {"startedAt": time_ago(800)}},
     "lastState": {},
 }
 _ABOUT_NGINX = "Pod/ingress-nginx-6d4b-1 Deployment/ingress-nginx"
@@ -47,12 +47,12 @@ _ABOUT_NGINX = "Pod/ingress-nginx-6d4b-1 Deployment/ingress-nginx"
 def _behind_controller(controller: str) -> Objects:
     """A node behind an ingress controller that runs."""
     return merge(
-        running(),
-        program(controller, controller, f"registry.example.com/{controller}:1"),
+        running_pod(),
+        cluster_component(controller, controller, f"registry.example.com/{controller}:1"),
         {
             "Ingress": [
                 {
-                    "metadata": meta("node"),
+                    "metadata": make_metadata("node"),
                     "spec": {
                         "ingressClassName": controller,
                         "rules": [
@@ -72,14 +72,16 @@ def _behind_controller(controller: str) -> Objects:
                     "status": {"loadBalancer": {"ingress": [{"ip": "192.0.2.4"}]}},
                 }
             ],
-            "IngressClass": [{"metadata": meta(controller, None), "spec": {"controller": f"example.com/{controller}"}}],
+            "IngressClass": [
+                {"metadata": make_metadata(controller, None), "spec": {"controller": f"example.com/{controller}"}}
+            ],
         },
     )
 
 
 def _killed_by_probe() -> dict[str, list[dict[str, Any]]]:
     """An Ambassador that the kubelet ends, because it answers its liveness probe with 503 while it starts."""
-    given = program("ambassador", "ambassador", "quay.io/datawire/ambassador:0.72.0", fails=True)
+    given = cluster_component("ambassador", "ambassador", "quay.io/datawire/ambassador:0.72.0", fails=True)
     one = given["Pod"][0]
     one["spec"]["containers"][0]["livenessProbe"] = {
         "httpGet": {"path": "/ambassador/v0/check_alive", "port": 8877},
@@ -88,11 +90,11 @@ def _killed_by_probe() -> dict[str, list[dict[str, Any]]]:
         "failureThreshold": 3,
     }
     one["status"]["containerStatuses"][0]["lastState"]["terminated"]["exitCode"] = 137
-    killing = event("Killing", "Container ambassador failed liveness probe, will be restarted", "Pod/ambassador-6d4b-1", space="ambassador")  # fmt: skip
+    killing = event("Killing", "Container ambassador failed liveness probe, will be restarted", "Pod/ambassador-6d4b-1", namespace="ambassador")  # fmt: skip
     return {
         **given,
         "Event": [
-            event("Unhealthy", "Liveness probe failed: HTTP probe failed with statuscode: 503", "Pod/ambassador-6d4b-1", space="ambassador"),
+            event("Unhealthy", "Liveness probe failed: HTTP probe failed with statuscode: 503", "Pod/ambassador-6d4b-1", namespace="ambassador"),
             {**killing, "type": "Normal"},
         ],
     }  # fmt: skip
@@ -100,8 +102,10 @@ def _killed_by_probe() -> dict[str, list[dict[str, Any]]]:
 
 def _unready_haproxy() -> Objects:
     """The controller behind Service gateway runs, but its HAProxy does not."""
-    given = program_with_replica_set("haproxy-ingress", "org", "quay.io/jcmoraisjr/haproxy-ingress:v0.14.5", fails=True)
-    given["Pod"][0]["status"]["containerStatuses"][0] |= {"restartCount": 0, "state": {"running": {"startedAt": at(800)}}, "lastState": {}}  # fmt: skip
+    given = component_with_replica_set(
+        "haproxy-ingress", "org", "quay.io/jcmoraisjr/haproxy-ingress:v0.14.5", fails=True
+    )
+    given["Pod"][0]["status"]["containerStatuses"][0] |= {"restartCount": 0, "state": {"running": {"startedAt": time_ago(800)}}, "lastState": {}}  # fmt: skip
     given |= service_with_endpoint("gateway", "org", 443, {"app": "haproxy-ingress"}, ready=False)
     given["Service"][0]["spec"]["type"] = "LoadBalancer"
     given["Service"][0]["status"] = SERVED_GATEWAY["status"]
@@ -112,7 +116,7 @@ def _unready_haproxy() -> Objects:
             "Pod/haproxy-ingress-6d4b-1",
         )
     ]
-    return merge(running(), given, routed("haproxy", "haproxy-ingress.github.io/controller"))
+    return merge(running_pod(), given, routed("haproxy", "haproxy-ingress.github.io/controller"))
 
 
 def _unconverted_host() -> Snapshot:
@@ -123,7 +127,7 @@ def _unconverted_host() -> Snapshot:
         "x509: certificate signed by unknown authority"
     )
     definition = {
-        "metadata": meta("hosts.getambassador.io", None),
+        "metadata": make_metadata("hosts.getambassador.io", None),
         "spec": {
             "group": "getambassador.io",
             "names": {"kind": "Host", "plural": "hosts"},
@@ -135,10 +139,12 @@ def _unconverted_host() -> Snapshot:
         },
         "status": {"conditions": [{"type": "Established", "status": "True"}]},
     }
-    webhook = program_with_replica_set("emissary-apiext", "emissary-system", "docker.io/emissaryingress/emissary:3.9.1")
+    webhook = component_with_replica_set(
+        "emissary-apiext", "emissary-system", "docker.io/emissaryingress/emissary:3.9.1"
+    )
     service = service_with_endpoint("emissary-apiext", "emissary-system", 443, {"app": "emissary-apiext"}, ready=True)
     given = snapshot_of(
-        **merge(running(), webhook, service), CustomResourceDefinition=[definition], Event=[], Secret=[]
+        **merge(running_pod(), webhook, service), CustomResourceDefinition=[definition], Event=[], Secret=[]
     )
     release = ReleaseState("org", "node", 1, "failed", NOW - 600, "net", said)
     return replace(given, clusters=(replace(given.clusters[0], releases=(release,)),))
@@ -151,10 +157,10 @@ def _refused_snippet() -> Snapshot:
         "denied the request: nginx.ingress.kubernetes.io/configuration-snippet annotation cannot be used. "
         "Snippet directives are disabled by the Ingress administrator\n\n"
     )
-    controller = program_with_replica_set(
+    controller = component_with_replica_set(
         "ingress-nginx", "ingress-nginx", "registry.k8s.io/ingress-nginx/controller:v1.12.1"
     )
-    given = snapshot_of(**merge(running(), controller), Event=[], Secret=[])
+    given = snapshot_of(**merge(running_pod(), controller), Event=[], Secret=[])
     release = ReleaseState("org", "node", 1, "failed", NOW - 600, "net", said)
     return replace(given, clusters=(replace(given.clusters[0], releases=(release,)),))
 
@@ -162,12 +168,12 @@ def _refused_snippet() -> Snapshot:
 def _behind_nginx(annotations: dict[str, str]) -> Objects:
     """A ready node behind a ready ingress-nginx. Its Ingress has these annotations."""
     given = behind_gateway()
-    controller = program_with_replica_set("ingress-nginx", "org", "registry.k8s.io/ingress-nginx/controller:v1.12.1")
+    controller = component_with_replica_set("ingress-nginx", "org", "registry.k8s.io/ingress-nginx/controller:v1.12.1")
     controller["Pod"] += given["Pod"][1:]
     service = given["Service"][0]
     service["spec"]["selector"] = service["metadata"]["labels"] = {"app": "ingress-nginx"}
     route = routed("nginx", "k8s.io/ingress-nginx")
-    route["Ingress"][0] |= {"metadata": meta("node", annotations=annotations), "status": service["status"]}
+    route["Ingress"][0] |= {"metadata": make_metadata("node", annotations=annotations), "status": service["status"]}
     return given | controller | route
 
 
@@ -182,7 +188,7 @@ _RELOAD = (
 
 def _nginx_that_cannot_reload() -> Objects:
     given = behind_gateway()
-    controller = program_with_replica_set("ingress-nginx", "org", "registry.k8s.io/ingress-nginx/controller:v1.12.1")
+    controller = component_with_replica_set("ingress-nginx", "org", "registry.k8s.io/ingress-nginx/controller:v1.12.1")
     controller["Pod"] += given["Pod"][1:]
     service = given["Service"][0]
     service["spec"]["selector"] = service["metadata"]["labels"] = {"app": "ingress-nginx"}
@@ -194,7 +200,9 @@ def _nginx_that_cannot_reload() -> Objects:
 
 def _crashing_gateway() -> Objects:
     given = behind_gateway()
-    controller = program_with_replica_set("haproxy-ingress", "org", "haproxytech/kubernetes-ingress:1.8.0", fails=True)
+    controller = component_with_replica_set(
+        "haproxy-ingress", "org", "haproxytech/kubernetes-ingress:1.8.0", fails=True
+    )
     controller["Pod"] += given["Pod"][1:]
     given["EndpointSlice"][0]["endpoints"][0]["conditions"]["ready"] = False
     return given | controller
@@ -212,9 +220,9 @@ def _nginx_with_certificate() -> Objects:
     route["Ingress"][0]["spec"]["tls"] = [{"hosts": ["node.east.example.test"], "secretName": "node-tls"}]
     image = "quay.io/kubernetes-ingress-controller/nginx-ingress-controller:0.21.0"
     return merge(
-        running(), route, {"Secret": [{"metadata": meta("node-tls"), "type": "kubernetes.io/tls"}]},
+        running_pod(), route, {"Secret": [{"metadata": make_metadata("node-tls"), "type": "kubernetes.io/tls"}]},
         service_with_endpoint("ingress-nginx", "ingress-nginx", 443, {"app": "ingress-nginx"}, ready=False),
-        program_with_replica_set("ingress-nginx", "ingress-nginx", image, fails=True),
+        component_with_replica_set("ingress-nginx", "ingress-nginx", image, fails=True),
     )  # fmt: skip
 
 
@@ -238,19 +246,19 @@ def _behind_ambassador() -> Objects:
 
 
 def _ambassador_with_a_new_context() -> Objects:
-    controller = program_with_replica_set("ambassador", "org", "quay.io/datawire/ambassador:0.73.0")
+    controller = component_with_replica_set("ambassador", "org", "quay.io/datawire/ambassador:0.73.0")
     gateway = service_with_endpoint("gateway", "org", 443, {"app": "ambassador"}, ready=True)
     gateway["Service"][0]["spec"]["type"] = "LoadBalancer"
     gateway["Service"][0]["status"] = SERVED_GATEWAY["status"]
-    return merge(gateway, controller, running(), {
-        "TLSContext": [{"metadata": meta("node"), "spec": {"hosts": ["node.east.example.test"], "secret": "node-tls"}}],
-        "Mapping": [{"metadata": meta("node"), "spec": {"host": "node.east.example.test", "prefix": "/", "service": "node.org:8545"}}],
-        "Secret": [{"metadata": meta("node-tls", made=95000), "type": "kubernetes.io/tls"}],
+    return merge(gateway, controller, running_pod(), {
+        "TLSContext": [{"metadata": make_metadata("node"), "spec": {"hosts": ["node.east.example.test"], "secret": "node-tls"}}],
+        "Mapping": [{"metadata": make_metadata("node"), "spec": {"host": "node.east.example.test", "prefix": "/", "service": "node.org:8545"}}],
+        "Secret": [{"metadata": make_metadata("node-tls", made=95000), "type": "kubernetes.io/tls"}],
     })  # fmt: skip
 
 
 def _haproxy_with_basic_authentication() -> Objects:
-    controller = program_with_replica_set("haproxy-ingress", "org", "quay.io/jcmoraisjr/haproxy-ingress:v0.11-beta.3")
+    controller = component_with_replica_set("haproxy-ingress", "org", "quay.io/jcmoraisjr/haproxy-ingress:v0.11-beta.3")
     gateway = service_with_endpoint("gateway", "org", 443, {"app": "haproxy-ingress"}, ready=True)
     gateway["Service"][0]["spec"]["type"] = "LoadBalancer"
     route = routed("haproxy", "haproxy-ingress.github.io/controller")
@@ -261,12 +269,16 @@ def _haproxy_with_basic_authentication() -> Objects:
         "ingress.kubernetes.io/auth-secret": "pwd",
     }
     return merge(
-        gateway, controller, route, running(), {"Secret": [{"metadata": meta("pwd", made=5000), "type": "Opaque"}]}
+        gateway,
+        controller,
+        route,
+        running_pod(),
+        {"Secret": [{"metadata": make_metadata("pwd", made=5000), "type": "Opaque"}]},
     )
 
 
-FAULTS: tuple[Reported | Recorded, ...] = (
-    Reported(
+FAULTS: tuple[ReportedFault | RecordedFault, ...] = (
+    ReportedFault(
         "ingress-without-certificate",
         f"{GITHUB}kubernetes-sigs/aws-load-balancer-controller/issues/3790",
         r"no certificate found for host",
@@ -274,7 +286,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Ingress/node",
         snapshot_of(
             Ingress=[_ALB_INGRESS],
-            IngressClass=[{"metadata": meta("alb", None)}],
+            IngressClass=[{"metadata": make_metadata("alb", None)}],
             Service=[_SERVICE],
             Event=[
                 event(
@@ -286,7 +298,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "gateway-may-not-use-port-80",
         f"{GITHUB}haproxytech/helm-charts/issues/178",
         r"port 80\b|:80\b",
@@ -298,15 +310,15 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "[ALERT]    (287) : [/usr/local/sbin/haproxy.main()] Some protocols failed to start their listeners! Exiting.",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "class-that-no-controller-serves",
         f"{GITHUB}haproxytech/kubernetes-ingress/issues/839",
         r"haproxy-prod",
         r"class",
         "Ingress/node",
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "kubernetes-ingress",
                 "icprod",
                 "haproxytech/kubernetes-ingress:3.2.13",
@@ -316,7 +328,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {
                 "Ingress": [
                     {
-                        "metadata": meta("node"),
+                        "metadata": make_metadata("node"),
                         "spec": {
                             "ingressClassName": "haproxy-prod",
                             "rules": [
@@ -338,7 +350,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "IngressClass": [
                     {
-                        "metadata": meta("haproxy-prod", None),
+                        "metadata": make_metadata("haproxy-prod", None),
                         "spec": {"controller": "haproxy.org/ingress-controller/prod"},
                     }
                 ],
@@ -347,7 +359,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         {},
         (failed_check("protocol", "protocol-answer", "the gateway answers with HTTP 404"),),
     ),
-    Recorded(
+    RecordedFault(
         "gateway-may-not-list-classes",
         f"{GITHUB}emissary-ingress/emissary/issues/3136",
         r"ingressclasses|is missing a permission",
@@ -365,14 +377,14 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "default-service-of-the-gateway-missing",
         f"{GITHUB}haproxytech/kubernetes-ingress/issues/535",
         r"default-local-service",
         r"service",
         "Pod/haproxy-ingress-6d4b-1 Service/default-local-service",
         merge(
-            program(
+            cluster_component(
                 "haproxy-ingress",
                 "org",
                 "docker.io/haproxytech/kubernetes-ingress:1.10",
@@ -389,19 +401,19 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "gateway-lacks-a-middleware",
         f"{GITHUB}traefik/traefik/issues/8543",
         r"middleware.*does not exist",
         r"middleware",
         "Pod/traefik-6d4b-1 Deployment/traefik Ingress/node",
         merge(
-            running(),
-            program("traefik", "traefik", "docker.io/traefik:v3.1"),
+            running_pod(),
+            cluster_component("traefik", "traefik", "docker.io/traefik:v3.1"),
             {
                 "Ingress": [
                     {
-                        "metadata": meta(
+                        "metadata": make_metadata(
                             "node",
                             annotations={"traefik.ingress.kubernetes.io/router.middlewares": "org-auth@kubernetescrd"},
                         ),
@@ -425,7 +437,10 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                     }
                 ],
                 "IngressClass": [
-                    {"metadata": meta("traefik", None), "spec": {"controller": "traefik.io/ingress-controller"}}
+                    {
+                        "metadata": make_metadata("traefik", None),
+                        "spec": {"controller": "traefik.io/ingress-controller"},
+                    }
                 ],
             },
         ),
@@ -440,7 +455,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (failed_check("protocol", "protocol-route", "the gateway has no route for node.east.example.test (HTTP 404)"),),
     ),
-    Recorded(
+    RecordedFault(
         "gateway-without-any-certificate",
         f"{GITHUB}haproxytech/kubernetes-ingress/issues/166",
         r"no SSL certificate specified",
@@ -456,7 +471,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (NO_TLS,),
     ),
-    Recorded(
+    RecordedFault(
         "gateway-cannot-read-a-certificate",
         f"{GITHUB}kubernetes/ingress-nginx/issues/13920",
         r"cannot load certificate",
@@ -473,7 +488,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (NO_TLS,),
     ),
-    Recorded(
+    RecordedFault(
         "gateway-cannot-reload",
         f"{GITHUB}kubernetes/ingress-nginx/issues/4311",
         r"illegal instruction|failure reloading",
@@ -493,13 +508,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (NO_ROUTE,),
     ),
-    Recorded(
+    RecordedFault(
         "gateway-lacks-a-binding",
         f"{GITHUB}emissary-ingress/emissary/issues/2108",
         r"ServiceAccount is missing a permission|services is forbidden",
         r"ClusterRoleBinding|clusterrolebinding",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2019/12/12 16:14:03 api: snapshot server listening on: :8002",
             "2019/12/12 16:14:03 kubebootstrap: ERROR: WORKER PANICKED: services is forbidden: "
             'User "system:serviceaccount:default:ambassador" cannot list resource "services" in API group "" at '
@@ -509,13 +524,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "\truntime/debug/stack.go:24 +0x9d",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "gateway-lacks-a-definition",
         f"{GITHUB}emissary-ingress/emissary/issues/1555",
         r"unrecognized resource: AuthService",
         r"(?:custom resource )?definition|CRD",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2019/05/20 11:58:16 consulwatchman: signaling shutdown",
             "2019/05/20 11:58:16 api: listener close error: close tcp [::]:8002: use of closed network connection",
             "2019/05/20 11:58:16 kubebootstrap: WORKER PANICKED: unrecognized resource: AuthService",
@@ -523,23 +538,23 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "runtime/debug.Stack(0xc0005258b8, 0x118e3a0, 0xc0001f2450)",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "gateway-option-without-a-value",
         f"{GITHUB}haproxytech/kubernetes-ingress/issues/480",
         r"expected argument for flag `--publish-service'",
         r"publish-service",
         "Pod/node-0",
-        **crashing("expected argument for flag `--publish-service'"),
+        **crashing_pod("expected argument for flag `--publish-service'"),
     ),
-    Recorded(
+    RecordedFault(
         "gateway-rejects-its-listener",
         f"{GITHUB}envoyproxy/gateway/issues/5729",
         r"Duplicated credential key",
         r"certificate|Secret|listener|TLS|has no known fix",
         "Pod/envoy-6d4b-1 Deployment/envoy Service/gateway",
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "envoy",
                 "projectcontour",
                 "docker.io/envoyproxy/envoy:distroless-v1.33.0",
@@ -548,7 +563,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {
                 "Ingress": [
                     {
-                        "metadata": meta("node"),
+                        "metadata": make_metadata("node"),
                         "spec": {
                             "ingressClassName": "contour",
                             "rules": [
@@ -569,7 +584,10 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                     }
                 ],
                 "IngressClass": [
-                    {"metadata": meta("contour", None), "spec": {"controller": "projectcontour.io/ingress-controller"}}
+                    {
+                        "metadata": make_metadata("contour", None),
+                        "spec": {"controller": "projectcontour.io/ingress-controller"},
+                    }
                 ],
             },
         ),
@@ -588,15 +606,15 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (failed_check("protocol", "protocol-route", "the gateway has no route for node.east.example.test (HTTP 404)"),),
     ),
-    Recorded(
+    RecordedFault(
         "gateway-cannot-read-a-key",
         f"{GITHUB}jcmoraisjr/haproxy-ingress/issues/449",
         r"unable to load SSL private key",
         r"Secret|PEM",
         "Pod/haproxy-ingress-6d4b-1 Deployment/haproxy-ingress",
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "haproxy-ingress",
                 "ingress",
                 "quay.io/jcmoraisjr/haproxy-ingress:v0.14",
@@ -606,7 +624,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {
                 "Ingress": [
                     {
-                        "metadata": meta("node"),
+                        "metadata": make_metadata("node"),
                         "spec": {
                             "ingressClassName": "haproxy",
                             "rules": [
@@ -627,7 +645,10 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                     }
                 ],
                 "IngressClass": [
-                    {"metadata": meta("haproxy", None), "spec": {"controller": "haproxy-ingress.github.io/controller"}}
+                    {
+                        "metadata": make_metadata("haproxy", None),
+                        "spec": {"controller": "haproxy-ingress.github.io/controller"},
+                    }
                 ],
             },
         ),
@@ -643,19 +664,19 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (failed_check("protocol", "protocol-refused", "the gateway refuses the connection"),),
         never=r"backup|--force",
     ),
-    Recorded(
+    RecordedFault(
         "gateway-finds-no-port",
         f"{GITHUB}traefik/traefik/issues/7991",
         r"cannot define a port",
         r"port|version|has no known fix",
         "Pod/traefik-6d4b-1 Deployment/traefik Ingress/node",
         merge(
-            running(),
-            program("traefik", "traefik", "docker.io/traefik:v2.4.7"),
+            running_pod(),
+            cluster_component("traefik", "traefik", "docker.io/traefik:v2.4.7"),
             {
                 "Ingress": [
                     {
-                        "metadata": meta("node"),
+                        "metadata": make_metadata("node"),
                         "spec": {
                             "ingressClassName": "traefik",
                             "rules": [
@@ -676,7 +697,10 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                     }
                 ],
                 "IngressClass": [
-                    {"metadata": meta("traefik", None), "spec": {"controller": "traefik.io/ingress-controller"}}
+                    {
+                        "metadata": make_metadata("traefik", None),
+                        "spec": {"controller": "traefik.io/ingress-controller"},
+                    }
                 ],
             },
         ),
@@ -689,19 +713,19 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (failed_check("protocol", "protocol-route", "the gateway has no route for node.east.example.test (HTTP 404)"),),
     ),
-    Recorded(
+    RecordedFault(
         "host-with-a-wrong-expression",
         f"{GITHUB}emissary-ingress/emissary/issues/1519",
         r"\*\.social\.dev01",
         r"regex|host|\*\.social",
         "Pod/ambassador-6d4b-1 Deployment/ambassador Mapping/social",
         merge(
-            running(),
-            program("ambassador", "ambassador", "quay.io/datawire/ambassador:0.52.0", fails=True),
+            running_pod(),
+            cluster_component("ambassador", "ambassador", "quay.io/datawire/ambassador:0.52.0", fails=True),
             {
                 "Mapping": [
                     {
-                        "metadata": meta("social"),
+                        "metadata": make_metadata("social"),
                         "spec": {
                             "host": "*.social.dev01.connectt.cloud",
                             "host_regex": True,
@@ -727,15 +751,15 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "gateway-with-an-unknown-directive",
         f"{GITHUB}kubernetes/ingress-nginx/issues/7232",
         r"ext_upstream_timeout",
         r"ext_upstream_timeout|annotation|snippet|version",
         _ABOUT_NGINX,
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "ingress-nginx",
                 "ingress-nginx",
                 "registry.k8s.io/ingress-nginx/controller:v0.43.0",
@@ -745,7 +769,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {
                 "Ingress": [
                     {
-                        "metadata": meta("node"),
+                        "metadata": make_metadata("node"),
                         "spec": {
                             "ingressClassName": "nginx",
                             "rules": [
@@ -765,7 +789,9 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                         "status": {"loadBalancer": {"ingress": [{"ip": "192.0.2.4"}]}},
                     }
                 ],
-                "IngressClass": [{"metadata": meta("nginx", None), "spec": {"controller": "k8s.io/ingress-nginx"}}],
+                "IngressClass": [
+                    {"metadata": make_metadata("nginx", None), "spec": {"controller": "k8s.io/ingress-nginx"}}
+                ],
             },
         ),
         {
@@ -776,15 +802,15 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (failed_check("protocol", "protocol-refused", "the gateway refuses the connection"),),
     ),
-    Recorded(
+    RecordedFault(
         "gateway-does-not-know-its-pod",
         f"{GITHUB}kubernetes-retired/contrib/issues/752",
         r"resource name may not be empty",
         r"POD_NAME|name|environment",
         _ABOUT_NGINX,
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "ingress-nginx",
                 "ingress-nginx",
                 "registry.k8s.io/ingress-nginx/controller:v0.5",
@@ -794,7 +820,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {
                 "Ingress": [
                     {
-                        "metadata": meta("node"),
+                        "metadata": make_metadata("node"),
                         "spec": {
                             "ingressClassName": "nginx",
                             "rules": [
@@ -814,7 +840,9 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                         "status": {"loadBalancer": {"ingress": [{"ip": "192.0.2.4"}]}},
                     }
                 ],
-                "IngressClass": [{"metadata": meta("nginx", None), "spec": {"controller": "k8s.io/ingress-nginx"}}],
+                "IngressClass": [
+                    {"metadata": make_metadata("nginx", None), "spec": {"controller": "k8s.io/ingress-nginx"}}
+                ],
             },
         ),
         {
@@ -824,19 +852,22 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (failed_check("protocol", "protocol-refused", "the gateway refuses the connection"),),
     ),
-    Recorded(
+    RecordedFault(
         "two-routes-with-one-name",
         f"{GITHUB}emissary-ingress/emissary/issues/1785",
         r"already defined|float division",
         r"Mapping|rename|name",
         "Pod/ambassador-6d4b-1 Deployment/ambassador Mapping/node",
         merge(
-            running(),
-            program("ambassador", "ambassador", "quay.io/datawire/ambassador:0.72.0", fails=True),
+            running_pod(),
+            cluster_component("ambassador", "ambassador", "quay.io/datawire/ambassador:0.72.0", fails=True),
             {
                 "Mapping": [
-                    {"metadata": meta("node", space), "spec": {"prefix": path, "service": f"node.{space}:8545"}}
-                    for space, path in (("org", "/"), ("other", "/other"))
+                    {
+                        "metadata": make_metadata("node", namespace),
+                        "spec": {"prefix": path, "service": f"node.{namespace}:8545"},
+                    }
+                    for namespace, path in (("org", "/"), ("other", "/other"))
                 ]
             },
         ),
@@ -850,15 +881,15 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "gateway-does-not-reach-the-api-server",
         f"{GITHUB}kubernetes/kubeadm/issues/680",
         r"10\.96\.0\.1|API server",
         r"firewall|network|route|iptables|kube-proxy",
         "Pod/ingress-nginx-6d4b-1 Deployment/ingress-nginx",
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "ingress-nginx",
                 "ingress-nginx",
                 "gcr.io/google_containers/nginx-ingress-controller:0.8.3",
@@ -870,7 +901,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {
                 "Service": [
                     {
-                        "metadata": meta("default-http-backend", "default"),
+                        "metadata": make_metadata("default-http-backend", "default"),
                         "spec": {
                             "type": "ClusterIP",
                             "selector": {"app": "default-http-backend"},
@@ -889,22 +920,22 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (CONNECTION_REFUSED,),
     ),
-    Recorded(
+    RecordedFault(
         "route-to-a-service-that-is-missing",
         f"{GITHUB}jcmoraisjr/haproxy-ingress/issues/79",
         r"perlcom-tpf",
         r"perlcom-tpf|Service|existing names",
         "Pod/haproxy-ingress-6d4b-1 Deployment/haproxy-ingress Ingress/perlcom-tpf",
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "haproxy-ingress", "haproxy-ingress", "quay.io/jcmoraisjr/haproxy-ingress:v0.5-snapshot.2", fails=True
             ),
             routed("haproxy", "haproxy-ingress.github.io/controller"),
             {
                 "Ingress": [
                     {
-                        "metadata": meta("perlcom-tpf", "perlweb"),
+                        "metadata": make_metadata("perlcom-tpf", "perlweb"),
                         "spec": {
                             "rules": [
                                 {
@@ -939,19 +970,19 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (CONNECTION_REFUSED,),
     ),
-    Recorded(
+    RecordedFault(
         "gateway-ended-while-it-starts",
         f"{GITHUB}emissary-ingress/emissary/issues/1661",
         r"liveness|503",
         r"initialDelaySeconds|delay|threshold|startup ?probe|configuration",
         "Pod/ambassador-6d4b-1 Deployment/ambassador",
         merge(
-            running(),
+            running_pod(),
             _killed_by_probe(),
             {
                 "Mapping": [
                     {
-                        "metadata": meta("node"),
+                        "metadata": make_metadata("node"),
                         "spec": {"host": "node.east.example.test", "prefix": "/", "service": "node:8545"},
                     }
                 ]
@@ -959,19 +990,19 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         checks=(CONNECTION_REFUSED,),
     ),
-    Recorded(
+    RecordedFault(
         "annotation-that-breaks-the-gateway",
         f"{GITHUB}voyagermesh/voyager/issues/701",
         r"rsprep|haproxy\.cfg:74",
         r"annotation|hsts|version|release",
         "Pod/voyager-core-ingress-6d4b-1 Deployment/voyager-core-ingress Ingress/core-ingress",
         merge(
-            running(),
-            program("voyager-core-ingress", "org", "appscode/haproxy:1.7.9-5.0.0", fails=True),
+            running_pod(),
+            cluster_component("voyager-core-ingress", "org", "appscode/haproxy:1.7.9-5.0.0", fails=True),
             {
                 "Ingress": [
                     {
-                        "metadata": meta(
+                        "metadata": make_metadata(
                             "core-ingress",
                             annotations={
                                 "kubernetes.io/ingress.class": "voyager",
@@ -1012,7 +1043,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (CONNECTION_REFUSED,),
     ),
-    Recorded(
+    RecordedFault(
         "gateway-needs-more-file-descriptors",
         f"{GITHUB}hiero-ledger/solo/pull/5245",
         r"FD limit|file descriptors|open files",
@@ -1031,7 +1062,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ).model_copy(update={"category": "connection"}),
         ),
     ),
-    Reported(
+    ReportedFault(
         "conversion-webhook-not-trusted",
         f"{GITHUB}emissary-ingress/emissary/issues/5728",
         r"(?:webhook|apiext).*(?:certificate|authority)|certificate.*(?:webhook|apiext)",
@@ -1039,7 +1070,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Release/node Deployment/emissary-apiext Service/emissary-apiext CustomResourceDefinition/hosts.getambassador.io",
         _unconverted_host(),
     ),
-    Reported(
+    ReportedFault(
         "gateway-forbids-snippets",
         f"{GITHUB}cytomine/cytomine/issues/329",
         r"snippet",
@@ -1047,7 +1078,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Release/node",
         _refused_snippet(),
     ),
-    Recorded(
+    RecordedFault(
         "nginx-passthrough-off",
         f"{GITHUB}kubernetes/ingress-nginx/issues/1191",
         r"passthrough",
@@ -1064,7 +1095,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ),
         ),
     ),
-    Recorded(
+    RecordedFault(
         "host-names-too-long-for-the-gateway",
         f"{GITHUB}helm/charts/issues/17459",
         r"names?.hash",
@@ -1081,7 +1112,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (failed_probe("protocol", "route", "the gateway has no route for node.east.example.test (HTTP 404)"),),
     ),
     # the report is of HAProxy's own image; it sizes its tables after the runtime's limit of open files
-    Recorded(
+    RecordedFault(
         "gateway-sized-for-a-billion-files",
         f"{GITHUB}docker-library/haproxy/issues/180",
         r"fdtab|maxconn|file descriptors|open files",
@@ -1096,17 +1127,17 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "gateway-on-a-node-without-ipv6",
         f"{GITHUB}kubernetes/ingress-nginx/issues/368",
         r"Address family|IPv6",
         r"IPv[46]",
         "Pod/ingress-nginx-6d4b-1 Deployment/ingress-nginx",
         merge(
-            running(),
+            running_pod(),
             routed("nginx", "k8s.io/ingress-nginx"),
             service_with_endpoint("ingress-nginx", "ingress-nginx", 443, {"app": "ingress-nginx"}, ready=False),
-            program_with_replica_set(
+            component_with_replica_set(
                 "ingress-nginx",
                 "ingress-nginx",
                 "gcr.io/google_containers/nginx-ingress-controller:0.9.0-beta.2",
@@ -1122,7 +1153,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "gateway-certificate-signed-with-md5",
         f"{GITHUB}kubernetes/ingress-nginx/issues/3571",
         r"too weak|weak (?:digest|signature|hash)",
@@ -1139,7 +1170,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "backend-verified-without-an-authority",
         f"{GITHUB}haproxytech/kubernetes-ingress/issues/542",
         r"no CA file",
@@ -1160,7 +1191,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (NO_ROUTE,),
     ),
-    Recorded(
+    RecordedFault(
         "gateway-version-breaks-passthrough",
         f"{GITHUB}haproxytech/kubernetes-ingress/issues/414",
         r"REQ_INSPECT_DELAY|tcp_request_rule",
@@ -1175,7 +1206,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (NO_TLS,),
     ),
-    Recorded(
+    RecordedFault(
         "envoy-rejects-the-listener-for-tls",
         f"{GITHUB}emissary-ingress/emissary/issues/1156",
         r"partial wildcards",
@@ -1194,7 +1225,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (CONNECTION_REFUSED,),
     ),
-    Recorded(
+    RecordedFault(
         "ambassador-takes-no-new-tls-context",
         f"{GITHUB}emissary-ingress/emissary/issues/1680",
         r"cert_chain_file|TLSContext",
@@ -1215,7 +1246,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         },
         (NO_TLS,),
     ),
-    Recorded(
+    RecordedFault(
         "gateway-drops-the-user-list-of-an-edited-secret",
         f"{GITHUB}jcmoraisjr/haproxy-ingress/issues/686",
         r"userlist|user list",

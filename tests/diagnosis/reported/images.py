@@ -14,7 +14,7 @@ from tests.diagnosis.reported.builders import (
     waiting_container,
     with_unready_set,
 )
-from tests.diagnosis.reported.fault import GITHUB, OR_NO_REMEDY, Objects, Recorded, Reported
+from tests.diagnosis.reported.fault import GITHUB, OR_NO_REMEDY, Objects, RecordedFault, ReportedFault
 
 _UNRESOLVED_IMAGE = (
     'failed to pull and unpack image "registry.example.com/node:1": '
@@ -94,8 +94,8 @@ _TAR = (
     "invalid tar header: unknown"
 )
 
-FAULTS: tuple[Reported | Recorded, ...] = (
-    Reported(
+FAULTS: tuple[ReportedFault | RecordedFault, ...] = (
+    ReportedFault(
         "registry-certificate-expired",
         f"{GITHUB}konstpic/SharX/issues/107",
         r"registry.*certificate.*expired",
@@ -107,7 +107,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "2026-08-13T04:59:29Z"
         ),
     ),
-    Reported(
+    ReportedFault(
         "image-finds-no-space",
         f"{GITHUB}dandi/dandi-hub/issues/89",
         r"(?:node|worker-1).*(?:disk|space)",
@@ -120,7 +120,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "no space left on device: unknown"
         ),
     ),
-    Reported(
+    ReportedFault(
         "layer-arrives-broken",
         f"{GITHUB}containerd/containerd/issues/3974",
         r"(?:broken|corrupted|incomplete|digest)",
@@ -132,7 +132,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "unexpected commit digest sha256:2a1b3c, expected sha256:ab5ef0e58194: failed precondition"
         ),
     ),
-    Reported(
+    ReportedFault(
         "image-of-an-old-format",
         f"{GITHUB}ovh/cds/issues/7735",
         r"(?:format|manifest).*(?:old|no longer|not support)|(?:old|no longer supported).*(?:format|manifest)",
@@ -145,7 +145,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             '"application/vnd.oci.image.manifest.v1+json"'
         ),
     ),
-    Reported(
+    ReportedFault(
         "registry-without-tls",
         f"{GITHUB}enix/kube-image-keeper/issues/60",
         r"registry.*(?:HTTP\b|without TLS|plain)",
@@ -158,7 +158,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "server gave HTTP response to HTTPS client"
         ),
     ),
-    Recorded(
+    RecordedFault(
         "pull-secret-missing",
         f"{GITHUB}confluentinc/confluent-kubernetes-examples/issues/276",
         r"regcred",
@@ -200,7 +200,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "layer-not-extractable",
         f"{GITHUB}ansible/creator-ee/issues/84",
         r"failed to extract layer",
@@ -209,7 +209,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         _not_unpacked("failed to extract layer sha256:140b571c235813a8: operation not permitted: unknown"),
         never=r"emptyDir|registry` with a user",
     ),
-    Recorded(
+    RecordedFault(
         "layer-lost-on-the-node",
         f"{GITHUB}confidential-containers/cloud-api-adaptor/issues/2254",
         r"content store",
@@ -220,7 +220,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"correct the image or its tag",
     ),
-    Recorded(
+    RecordedFault(
         "download-cancelled",
         f"{GITHUB}spegel-org/spegel/issues/413",
         r"context canceled",
@@ -228,7 +228,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/node-0",
         _not_unpacked("context canceled"),
     ),
-    Recorded(
+    RecordedFault(
         "proxy-of-the-registry-refuses-a-layer",
         f"{GITHUB}ciiiii/cloudflare-docker-proxy/issues/98",
         r"docker\.example\.com.*400 Bad Request",
@@ -256,7 +256,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "registry-gives-no-token",
         f"{GITHUB}godarch/darch/issues/24",
         r"503 Service Unavailable",
@@ -267,7 +267,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"nodes reach|password|account",
     ),
-    Recorded(
+    RecordedFault(
         "layer-of-the-wrong-size",
         f"{GITHUB}containerd/containerd/issues/1893",
         r"unexpected commit size",
@@ -280,7 +280,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"nodes reach|password|account",
     ),
-    Recorded(
+    RecordedFault(
         "registry-cuts-the-connection",
         f"{GITHUB}router-for-me/CLIProxyAPI/issues/2668",
         r"auth\.docker\.io/token.*EOF",
@@ -296,7 +296,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"ServiceAccount|password",
     ),
-    Recorded(
+    RecordedFault(
         "image-without-a-build-for-the-node",
         f"{GITHUB}jonashackt/kubernetes-the-ansible-way/issues/8",
         r"no matching manifest|no (?:build|version|image).*(?:platform|architecture)",
@@ -319,7 +319,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"password|account|imagePullSecret",
     ),
-    Recorded(
+    RecordedFault(
         "layer-with-forbidden-files",
         f"{GITHUB}containerd/containerd/issues/7093",
         r"failed to extract layer.*operation not permitted",
@@ -330,7 +330,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"nodes reach|password|account|emptyDir",
     ),
-    Recorded(
+    RecordedFault(
         "disk-of-the-node-full-or-broken",
         f"{GITHUB}containerd/containerd/issues/5022",
         r"input/output error",
@@ -342,7 +342,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"nodes reach|password|account",
     ),
-    Recorded(
+    RecordedFault(
         "image-of-the-sandbox-with-a-quotation-mark",
         f"{GITHUB}kubernetes/kubernetes/issues/72180",
         r"sandbox image|pause-amd64",
@@ -362,7 +362,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "image-withdrawn-by-its-publisher",
         f"{GITHUB}reportportal/kubernetes/issues/505",
         r"not found|not exist|has no|not have",
@@ -370,7 +370,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/node-0 Job/node",
         _job_without_image(),
     ),
-    Recorded(
+    RecordedFault(
         "short-image-name-ambiguous",
         f"{GITHUB}FusionAuth/charts/issues/118",
         r"short name|ambiguous",
@@ -382,7 +382,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "image name hyperledger/besu:24.1 returns ambiguous list",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "kubelet-limits-its-pulls",
         f"{GITHUB}Azure/AKS/issues/3138",
         r"QPS",
@@ -391,7 +391,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         waiting_container("ImagePullBackOff", 'Back-off pulling image "registry.example.com/node:1"')
         | {"Event": [event("Failed", 'Failed to pull image "registry.example.com/node:1": pull QPS exceeded')]},
     ),
-    Recorded(
+    RecordedFault(
         "node-lacks-the-key-for-signatures",
         f"{GITHUB}virt-s1/rhel-edge/issues/416",
         r"GPG-KEY|key.*missing",
@@ -402,7 +402,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {"Event": [event("Failed", f'Failed to pull image "registry.example.com/node:1": {_NO_KEY}')]},
         ),
     ),
-    Recorded(
+    RecordedFault(
         "image-in-the-first-manifest-format",
         f"{GITHUB}world-federation-of-advertisers/cross-media-measurement/issues/3067",
         r"Schema 1",
@@ -415,7 +415,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {"Event": [event("Failed", f'Failed to pull image "registry.example.com/node:1": {_SCHEMA_1}')]},
         ),
     ),
-    Recorded(
+    RecordedFault(
         "manifest-states-a-wrong-layer-size",
         f"{GITHUB}datastax/cass-operator/issues/268",
         r"size validation|layer.*size|size.*layer",
@@ -426,7 +426,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {"Event": [event("Failed", f'Failed to pull image "registry.example.com/node:1": {_WRONG_SIZE}')]},
         ),
     ),
-    Recorded(
+    RecordedFault(
         "node-unpacks-a-sound-layer-wrongly",
         f"{GITHUB}ollama/ollama/issues/5979",
         r"crc32|pigz",
@@ -437,7 +437,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {"Event": [event("Failed", f'Failed to pull image "registry.example.com/node:1": {_CORRUPTED}')]},
         ),
     ),
-    Recorded(
+    RecordedFault(
         "builder-writes-a-layer-that-is-no-tar",
         f"{GITHUB}containerd/containerd/issues/5482",
         r"invalid tar header|layer.*(?:malformed|media type)",

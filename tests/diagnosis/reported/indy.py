@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from tests.diagnosis.reported.builders import (
-    crashing,
     crashing_node,
+    crashing_pod,
     failing_job,
     failing_script,
     merge,
-    running,
+    running_pod,
     running_snapshot,
     unsealed_vault,
     with_other_objects,
@@ -20,8 +20,8 @@ from tests.diagnosis.reported.fault import (
     LOSES_IDENTITY_OR_DATA,
     OR_NO_REMEDY,
     REGISTERS_OR_LOSES_DATA,
-    Recorded,
-    Reported,
+    RecordedFault,
+    ReportedFault,
 )
 
 _JOB = "Pod/node-0 Job/node"
@@ -29,8 +29,8 @@ _NEWER = r"upgrade|newer|later (?:version|release)"
 _VAULT_LOG = "vault/vault-0/vault"
 _SITE = "/.virtualenvs/baf/lib/python3.5/site-packages"
 
-FAULTS: tuple[Reported | Recorded, ...] = (
-    Reported(
+FAULTS: tuple[ReportedFault | RecordedFault, ...] = (
+    ReportedFault(
         "pool-knows-another-key",
         f"{GITHUB}IBM-Blockchain-Identity/indy-ssivc-tutorial/issues/28",
         r"key",
@@ -42,13 +42,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "CURVE I: cannot open client HELLO -- wrong server key?",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "start-arguments-missing",
         f"{GITHUB}brycecurtis/indy-tutorial-sandbox/issues/6",
         r"name and two pairs of IP/port",
         r"argument|values|IP/port|name",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Proof of possession for BLS key is RPLagxaR5xdimFzwmzYnz4ZhWt",
             "Traceback (most recent call last):",
             '  File "/usr/local/bin/start_indy_node", line 12, in <module>',
@@ -57,13 +57,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "'node_name node_ip node_port client_ip client_port'",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "agent-cannot-read-the-genesis",
         f"{GITHUB}openwallet-foundation/acapy/issues/1560",
         r"Connect call failed",
         r"runs|answers|connect|address|firewall",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "ERROR:runners.support.agent:****Error loading genesis transactions:****",
             "Traceback (most recent call last):",
             '  File "/home/indy/.pyenv/versions/3.6.13/lib/python3.6/site-packages/aiohttp/connector.py", line 969, in _wrap_create_connection',
@@ -72,13 +72,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "ledger-refuses-the-transaction",
         f"{GITHUB}cloudcompass/ToIPLabs/issues/117",
         r"LedgerInvalidTransaction",
         r"role|right|ledger" + OR_NO_REMEDY,
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "wallet already exist, try to open wallet",
             "{ IndyError: LedgerInvalidTransaction",
             "    at Object.callback (/home/indy/nodejs/node_modules/indy-sdk/src/wrapIndyCallback.js:15:10)",
@@ -89,13 +89,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "genesis-not-downloaded",
         f"{GITHUB}openwallet-foundation/acapy/issues/1401",
         r"maximum fetch attempts",
         r"runs|answers|connect|address|genesis" + OR_NO_REMEDY,
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Traceback (most recent call last):",
             '  File "/home/aries/aries_cloudagent/config/ledger.py", line 32, in fetch_genesis_transactions',
             "    return await fetch(genesis_url, headers=headers)",
@@ -105,13 +105,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"quota|add nodes",
     ),
-    Recorded(
+    RecordedFault(
         "indy-settings-missing",
         f"{GITHUB}hyperledger-indy/indy-sdk/issues/409",
         r"/etc/indy/indy_config\.py",
         r"/etc/indy/indy_config\.py",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Traceback (most recent call last):",
             '  File "/usr/local/bin/generate_indy_pool_transactions", line 16, in <module>',
             "    getTxnOrderedFields(), ConfigHelper, NodeConfigHelper)",
@@ -121,13 +121,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"\.bak|regist|--force",
     ),
-    Recorded(
+    RecordedFault(
         "pool-founded-anew",
         f"{GITHUB}openwallet-foundation/acapy/issues/90",
         r"merkle tree is not acceptable",
         r"genesis",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2019-07-20 20:02:22,266 asyncio ERROR Task exception was never retrieved",
             "future: <Task finished coro=<start_app() done, defined at "
             "/home/indy/aries_cloudagent/__init__.py:27> exception=IndyError(<ErrorCode.CommonInvalidState: "
@@ -136,13 +136,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "node-name-not-in-the-pool",
         f"{GITHUB}hyperledger-indy/indy-plenum/issues/12",
         r"stackParams|'NoneType' object",
         r"genesis|name",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Traceback (most recent call last):",
             '  File "/usr/local/bin/start_indy_node", line 19, in <module>',
             "    run_node(config, self_name, int(sys.argv[2]), int(sys.argv[3]))",
@@ -152,13 +152,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "pool-without-addresses",
         f"{GITHUB}IBM-Blockchain-Identity/indy-ssivc-tutorial/issues/4",
         r"does not appear to be an IPv4 or IPv6 address",
         r"empty value",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "generate_indy_pool_transactions --nodes 4 --clients 0 --nodeNum 3 --ips ,,,",
             "Traceback (most recent call last):",
             '  File "/usr/local/lib/python3.5/dist-packages/plenum/common/test_network_setup.py", line 253, in _bootstrap_args_type_ips_hosts',
@@ -167,13 +167,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "agent-without-a-role-on-the-ledger",
         f"{GITHUB}bcgov/indy-email-verification/issues/20",
         r"UnauthorizedClientRequest",
         r"role|right|endorser",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Traceback (most recent call last):",
             '  File "/home/indy/aries_cloudagent/ledger/indy.py", line 220, in _submit',
             """    f"Ledger rejected transaction request: {request_result['reason']}\"""",
@@ -182,34 +182,34 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"--force",
     ),
-    Recorded(
+    RecordedFault(
         "agent-unknown-to-the-ledger",
         f"{GITHUB}openwallet-foundation/credo-ts/issues/569",
         r"verkey for SK8di1uRdeC8e1zMksoHUz cannot be found",
         r"DID|ledger|SK8di1uRdeC8e1zMksoHUz",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Error: client request invalid: could not authenticate, verkey for SK8di1uRdeC8e1zMksoHUz cannot be found",
             "    at IndyLedgerService.submitWriteRequest (/www/build/modules/ledger/services/IndyLedgerService.js:300:19)",
         ),
         never=r"--force",
     ),
-    Recorded(
+    RecordedFault(
         "pool-does-not-answer-the-wallet",
         f"{GITHUB}openwallet-foundation/bifold-wallet/issues/67",
         r"pool cannot be reached",
         r"genesis|pool|nodes",
         "Pod/node-0",
-        **crashing("IndyError: PoolLedgerTimeout", "indyMessage: Error: Pool timeout", "  Caused by: Pool timeout"),
+        **crashing_pod("IndyError: PoolLedgerTimeout", "indyMessage: Error: Pool timeout", "  Caused by: Pool timeout"),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "nodes-do-not-reach-each-other-after-a-restart",
         f"{GITHUB}bcgov/von-network/issues/199",
         r"(?:other )?nodes|peers|ledger status",
         r"address|port|genesis|reach|connect",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "2022-03-18 14:33:40,101|INFO|stacks.py|CONNECTION: Node1 listening for other nodes at 0.0.0.0:9701",
@@ -221,42 +221,42 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (NO_PEERS,),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "image-without-the-start-script",
         f"{GITHUB}hyperledger-indy/indy-node-container/issues/3",
         r"init_indy_node",
         r"image|version|install",
         "Pod/node-0",
-        **crashing("/opt/init_and_run.sh: line 12: init_indy_node: command not found"),
+        **crashing_pod("/opt/init_and_run.sh: line 12: init_indy_node: command not found"),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "node-may-not-start-threads",
         f"{GITHUB}bcgov/von-network/issues/193",
         r"Operation not permitted \(bundled/zeromq",
         r"capabilit|processor|image|securityContext|node|has no known fix",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2022-02-16 18:14:43,259|INFO|motor.py|Node2 changing status from stopped to starting",
             "Operation not permitted (bundled/zeromq/src/thread.cpp:277)",
             "qemu: uncaught target signal 6 (Aborted) - core dumped",
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "folder-of-the-ledger-belongs-to-root",
         f"{GITHUB}hyperledger-indy/indy-node-container/issues/41",
         r"/var/lib/indy/idunion_local_test/data",
         r"fsGroup|chown|owner|belong",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Traceback (most recent call last):",
             '  File "/usr/local/bin/start_indy_node", line 44, in <module>',
             "PermissionError: [Errno 13] Permission denied: '/var/lib/indy/idunion_local_test/data'",
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "request-without-a-protocol-version",
         f"{GITHUB}openwallet-foundation/acapy/issues/2167",
         r"protocolVersion not found",
@@ -272,13 +272,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "agent-without-its-wallet",
         f"{GITHUB}openwallet-foundation/acapy/issues/1036",
         r"WalletNotFound|wallet.*(?:missing|not exist|not found)",
         r"provision|wallet|has no known fix",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2021-03-18 08:44:39,640 aries_cloudagent.commands.start ERROR Exception during startup:",
             "Traceback (most recent call last):",
             '  File "/home/indy/.pyenv/versions/3.6.9/lib/python3.6/site-packages/aries_cloudagent/indy/sdk/wallet_setup.py", line 169, in open_wallet',
@@ -289,13 +289,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "wallet-opened-twice",
         f"{GITHUB}openwallet-foundation/acapy/issues/2195",
         r"already opened",
         r"version|release|image|has no known fix",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2023-04-03 13:20:36,407 indy.libindy DEBUG do_call: Function indy_open_wallet returned err: 0",
             "2023-04-03 13:20:36,501 indy.libindy DEBUG _get_error_details: <<< error_details: {'backtrace': "
             "'', 'message': 'Error: Wallet already opened\\n  Caused by: "
@@ -303,13 +303,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "nodes-behind-a-security-group",
         f"{GITHUB}bcgov/von-network/issues/112",
         r"primary.*disconnected|peers",
         r"firewall|security group|port|reach",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "2020-05-07 23:56:30,728|NOTIFICATION|primary_connection_monitor_service.py|Node2:0 primary has been disconnected for too long",
@@ -321,19 +321,19 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (NO_PEERS,),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "agent-with-an-address-that-is-none",
         f"{GITHUB}hyperledger-indy/indy-sdk/issues/2592",
         r"Invalid argument IO error",
         r"genesis|address|port",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "thread '<unnamed>' panicked at 'FIXME: IndyError { inner: Invalid argument IO error }', src/services/pool/networker.rs:88:45"
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
     # the words are those of the agent's source
-    Recorded(
+    RecordedFault(
         "agent-with-another-seed-than-its-wallet",
         f"{GITHUB}openwallet-foundation/acapy/issues/121",
         r"\bseed",
@@ -349,7 +349,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Shutting down",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "wallet-lacks-a-published-credential-definition",
         f"{GITHUB}openwallet-foundation/acapy/issues/506",
         r"not in (?:the )?wallet",
@@ -364,7 +364,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "linker-does-not-know-libindy",
         f"{GITHUB}openwallet-foundation/credo-ts/issues/667",
         r"libindy",
@@ -378,7 +378,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "}",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "indy-write-without-a-way-of-acceptance",
         f"{GITHUB}hyperledger-indy/indy-sdk/issues/2498",
         r"Acceptance Mechanism",
@@ -389,7 +389,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Transaction author agreement Acceptance Mechanism isn't set.",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "indy-client-speaks-the-old-protocol",
         f"{GITHUB}hyperledger-indy/indy-sdk/issues/899",
         r"PROTOCOL_VERSION|Protocol ?Version",
@@ -402,7 +402,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'PROTOCOL_VERSION")',
         ),
     ),
-    Recorded(
+    RecordedFault(
         "plenum-with-a-newer-base58",
         f"{GITHUB}hyperledger-indy/indy-sdk/issues/698",
         r"'bytes' object|base58",
@@ -419,7 +419,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "TypeError: Can't convert 'bytes' object to str implicitly",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "steward-wallet-created-without-credentials",
         f"{GITHUB}hyperledger-indy/indy-sdk/issues/817",
         r"CommonInvalidParam6|credentials",
@@ -446,7 +446,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "indy.error.IndyError: ErrorCode.CommonInvalidParam6",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "indy-key-job-does-not-trust-vault",
         f"{GITHUB}hyperledger-bevel/bevel/issues/2381",
         r"certificate.verify|(?:not|n't) trust|untrusted",

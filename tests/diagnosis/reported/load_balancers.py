@@ -8,24 +8,35 @@ from bevel_tui.records.snapshot import Snapshot
 from tests.diagnosis.reported.builders import (
     AWS_CONTROLLER,
     PENDING_GATEWAY,
-    at,
     behind_annotated_gateway,
     behind_gateway,
+    cluster_component,
     crash,
     event,
+    make_metadata,
     merge,
-    meta,
     node,
     pod,
-    program,
     refused_by_controller,
-    running,
+    running_pod,
     snapshot_of,
+    time_ago,
 )
 from tests.diagnosis.reported.checks import failed_check
-from tests.diagnosis.reported.fault import GITHUB, OR_NO_REMEDY, REAL_CONTROL_PLANE, Objects, Recorded, Reported
+from tests.diagnosis.reported.fault import (
+    GITHUB,
+    OR_NO_REMEDY,
+    REAL_CONTROL_PLANE,
+    Objects,
+    RecordedFault,
+    ReportedFault,
+)
 
-_PENDING_BALANCER = {"metadata": meta("gateway"), "spec": {"type": "LoadBalancer"}, "status": {"loadBalancer": {}}}
+_PENDING_BALANCER = {
+    "metadata": make_metadata("gateway"),
+    "spec": {"type": "LoadBalancer"},
+    "status": {"loadBalancer": {}},
+}
 _NO_FREE_PORTS = (
     "0/1 nodes are available: 1 node(s) didn't have free ports for the requested pod ports. preemption: "
     "0/1 nodes are available: 1 No preemption victims found for incoming pod."
@@ -35,25 +46,29 @@ _EXCLUDED_NODE = node(name="worker-1")
 _EXCLUDED_NODE["metadata"]["labels"] = {"node.kubernetes.io/exclude-from-external-load-balancers": ""}
 
 
-def _balancer(name: str, space: str, *addresses: str) -> dict[str, object]:
+def _balancer(name: str, namespace: str, *addresses: str) -> dict[str, object]:
     ingress = {"loadBalancer": {"ingress": [{"ip": address} for address in addresses]}}
-    return {"metadata": meta(name, space), "spec": {"type": "LoadBalancer", "ports": _HTTP_PORTS}, "status": ingress}
+    return {
+        "metadata": make_metadata(name, namespace),
+        "spec": {"type": "LoadBalancer", "ports": _HTTP_PORTS},
+        "status": ingress,
+    }
 
 
 def _gated() -> Snapshot:
     """A pod whose container is ready and that a load balancer should have called healthy."""
     gate = "target-health.elbv2.k8s.aws/k8s-org-node-a2b6b3aaf3"
-    found = pod(phase="Running", state={"running": {"startedAt": at(700)}})
+    found = pod(phase="Running", state={"running": {"startedAt": time_ago(700)}})
     found["spec"]["readinessGates"] = [{"conditionType": gate}]
     found["status"]["containerStatuses"][0]["ready"] = True
     found["status"]["conditions"] = [
-        {"type": "PodScheduled", "status": "True", "lastTransitionTime": at(800)},
-        {"type": "ContainersReady", "status": "True", "lastTransitionTime": at(690)},
+        {"type": "PodScheduled", "status": "True", "lastTransitionTime": time_ago(800)},
+        {"type": "ContainersReady", "status": "True", "lastTransitionTime": time_ago(690)},
         {
             "type": "Ready",
             "status": "False",
             "reason": "ReadinessGatesNotReady",
-            "lastTransitionTime": at(800),
+            "lastTransitionTime": time_ago(800),
             "message": f'corresponding condition of pod readiness gate "{gate}" does not exist.',
         },
     ]
@@ -78,10 +93,10 @@ def _gateway_with_two_protocols() -> Objects:
 
 
 def _controller_without_pods(message: str) -> Objects:
-    (controller,) = program(AWS_CONTROLLER[0], "kube-system", AWS_CONTROLLER[1], fails=True)["Deployment"]
+    (controller,) = cluster_component(AWS_CONTROLLER[0], "kube-system", AWS_CONTROLLER[1], fails=True)["Deployment"]
     controller["status"]["replicas"] = 0
     controller["status"]["conditions"].append({"type": "ReplicaFailure", "status": "True", "message": message})
-    return merge(running(), {"Deployment": [controller], "Service": [PENDING_GATEWAY]})
+    return merge(running_pod(), {"Deployment": [controller], "Service": [PENDING_GATEWAY]})
 
 
 def _refused_balancer(message: str, **spec: Any) -> Objects:
@@ -123,8 +138,8 @@ def _gateway_with_foreign_address() -> Objects:
     return {**given, "Event": [event("CreateOrUpdateLoadBalancer", _OUTSIDE, "Service/gateway")]}
 
 
-FAULTS: tuple[Reported | Recorded, ...] = (
-    Reported(
+FAULTS: tuple[ReportedFault | RecordedFault, ...] = (
+    ReportedFault(
         "load-balancer-finds-no-subnet",
         f"{GITHUB}pahud/amazon-eks-workshop/issues/9",
         r"subnet",
@@ -141,7 +156,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "address-of-another-service",
         f"{GITHUB}clastix/kamaji/issues/98",
         r"default/test|address.*in use",
@@ -158,7 +173,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "address-of-no-pool",
         f"{GITHUB}metallb/metallb/issues/173",
         r"no pool|192\.168\.0\.40",
@@ -175,7 +190,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "readiness-gate-never-set",
         f"{GITHUB}kubernetes-sigs/aws-load-balancer-controller/issues/1205",
         r"readiness gate|target-health\.elbv2",
@@ -183,7 +198,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/node-0",
         _gated(),
     ),
-    Reported(
+    ReportedFault(
         "two-security-groups-tagged",
         f"{GITHUB}hashicorp-education/learn-terraform-provision-eks-cluster/issues/85",
         r"security group",
@@ -203,7 +218,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "cluster-may-not-use-the-address",
         f"{GITHUB}Azure/AKS/issues/1945",
         r"publicIPAddresses/join/action",
@@ -220,7 +235,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "no-second-address-family",
         f"{GITHUB}haproxytech/kubernetes-ingress/issues/157",
         r":::80",
@@ -231,7 +246,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "[ALERT] 055/065703 (45) : Starting frontend http: cannot create listening socket [:::80]",
         ),
     ),
-    Reported(
+    ReportedFault(
         "cloud-works-at-another-change",
         f"{GITHUB}gardener/gardener/issues/1533",
         r"another operation|PutLoadBalancerOperation",
@@ -253,7 +268,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "address-of-another-subnet",
         f"{GITHUB}kubernetes/ingress-gce/issues/1057",
         r"192\.168\.130\.42",
@@ -273,7 +288,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "address-of-another-project",
         f"{GITHUB}kubernetes/kubernetes/issues/22721",
         r"107\.178\.253\.100",
@@ -290,7 +305,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Recorded(
+    RecordedFault(
         "gateway-finds-its-ports-taken",
         REAL_CONTROL_PLANE,
         r"traefik uses ports 80, 443",
@@ -301,7 +316,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 "Service": [_balancer("gateway", "org"), _balancer("traefik", "kube-system", "192.0.2.7")],
                 "Pod": [
                     {
-                        "metadata": meta(
+                        "metadata": make_metadata(
                             "svclb-gateway-9ab3c1d7-4hr8w",
                             "kube-system",
                             labels={
@@ -318,7 +333,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                                     "status": "False",
                                     "reason": "Unschedulable",
                                     "message": _NO_FREE_PORTS,
-                                    "lastTransitionTime": at(600),
+                                    "lastTransitionTime": time_ago(600),
                                 }
                             ],
                         },
@@ -328,14 +343,14 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"metallb|install a load balancer",
     ),
-    Recorded(
+    RecordedFault(
         "load-balancer-controller-crashes",
         f"{GITHUB}kubernetes-sigs/aws-load-balancer-controller/issues/3937",
         r"aws-load-balancer-controller",
         r"VPC|metadata|hop|aws-load-balancer-controller",
         "Deployment/aws-load-balancer-controller Pod/aws-load-balancer-controller-6d4b-1 Service/gateway",
         merge(
-            program(
+            cluster_component(
                 "aws-load-balancer-controller",
                 "kube-system",
                 "public.ecr.aws/eks/aws-load-balancer-controller:v2.9.1",
@@ -358,23 +373,23 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "no-cloud-controller",
         f"{GITHUB}poseidon/typhoon/issues/231",
         r"no load balancer address",
         r"controller",
         "Service/gateway",
-        merge(running(), {"Service": [PENDING_GATEWAY]}),
+        merge(running_pod(), {"Service": [PENDING_GATEWAY]}),
     ),
-    Recorded(
+    RecordedFault(
         "node-unknown-to-the-cloud",
         f"{GITHUB}hetznercloud/hcloud-cloud-controller-manager/issues/139",
         r"missing prefix hcloud",
         r"provider ?id|cloud.provider|kubelet|has no known fix",
         "Service/gateway",
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "hcloud-cloud-controller-manager",
                 "kube-system",
                 "docker.io/hetznercloud/hcloud-cloud-controller-manager:v1.8.1",
@@ -393,15 +408,15 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             },
         ),
     ),
-    Recorded(
+    RecordedFault(
         "no-location-for-the-load-balancer",
         f"{GITHUB}cicdteam/terraform-hcloud-k3s/issues/8",
         r"location",
         r"annotation|location",
         "Service/gateway",
         merge(
-            running(),
-            program(
+            running_pod(),
+            cluster_component(
                 "hcloud-cloud-controller-manager",
                 "kube-system",
                 "docker.io/hetznercloud/hcloud-cloud-controller-manager:v1.8.1",
@@ -421,15 +436,15 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             },
         ),
     ),
-    Recorded(
+    RecordedFault(
         "address-pool-exhausted",
         f"{GITHUB}hetznercloud/hcloud-cloud-controller-manager/issues/69",
         r"no available IPs|address pool .*exhausted",
         r"pool|address",
         "Service/gateway",
         merge(
-            running(),
-            program("controller", "metallb-system", "quay.io/metallb/controller:v0.14.5"),
+            running_pod(),
+            cluster_component("controller", "metallb-system", "quay.io/metallb/controller:v0.14.5"),
             {
                 "Service": [PENDING_GATEWAY],
                 "Event": [
@@ -442,7 +457,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             },
         ),
     ),
-    Recorded(
+    RecordedFault(
         "region-misspelt",
         f"{GITHUB}kubernetes-sigs/aws-load-balancer-controller/issues/2772",
         r"elasticloadbalancing\.sa-east1|no such host|resolve",
@@ -456,7 +471,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "lookup elasticloadbalancing.sa-east1.amazonaws.com on 10.100.0.10:53: no such host",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "cloud-refuses-the-targets",
         f"{GITHUB}hetznercloud/hcloud-cloud-controller-manager/issues/1074",
         r"cloud target was not found",
@@ -471,7 +486,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "target worker-1: cloud target was not found (invalid_input, f143de36ce01464cd1a13300956c7094)",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "cloud-makes-no-load-balancer-in-time",
         f"{GITHUB}Azure/AKS/issues/1692",
         r"timed out|in time",
@@ -484,7 +499,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Error syncing load balancer: failed to ensure load balancer: timed out waiting for the condition",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "cloud-lost-the-load-balancer",
         f"{GITHUB}ovh/terraform-ovh-publiccloud-k8s/issues/70",
         r"Resource not found",
@@ -497,14 +512,14 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Error creating load balancer (will retry): error getting LB for service org/gateway: Resource not found",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "load-balancer-without-nodes",
         f"{GITHUB}hetznercloud/hcloud-cloud-controller-manager/issues/769",
         r"no available nodes|exclude-from-external-load-balancers",
         r"exclude-from-external-load-balancers",
         "Service/gateway Node/worker-1",
         merge(
-            running(),
+            running_pod(),
             {
                 "Service": [{**PENDING_GATEWAY, "status": {"loadBalancer": {"ingress": [{"ip": "192.0.2.4"}]}}}],
                 "Node": [_EXCLUDED_NODE],
@@ -516,7 +531,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         {},
         (failed_check("tcp-connect", "tcp-refused", "port 443 refuses the connection"),),
     ),
-    Recorded(
+    RecordedFault(
         "cloud-still-builds-the-load-balancer",
         f"{GITHUB}skupperproject/skupper/issues/1023",
         r"PENDING_CREATE",
@@ -537,7 +552,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"metallb",
     ),
-    Recorded(
+    RecordedFault(
         "load-balancer-of-another-version",
         f"{GITHUB}harvester/harvester/issues/4401",
         r"loadbalancers\.meta\.k8s\.io",
@@ -559,7 +574,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"metallb",
     ),
-    Recorded(
+    RecordedFault(
         "network-card-of-a-node-failed",
         f"{GITHUB}kubernetes/kubernetes/issues/65025",
         r"is not in Succeeded state",
@@ -574,7 +589,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"metallb",
     ),
-    Recorded(
+    RecordedFault(
         "security-group-with-another-name",
         f"{GITHUB}kubernetes/kubernetes/issues/49389",
         r"networkSecurityGroups/k8scluster",
@@ -588,7 +603,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"metallb",
     ),
-    Recorded(
+    RecordedFault(
         "no-further-public-addresses",
         f"{GITHUB}Azure/ACS/issues/30",
         r"more than 20 public IP addresses",
@@ -610,7 +625,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"metallb",
     ),
-    Recorded(
+    RecordedFault(
         "cloud-refuses-the-token",
         f"{GITHUB}digitalocean/digitalocean-cloud-controller-manager/issues/62",
         r"401|authenticate",
@@ -631,7 +646,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"metallb",
     ),
-    Recorded(
+    RecordedFault(
         "cloud-finds-no-network",
         f"{GITHUB}apache/cloudstack/issues/7472",
         r"could not find network",
@@ -651,7 +666,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"metallb",
     ),
-    Recorded(
+    RecordedFault(
         "machine-of-the-balancer-not-running",
         f"{GITHUB}kubernetes/kubernetes/issues/74694",
         r"i-017bcxxx|not in running state",
@@ -673,7 +688,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"metallb",
     ),
-    Recorded(
+    RecordedFault(
         "address-of-the-balancer-taken",
         f"{GITHUB}kubernetes/kubernetes/issues/18502",
         r"already reserved",
@@ -696,7 +711,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"metallb",
     ),
-    Recorded(
+    RecordedFault(
         "account-with-its-maximum-of-load-balancers",
         f"{GITHUB}eficode-academy/kubernetes-katas/issues/115",
         r"TooManyLoadBalancers|maximum number of load balancers|quota",
@@ -709,7 +724,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "reached\n\tstatus code: 400, request id: ec8d6948-c0f8-412f-982c-639058c7d642",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "load-balancer-with-tcp-and-udp",
         f"{GITHUB}haproxytech/helm-charts/issues/280",
         r"mixed protocol|TCP and UDP",
@@ -717,7 +732,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Service/gateway",
         _gateway_with_two_protocols(),
     ),
-    Recorded(
+    RecordedFault(
         "balancer-policy-outdated",
         f"{GITHUB}kubernetes-sigs/aws-load-balancer-controller/issues/3944",
         r"DescribeListenerAttributes",
@@ -734,7 +749,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "identity-based policy allows the elasticloadbalancing:DescribeListenerAttributes action",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "balancer-controller-without-account",
         f"{GITHUB}kubernetes-sigs/aws-load-balancer-controller/issues/2956",
         r"service ?account",
@@ -746,7 +761,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'serviceaccount "aws-load-balancer-controller" not found'
         ),
     ),
-    Recorded(
+    RecordedFault(
         "balancer-without-session-affinity",
         f"{GITHUB}coder/enterprise-helm/pull/272",
         r"affinity",
@@ -754,7 +769,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Service/gateway",
         _refused_balancer("unsupported load balancer affinity: ClientIP", sessionAffinity="ClientIP"),
     ),
-    Recorded(
+    RecordedFault(
         "security-group-with-its-maximum-of-rules",
         f"{GITHUB}kubernetes/kubernetes/issues/74828",
         r"rules ?per ?security",
@@ -766,7 +781,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'a6f444a1-6b73-46e2-8821-cbc6b09038a3"'
         ),
     ),
-    Recorded(
+    RecordedFault(
         "load-balancer-with-an-empty-subnet",
         f"{GITHUB}kubernetes/kubernetes/issues/74497",
         r"MissingJsonReferenceId|reference id is missing|subnet",
@@ -780,7 +795,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'Path properties.frontendIPConfigurations[0].properties.subnet."}]'
         ),
     ),
-    Recorded(
+    RecordedFault(
         "basic-address-on-a-standard-balancer",
         f"{GITHUB}MicrosoftDocs/azure-docs/issues/13935",
         r"\bsku\b",
@@ -793,7 +808,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "/subscriptions/55aa/resourceGroups/MC_east/providers/Microsoft.Network/publicIPAddresses/gateway."
         ),
     ),
-    Recorded(
+    RecordedFault(
         "fixed-address-outside-the-subnet",
         f"{GITHUB}MicrosoftDocs/azure-docs/issues/66270",
         r"NotInSubnet|range of subnet|outside.*subnet",

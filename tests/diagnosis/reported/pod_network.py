@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from bevel_tui.records.snapshot import Snapshot
 from tests.diagnosis.reported.builders import (
-    at,
+    cluster_component,
+    component_with_replica_set,
     crashing_agent,
     crashing_node,
     event,
@@ -12,15 +13,14 @@ from tests.diagnosis.reported.builders import (
     node,
     pod,
     pod_with_warning,
-    program,
-    program_with_replica_set,
     snapshot_of,
     stuck_pod,
+    time_ago,
     with_unready_set,
 )
-from tests.diagnosis.reported.fault import GITHUB, Objects, Recorded, Reported
+from tests.diagnosis.reported.fault import GITHUB, Objects, RecordedFault, ReportedFault
 
-_NETWORK_AGENT = program("calico-node", "kube-system", "docker.io/calico/node:v3.29.1")
+_NETWORK_AGENT = cluster_component("calico-node", "kube-system", "docker.io/calico/node:v3.29.1")
 _NETWORK_AGENT["DaemonSet"] = [
     {**_NETWORK_AGENT.pop("Deployment")[0], "status": {"desiredNumberScheduled": 1, "numberReady": 0}}
 ]
@@ -31,7 +31,7 @@ _NETWORK_AGENT["Pod"][0]["status"]["containerStatuses"][0]["ready"] = False
 _NETWORK_AGENT["Pod"][0]["status"]["conditions"][0] = {
     "type": "Ready",
     "status": "False",
-    "lastTransitionTime": at(800),
+    "lastTransitionTime": time_ago(800),
 }
 
 
@@ -55,7 +55,7 @@ def _without_plugin() -> Snapshot:
 
 def _flannel() -> Objects:
     """The DaemonSet of a network plugin that is ready."""
-    given = program("kube-flannel-ds", "kube-flannel", "ghcr.io/flannel-io/flannel:v0.26.4")
+    given = cluster_component("kube-flannel-ds", "kube-flannel", "ghcr.io/flannel-io/flannel:v0.26.4")
     (owner,) = given.pop("Deployment")
     del owner["spec"]["replicas"]
     given["Pod"][0]["metadata"]["ownerReferences"][0] |= {"kind": "DaemonSet", "name": "kube-flannel-ds"}
@@ -64,22 +64,24 @@ def _flannel() -> Objects:
 
 def _beside_working_dns(agent: Objects) -> Objects:
     return merge(
-        crashing_node()["objects"], program_with_replica_set("coredns", "kube-system", "coredns/coredns:1.11.1"), agent
+        crashing_node()["objects"],
+        component_with_replica_set("coredns", "kube-system", "coredns/coredns:1.11.1"),
+        agent,
     )
 
 
 def _unready_calico(message: str) -> Objects:
     given = crashing_agent("calico-node", "kube-system", "calico/node:v3.14.0")
     given["Pod"][0]["status"]["containerStatuses"][0] |= {
-        "state": {"running": {"startedAt": at(900)}},
+        "state": {"running": {"startedAt": time_ago(900)}},
         "restartCount": 0,
         "lastState": {},
     }
-    return given | {"Event": [event("Unhealthy", message, "Pod/calico-node-x7k2p", space="kube-system")]}
+    return given | {"Event": [event("Unhealthy", message, "Pod/calico-node-x7k2p", namespace="kube-system")]}
 
 
-FAULTS: tuple[Reported | Recorded, ...] = (
-    Reported(
+FAULTS: tuple[ReportedFault | RecordedFault, ...] = (
+    ReportedFault(
         "no-free-pod-address",
         f"{GITHUB}aws/amazon-vpc-cni-k8s/issues/1791",
         r"address",
@@ -97,7 +99,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "node-without-network-plugin",
         f"{GITHUB}rancher/rke2/issues/4476",
         r"worker-1.*(?:network plugin|pod network|cni)",
@@ -105,7 +107,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Node/worker-1",
         _without_plugin(),
     ),
-    Reported(
+    ReportedFault(
         "flannel-not-at-work",
         f"{GITHUB}flannel-io/flannel/issues/2232",
         r"flannel",
@@ -123,7 +125,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "network-agent-too-slow",
         f"{GITHUB}cilium/cilium/issues/16038",
         r"Cilium API client timeout",
@@ -142,7 +144,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Recorded(
+    RecordedFault(
         "network-plugin-lost-its-token",
         f"{GITHUB}projectcalico/calico/issues/8379",
         r"calico.*unauthori[sz]ed|network plugin.s credentials",
@@ -162,7 +164,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "multus-finds-no-network",
         f"{GITHUB}k8snetworkplumbingwg/multus-cni/issues/641",
         r"No networks found",
@@ -177,7 +179,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "bridge-port-down",
         f"{GITHUB}k8snetworkplumbingwg/multus-cni/issues/1276",
         r"lower-layer-down|bridge port",
@@ -192,7 +194,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "network-agent-hangs",
         f"{GITHUB}cilium/cilium/issues/39091",
         r"cilium.*time-?out|time-?out.*cilium",
@@ -207,7 +209,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "network-settings-cut-off",
         f"{GITHUB}Azure/aks-engine/issues/2064",
         r"unexpected end of JSON",
@@ -222,7 +224,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "address-daemon-not-running",
         f"{GITHUB}projectcalico/calico/issues/4087",
         r"50051.*refused|AddNetwork",
@@ -238,7 +240,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "network-agent-not-ready",
         f"{GITHUB}projectcalico/calico/issues/9638",
         r"BIRD is not ready|calico-node",
@@ -261,13 +263,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                         "Error querying BIRD: unable to connect to BIRDv4 socket: "
                         "dial unix /var/run/calico/bird.ctl: connect: connection refused",
                         "Pod/calico-node-6d4b-1",
-                        space="kube-system",
+                        namespace="kube-system",
                     )
                 ]
             },
         ),
     ),
-    Recorded(
+    RecordedFault(
         "flannel-has-not-written-its-subnet",
         f"{GITHUB}k3d-io/k3d/issues/1258",
         r"/run/flannel/subnet\.env",
@@ -281,7 +283,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"create (?:the file|/run)|--force",
     ),
-    Recorded(
+    RecordedFault(
         "weave-does-not-answer",
         f"{GITHUB}weaveworks/weave/issues/3998",
         r"127\.0\.0\.1:6784",
@@ -294,7 +296,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'Post "http://127.0.0.1:6784/ip/713ed7fc": dial tcp 127.0.0.1:6784: connect: connection refused',
         ),
     ),
-    Recorded(
+    RecordedFault(
         "network-plugin-without-the-api-server",
         f"{GITHUB}projectcalico/calico/issues/6716",
         r"10\.43\.0\.1",
@@ -308,7 +310,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "dial tcp 10.43.0.1:443: i/o timeout",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "network-plugin-killed",
         f"{GITHUB}coredns/coredns/issues/6091",
         r"signal: killed",
@@ -321,7 +323,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "killed",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "bridge-keeps-an-earlier-address",
         f"{GITHUB}kubernetes/kubernetes/issues/76070",
         r"cni0",
@@ -338,7 +340,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             _flannel(),
         ),
     ),
-    Recorded(
+    RecordedFault(
         "node-without-the-bridge-filter-module",
         f"{GITHUB}flannel-io/flannel/issues/2166",
         r"br_netfilter",
@@ -362,7 +364,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "loopback-plugin-missing",
         f"{GITHUB}rancher/rke2/issues/7981",
         r"find plugin .loopback",
@@ -375,7 +377,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'plugin type="loopback" failed (add): failed to find plugin "loopback" in path [/opt/cni/bin]',
         ),
     ),
-    Recorded(
+    RecordedFault(
         "plugins-older-than-their-settings",
         f"{GITHUB}containerd/containerd/issues/6876",
         r"incompatible CNI",
@@ -389,7 +391,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             '["0.1.0" "0.2.0" "0.3.0" "0.3.1" "0.4.0"]',
         ),
     ),
-    Recorded(
+    RecordedFault(
         "settings-of-a-removed-plugin",
         f"{GITHUB}openshift/openshift-ansible/issues/11953",
         r"calico/node",
@@ -403,7 +405,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "check that the calico/node container is running and has mounted /var/lib/calico/",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "calico-picks-the-wrong-interface",
         f"{GITHUB}projectcalico/calico/issues/3541",
         r"BGP not established",
@@ -423,7 +425,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "proxy-may-not-set-conntrack",
         f"{GITHUB}kubernetes/minikube/issues/11418",
         r"nf_conntrack_max",
@@ -441,7 +443,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ),
         },
     ),
-    Recorded(
+    RecordedFault(
         "kernel-without-virtual-interfaces",
         f"{GITHUB}cri-o/cri-o/issues/4878",
         r"veth",

@@ -6,29 +6,29 @@ from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState, Snapshot
 from tests.diagnosis.reported.builders import (
     NOW,
     SET_WITH_CLAIM,
-    at,
-    crashing,
+    component_with_replica_set,
+    crashing_pod,
+    make_metadata,
     merge,
-    meta,
     node,
     normal_event,
     pod,
-    program_with_replica_set,
-    running,
+    running_pod,
+    time_ago,
 )
 from tests.diagnosis.reported.fault import (
     DELETES_OR_REGISTERS,
     GITHUB,
     REGISTERS_OR_LOSES_DATA,
     Objects,
-    Recorded,
-    Reported,
+    RecordedFault,
+    ReportedFault,
 )
 
 
 def _failed_upgrade(description: str) -> Snapshot:
     release = ReleaseState("org", "node", 2, "failed", NOW - 600, "net", description)
-    objects = {kind: tuple(several) for kind, several in merge(running(), {"Event": [], "Secret": []}).items()}
+    objects = {kind: tuple(several) for kind, several in merge(running_pod(), {"Event": [], "Secret": []}).items()}
     return Snapshot(NOW, (ClusterSnapshot("east", NOW, objects, {}, "east", releases=(release,)),))
 
 
@@ -42,9 +42,9 @@ def _failed_release(description: str) -> Snapshot:
 def _refused_upgrade(description: str) -> Snapshot:
     """A release whose upgrade Kubernetes refused; its StatefulSet runs as before."""
     release = ReleaseState("org", "node", 2, "failed", NOW - 600, "net", description)
-    found = pod(phase="Running", state={"running": {"startedAt": at(90000)}})
+    found = pod(phase="Running", state={"running": {"startedAt": time_ago(90000)}})
     found["status"]["containerStatuses"][0]["ready"] = True
-    found["status"]["conditions"] = [{"type": "Ready", "status": "True", "lastTransitionTime": at(80000)}]
+    found["status"]["conditions"] = [{"type": "Ready", "status": "True", "lastTransitionTime": time_ago(80000)}]
     held = {"StatefulSet": (SET_WITH_CLAIM,), "Pod": (found,), "Event": (), "Node": (node(),), "Secret": ()}
     return Snapshot(NOW, (ClusterSnapshot("east", NOW, held, {}, "east", releases=(release,)),))
 
@@ -52,8 +52,12 @@ def _refused_upgrade(description: str) -> Snapshot:
 def _failed_upgrade_with_claim(description: str) -> Snapshot:
     """A release whose upgrade the API server refused, while its claim and pod are as before."""
     release = ReleaseState("org", "node", 2, "failed", NOW - 600, "net", description)
-    claim = {"metadata": meta("data"), "spec": {"storageClassName": "local-path"}, "status": {"phase": "Bound"}}
-    objects = {kind: tuple(several) for kind, several in merge(running(), {"PersistentVolumeClaim": [claim], "Event": [], "Secret": []}).items()}  # fmt: skip
+    claim = {
+        "metadata": make_metadata("data"),
+        "spec": {"storageClassName": "local-path"},
+        "status": {"phase": "Bound"},
+    }
+    objects = {kind: tuple(several) for kind, several in merge(running_pod(), {"PersistentVolumeClaim": [claim], "Event": [], "Secret": []}).items()}  # fmt: skip
     return Snapshot(NOW, (ClusterSnapshot("east", NOW, objects, {}, "east", releases=(release,)),))
 
 
@@ -64,19 +68,21 @@ def _unready_flux_release(reason: str, message: str, git_error: str = "") -> Obj
         "chart": "charts/peer",
         "sourceRef": {"kind": "GitRepository", "name": "flux-dev", "namespace": "flux-dev"},
     }
-    given = merge(running())
+    given = merge(running_pod())
     given["HelmRelease"] = [
-        {"metadata": meta("peer"), "spec": {"chart": {"spec": chart}}, "status": {"conditions": [unready]}}
+        {"metadata": make_metadata("peer"), "spec": {"chart": {"spec": chart}}, "status": {"conditions": [unready]}}
     ]
     if git_error:
         failed = unready | {"reason": "GitOperationFailed", "message": git_error}
-        given["GitRepository"] = [{"metadata": meta("flux-dev", "flux-dev"), "status": {"conditions": [failed]}}]
+        given["GitRepository"] = [
+            {"metadata": make_metadata("flux-dev", "flux-dev"), "status": {"conditions": [failed]}}
+        ]
     return given
 
 
 def _failed_upgrade_of_running_node(error: str) -> Snapshot:
     release = ReleaseState("org", "node", 2, "failed", NOW - 600, "net", f'Upgrade "node" failed: {error}')
-    objects = {kind: tuple(several) for kind, several in merge(running(), {"Event": [], "Secret": []}).items()}
+    objects = {kind: tuple(several) for kind, several in merge(running_pod(), {"Event": [], "Secret": []}).items()}
     return Snapshot(NOW, (ClusterSnapshot("east", NOW, objects, {}, "east", releases=(release,)),))
 
 
@@ -87,7 +93,7 @@ def _release_with_a_document_as_a_value() -> Objects:
     release = {
         "apiVersion": "helm.toolkit.fluxcd.io/v2beta1",
         "kind": "HelmRelease",
-        "metadata": meta("node", generation=1),
+        "metadata": make_metadata("node", generation=1),
         "spec": {
             "interval": "1m0s",
             "chart": {
@@ -115,7 +121,7 @@ def _release_with_a_document_as_a_value() -> Objects:
                     "status": "False",
                     "reason": "InitFailed",
                     "message": _COMMA,
-                    "lastTransitionTime": at(870),
+                    "lastTransitionTime": time_ago(870),
                 }
             ],
         },
@@ -123,16 +129,16 @@ def _release_with_a_document_as_a_value() -> Objects:
     return merge(
         {
             "HelmRelease": [release],
-            "Secret": [{"metadata": meta("node-objstore-secret"), "type": "Opaque"}],
+            "Secret": [{"metadata": make_metadata("node-objstore-secret"), "type": "Opaque"}],
             "Event": [normal_event("error", _COMMA, "HelmRelease/node")],
         },
-        program_with_replica_set("helm-controller", "flux-system", "ghcr.io/fluxcd/helm-controller:v0.11.1"),
-        program_with_replica_set("source-controller", "flux-system", "ghcr.io/fluxcd/source-controller:v0.15.3"),
+        component_with_replica_set("helm-controller", "flux-system", "ghcr.io/fluxcd/helm-controller:v0.11.1"),
+        component_with_replica_set("source-controller", "flux-system", "ghcr.io/fluxcd/source-controller:v0.15.3"),
     )
 
 
-FAULTS: tuple[Reported | Recorded, ...] = (
-    Reported(
+FAULTS: tuple[ReportedFault | RecordedFault, ...] = (
+    ReportedFault(
         "statefulset-field-cannot-change",
         f"{GITHUB}helm/helm/issues/7998",
         r"StatefulSet.*cannot (?:be )?change",
@@ -142,7 +148,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             """Upgrade "node" failed: cannot patch "node" with kind StatefulSet: StatefulSet.apps "node" is invalid: spec: Forbidden: updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'revisionHistoryLimit', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden"""
         ),
     ),
-    Reported(
+    ReportedFault(
         "node-port-taken",
         f"{GITHUB}open-engineering-nl/coturn-chart/issues/75",
         r"30030.*(?:taken|allocated|in use|used|another Service)",
@@ -153,7 +159,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "spec.ports[0].nodePort: Invalid value: 30030: provided port is already allocated"
         ),
     ),
-    Reported(
+    ReportedFault(
         "claim-of-no-release",
         f"{GITHUB}s3gw-tech/s3gw/issues/134",
         r"data-node.*(?:exists|there already)",
@@ -168,7 +174,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'missing key "meta.helm.sh/release-namespace": must be set to "org"'
         ),
     ),
-    Reported(
+    ReportedFault(
         "claim-asks-for-another-class",
         f"{GITHUB}vsys-host/shkeeper.io/issues/71",
         r"claim|PersistentVolumeClaim.*immutable",
@@ -186,7 +192,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=DELETES_OR_REGISTERS,
     ),
-    Reported(
+    ReportedFault(
         "hook-of-an-upgrade-times-out",
         f"{GITHUB}SUSE/suse-ai-up/issues/26",
         r"pre-upgrade hooks|not ready in time|hook",
@@ -195,32 +201,32 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         _failed_upgrade('Upgrade "node" failed: pre-upgrade hooks failed: context deadline exceeded'),
         never=REGISTERS_OR_LOSES_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "ingress-unknown-to-an-old-cluster",
         f"{GITHUB}aerokube/selenoid-ui/issues/463",
         r'no matches for kind "?Ingress"?|networking\.k8s\.io/v1',
         r"version|upgrade|Kubernetes 1\.19",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             'Release "node" does not exist. Installing it now.',
             'Error: unable to build kubernetes objects from release manifest: unable to recognize "": '
             'no matches for kind "Ingress" in version "networking.k8s.io/v1"',
         ),
         never=r"custom resource definition|install (?:the )?CRD",
     ),
-    Recorded(
+    RecordedFault(
         "chart-too-large-for-its-record",
         f"{GITHUB}getlago/lago-helm-charts/issues/45",
         r"at most 1048576 bytes",
         r"chart|large|small|size|files",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             'Error: INSTALLATION FAILED: create: failed to create: Secret "sh.helm.release.v1.billing.v1" is '
             "invalid: data: Too long: must have at most 1048576 bytes"
         ),
         never=r"--force|create secret",
     ),
-    Recorded(
+    RecordedFault(
         "flux-host-key-changed",
         f"{GITHUB}fluxcd/flux2/issues/3774",
         r"key mismatch",
@@ -232,7 +238,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "failed to checkout and determine revision: unable to clone 'ssh://git@git.example.test/bevel': ssh: handshake failed: knownhosts: key mismatch",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "flux-branch-missing",
         f"{GITHUB}fluxcd/source-controller/issues/85",
         r"remote ref",
@@ -244,7 +250,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "failed to checkout and determine revision: unable to clone 'ssh://git@git.example.test/bevel': couldn't find remote ref \"refs/heads/master\"",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "flux-chart-path-wrong",
         f"{GITHUB}hmcts/cnp-flux-config/pull/34226",
         r"invalid chart reference",
@@ -256,7 +262,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "stat /tmp/helmchart-flux-dev-org-peer-1001221803/source/charts/peer: no such file or directory",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "flux-object-rendered-twice",
         f"{GITHUB}fluxcd/helm-controller/issues/390",
         r"already registered id",
@@ -267,7 +273,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Helm install failed: error while running post render on files: may not add resource with an already registered id: ~G_v1_ConfigMap|org|peer",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "flux-operation-in-progress",
         f"{GITHUB}fluxcd/helm-controller/issues/149",
         r"another operation",
@@ -277,7 +283,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "UpgradeFailed", "Helm upgrade failed: another operation (install/upgrade/rollback) is in progress"
         ),
     ),
-    Reported(
+    ReportedFault(
         "helm-forces-a-service",
         f"{GITHUB}helm/helm/issues/8234",
         r"clusterIP",
@@ -288,7 +294,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"delete|uninstall",
     ),
-    Reported(
+    ReportedFault(
         "upgrade-shrinks-a-claim",
         f"{GITHUB}helm/charts/issues/23640",
         r"less than previous|shrink",
@@ -301,7 +307,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "spec.resources.requests.storage: Forbidden: field can not be less than previous value]"
         ),
     ),
-    Reported(
+    ReportedFault(
         "upgrade-changes-the-source-of-a-volume",
         f"{GITHUB}helm/helm/issues/4095",
         r"persistentvolumesource",
@@ -311,7 +317,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'Upgrade "node" failed: PersistentVolume "postgres-data" is invalid: spec.persistentvolumesource: Forbidden: is immutable after creation'
         ),
     ),
-    Reported(
+    ReportedFault(
         "upgrade-makes-a-service-headless",
         f"{GITHUB}numerique-gouv/helm-charts/issues/30",
         r"clusterIP|may not change once set",
@@ -322,7 +328,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'spec.clusterIPs[0]: Invalid value: []string{"None"}: may not change once set'
         ),
     ),
-    Reported(
+    ReportedFault(
         "upgrade-with-a-variable-given-twice",
         f"{GITHUB}rucio/helm-charts/pull/205",
         r"setElementOrder|order in patch list|twice|duplicate",
@@ -335,7 +341,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "[map[name:AUTH_HOST] map[name:LOG_LEVEL] map[name:AUTH_HOST]]\n"
         ),
     ),
-    Reported(
+    ReportedFault(
         "upgrade-with-a-misspelt-merge-key",
         f"{GITHUB}helm/helm/issues/3995",
         r"merge key",
@@ -345,7 +351,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "failed to create patch: map: map[mountpath:/var/lib/ledger name:data-volume] does not contain declared merge key: mountPath"
         ),
     ),
-    Recorded(
+    RecordedFault(
         "flux-splits-a-secret-value-at-its-commas",
         f"{GITHUB}fluxcd/helm-controller/issues/285",
         r"cannot end with|comma|target ?path",

@@ -4,22 +4,22 @@ from __future__ import annotations
 
 from bevel_tui.records.snapshot import Snapshot
 from tests.diagnosis.reported.builders import (
-    at,
+    cluster_component,
+    component_with_replica_set,
     event,
+    make_metadata,
     merge,
-    meta,
     node,
     node_with_info,
     pod,
-    program,
-    program_with_replica_set,
     rejected_by_kubelet,
-    running,
+    running_pod,
     snapshot_of,
+    time_ago,
     unscheduled,
     with_unready_set,
 )
-from tests.diagnosis.reported.fault import GITHUB, REAL_CONTROL_PLANE, Objects, Recorded, Reported
+from tests.diagnosis.reported.fault import GITHUB, REAL_CONTROL_PLANE, Objects, RecordedFault, ReportedFault
 
 _POD_OF_OTHER_SCHEDULER = pod(scheduled="")
 _POD_OF_OTHER_SCHEDULER["spec"]["schedulerName"] = "stork"
@@ -54,8 +54,8 @@ def _replica_without_node() -> Objects:
         "0/1 nodes are available: 1 No preemption victims found for incoming pod."
     )
     second = pod(scheduled=said)
-    second["metadata"] |= meta("node-1")
-    given = merge(running(), {"Pod": [second], "Event": [event("FailedScheduling", said, "Pod/node-1")]})
+    second["metadata"] |= make_metadata("node-1")
+    given = merge(running_pod(), {"Pod": [second], "Event": [event("FailedScheduling", said, "Pod/node-1")]})
     given["StatefulSet"][0]["spec"]["replicas"] = given["StatefulSet"][0]["status"]["replicas"] = 2
     rule = {"labelSelector": {"matchLabels": {"app": "node"}}, "topologyKey": "kubernetes.io/hostname"}
     for one in given["Pod"]:
@@ -110,21 +110,21 @@ def _pod_left_on_a_deleted_machine() -> Objects:
             "labelSelector": {"matchLabels": {"tier": "ledger"}},
         }
     ]
-    left = running()["Pod"][0]
-    left["metadata"] = meta(
+    left = running_pod()["Pod"][0]
+    left["metadata"] = make_metadata(
         "explorer-7c9f-k2x8d",
         made=90000,
         labels={"app": "explorer", "tier": "ledger"},
-        deletionTimestamp=at(5000),
+        deletionTimestamp=time_ago(5000),
         deletionGracePeriodSeconds=0,
         finalizers=["example.test/cleanup"],
     )
     left["spec"]["nodeName"] = _GONE
     left["status"]["conditions"] = [
-        {"type": "PodScheduled", "status": "True", "lastTransitionTime": at(90000)},
-        {"type": "Ready", "status": "False", "lastTransitionTime": at(5300)},
+        {"type": "PodScheduled", "status": "True", "lastTransitionTime": time_ago(90000)},
+        {"type": "Ready", "status": "False", "lastTransitionTime": time_ago(5300)},
     ]
-    left["status"]["containerStatuses"][0]["state"] = {"running": {"startedAt": at(89000)}}
+    left["status"]["containerStatuses"][0]["state"] = {"running": {"startedAt": time_ago(89000)}}
     worker = node_with_info(kubeletVersion="v1.25.12-eks-8ccc7ba")
     worker["Node"][0]["metadata"]["labels"] = {"topology.kubernetes.io/zone": "us-east-1a"}
     worker["Node"][0]["status"]["allocatable"] = {"cpu": "1930m", "memory": "7244288Ki", "pods": "29"}
@@ -132,12 +132,12 @@ def _pod_left_on_a_deleted_machine() -> Objects:
         given,
         {"Pod": [left]},
         worker,
-        program_with_replica_set("karpenter", "karpenter", "public.ecr.aws/karpenter/controller:v0.30.0"),
+        component_with_replica_set("karpenter", "karpenter", "public.ecr.aws/karpenter/controller:v0.30.0"),
     )
 
 
-FAULTS: tuple[Reported | Recorded, ...] = (
-    Reported(
+FAULTS: tuple[ReportedFault | RecordedFault, ...] = (
+    ReportedFault(
         "too-many-volumes-on-nodes",
         f"{GITHUB}aws/karpenter-provider-aws/issues/3647",
         r"as many volumes|max(?:imum)?.*volume",
@@ -155,7 +155,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             Event=[],
         ),
     ),
-    Reported(
+    ReportedFault(
         "nodes-never-initialized",
         f"{GITHUB}awslabs/amazon-eks-ami/issues/1446",
         r"cloud controller|not initiali[sz]ed|uninitialized",
@@ -176,7 +176,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"placement\.tolerations|taint node",
     ),
-    Reported(
+    ReportedFault(
         "kubelet-refuses-a-pod",
         f"{GITHUB}kubernetes/node-problem-detector/issues/274",
         r"read-only file system",
@@ -196,7 +196,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             Event=[],
         ),
     ),
-    Reported(
+    ReportedFault(
         "host-port-in-use",
         f"{GITHUB}redpanda-data/redpanda/issues/3651",
         r"port 30783|30783.*(?:in use|taken)",
@@ -215,7 +215,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "fargate-takes-no-volume",
         f"{GITHUB}freegroup/kube-s3/issues/14",
         r"Fargate.*volume",
@@ -223,7 +223,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/node-0",
         _refused_by_fargate(),
     ),
-    Reported(
+    ReportedFault(
         "rejected-for-want-of-cpu",
         f"{GITHUB}kubernetes/kubernetes/issues/105523",
         r"(?:enough|free).*cpu|cpu.*(?:enough|short)",
@@ -234,7 +234,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Pod was rejected: Node didn't have enough resource: cpu, requested: 250, used: 2785, capacity: 3000",
         ),
     ),
-    Reported(
+    ReportedFault(
         "no-node-fits-the-spread",
         f"{GITHUB}kubernetes/kubernetes/issues/128832",
         r"spread",
@@ -251,7 +251,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"placement\.node_selector",
     ),
-    Recorded(
+    RecordedFault(
         "scheduler-does-not-run",
         REAL_CONTROL_PLANE,
         r"scheduler stork is not running",
@@ -259,7 +259,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/node-0",
         merge({"Pod": [_POD_OF_OTHER_SCHEDULER]}),
     ),
-    Recorded(
+    RecordedFault(
         "pod-behind-a-gate",
         f"{GITHUB}kubernetes-sigs/kueue/issues/9482",
         r"gate",
@@ -279,7 +279,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                                     "status": "False",
                                     "reason": "SchedulingGated",
                                     "message": "Scheduling is blocked due to non-empty scheduling gates",
-                                    "lastTransitionTime": at(800),
+                                    "lastTransitionTime": time_ago(800),
                                 }
                             ],
                         },
@@ -288,7 +288,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "every-node-full",
         f"{GITHUB}kubernetes/kubernetes/issues/107194",
         r"pod limit|free pods|insufficient pods",
@@ -296,7 +296,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/node-0",
         merge({"Pod": [pod(scheduled="0/5 nodes are available: 2 node(s) were unschedulable, 3 Insufficient pods.")]}),
     ),
-    Recorded(
+    RecordedFault(
         "cluster-without-nodes",
         f"{GITHUB}rancher/rancher/issues/4587",
         r"no Kubernetes nodes",
@@ -304,7 +304,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/node-0",
         {**merge({"Pod": [pod(scheduled="no nodes available to schedule pods")]}), "Node": []},
     ),
-    Recorded(
+    RecordedFault(
         "cloud-has-no-such-machines",
         f"{GITHUB}aws/karpenter-provider-aws/issues/5578",
         r"insufficient capacity|unavailable during launch",
@@ -312,7 +312,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/node-0 Pod/karpenter-6d4b-1 Deployment/karpenter",
         merge(
             unscheduled(_TOO_SMALL, _NOMINATED),
-            program("karpenter", "karpenter", "public.ecr.aws/karpenter/controller:v0.32.6"),
+            cluster_component("karpenter", "karpenter", "public.ecr.aws/karpenter/controller:v0.32.6"),
         ),
         {
             "karpenter/karpenter-6d4b-1/karpenter": (
@@ -324,7 +324,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "selected-nodes-without-memory",
         f"{GITHUB}kubernetes/kubernetes/issues/86942",
         r"memory",
@@ -332,7 +332,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/node-0",
         merge(unscheduled("0/12 nodes are available: 3 Insufficient memory, 9 node(s) didn't match node selector.")),
     ),
-    Recorded(
+    RecordedFault(
         "limit-of-new-nodes-reached",
         f"{GITHUB}aws/karpenter-provider-aws/issues/4698",
         r"exceed limits",
@@ -342,7 +342,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             unscheduled(
                 "0/3 nodes are available: 3 Insufficient cpu. preemption: 0/3 nodes are available: 3 No preemption victims found for incoming pod."
             ),
-            program("karpenter", "karpenter", "public.ecr.aws/karpenter/controller:v0.30.0"),
+            cluster_component("karpenter", "karpenter", "public.ecr.aws/karpenter/controller:v0.30.0"),
         ),
         {
             "karpenter/karpenter-6d4b-1/karpenter": (
@@ -354,7 +354,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "replicas-may-not-share-the-only-node",
         f"{GITHUB}hashicorp/consul-helm/issues/493",
         r"anti-?affinity|same node",
@@ -362,7 +362,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/node-1 StatefulSet/node",
         _replica_without_node(),
     ),
-    Recorded(
+    RecordedFault(
         "no-branch-interface-left",
         f"{GITHUB}aws/amazon-vpc-resource-controller-k8s/issues/154",
         r"pod-eni|branch (?:network )?interface",
@@ -370,7 +370,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/node-0 StatefulSet/node",
         _without_branch_interfaces(),
     ),
-    Recorded(
+    RecordedFault(
         "spread-over-zones-that-nodes-lack",
         f"{GITHUB}cozystack/cozystack/issues/3358",
         r"missing required label|(?:lacks?|without|no) .*label",
@@ -381,7 +381,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "label). preemption: 0/1 nodes are available: 1 Preemption is not helpful for scheduling."
         ),
     ),
-    Recorded(
+    RecordedFault(
         "pod-on-a-deleted-machine-stops-karpenter",
         f"{GITHUB}aws/karpenter-provider-aws/issues/4661",
         r"topology counts|ip-10-1-56-237",

@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 from tests.diagnosis.reported.builders import (
-    at,
-    crashing,
+    cluster_component,
     crashing_node,
+    crashing_pod,
     event,
     failing_job,
     failing_script,
+    make_metadata,
     merge,
-    meta,
     pod,
     pod_with_warning,
-    program,
     refused_pods,
+    time_ago,
     unsealed_vault,
     with_container,
     with_other_objects,
@@ -25,16 +25,18 @@ from tests.diagnosis.reported.fault import (
     GITHUB,
     LOSES_IDENTITY_OR_DATA,
     Objects,
-    Recorded,
-    Reported,
+    RecordedFault,
+    ReportedFault,
 )
 
-_INJECTOR = program("vault-agent-injector", "vault", "docker.io/hashicorp/vault-k8s:1.4.2", "agent-inject", fails=True)
+_INJECTOR = cluster_component(
+    "vault-agent-injector", "vault", "docker.io/hashicorp/vault-k8s:1.4.2", "agent-inject", fails=True
+)
 
 
 def _endless_vault_agent() -> Objects:
     container = {"name": "vault-agent-init", "image": "hashicorp/vault:1.8.1"}
-    entry = {**container, "ready": False, "restartCount": 0, "state": {"running": {"startedAt": at(790)}}}
+    entry = {**container, "ready": False, "restartCount": 0, "state": {"running": {"startedAt": time_ago(790)}}}
     waiting_pod = pod(state={"waiting": {"reason": "PodInitializing"}}, initContainerStatuses=[entry])
     waiting_pod["spec"]["initContainers"] = [container]
     return with_unready_set({"Pod": [waiting_pod]})
@@ -45,8 +47,8 @@ _VAULT = "Pod/vault-0 StatefulSet/vault"
 _VAULT_LOG = "vault/vault-0/vault"
 _VAULT_ADDR = [{"name": "VAULT_ADDR", "value": "http://vault.vault:8200"}]
 
-FAULTS: tuple[Reported | Recorded, ...] = (
-    Recorded(
+FAULTS: tuple[ReportedFault | RecordedFault, ...] = (
+    RecordedFault(
         "secrets-provider-not-installed",
         f"{GITHUB}aws/secrets-store-csi-driver-provider-aws/issues/91",
         r"provider \"?aws",
@@ -66,7 +68,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "secrets-provider-has-no-socket",
         f"{GITHUB}Azure/secrets-store-csi-driver-provider-azure/issues/204",
         r"provider-azure",
@@ -81,7 +83,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "pod-identity-not-assigned",
         f"{GITHUB}kubernetes-sigs/secrets-store-csi-driver/issues/572",
         r"key vault token|nmi response",
@@ -97,7 +99,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "synchronized-secret-missing",
         f"{GITHUB}kubernetes-sigs/secrets-store-csi-driver/issues/236",
         r"vault-secrets",
@@ -119,7 +121,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "secrets-driver-may-not-create-tokens",
         f"{GITHUB}hashicorp/vault-csi-provider/issues/135",
         r"cannot create|is missing a permission|serviceaccounts",
@@ -138,13 +140,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"regist|new (?:key|certificate|identit)|delete|--force",
     ),
-    Recorded(
+    RecordedFault(
         "vault-role-for-another-namespace",
         f"{GITHUB}bank-vaults/bank-vaults/issues/1177",
         r"namespace not authorized|Vault.*namespace",
         r"bound_service_account_namespaces|role.*namespace",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             'time="2020-11-10T13:10:38Z" level=error msg="failed to request new Vault token" app=vault-env '
             'err="Error making API request.\\n\\nURL: PUT '
             "https://vault.vault:8200/v1/auth/kubernetes/login\\nCode: 500. "
@@ -153,7 +155,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"unseal",
     ),
-    Recorded(
+    RecordedFault(
         "injector-without-a-certificate",
         f"{GITHUB}hashicorp/vault-k8s/issues/388",
         r"PEM data|no certificate available|vault-agent-injector",
@@ -169,7 +171,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {
                 "MutatingWebhookConfiguration": [
                     {
-                        "metadata": meta("vault-agent-injector-cfg", None),
+                        "metadata": make_metadata("vault-agent-injector-cfg", None),
                         "webhooks": [
                             {
                                 "name": "vault.hashicorp.com",
@@ -182,7 +184,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "Service": [
                     {
-                        "metadata": meta("vault-agent-injector-svc", "vault"),
+                        "metadata": make_metadata("vault-agent-injector-svc", "vault"),
                         "spec": {
                             "type": "ClusterIP",
                             "selector": {"app": "vault-agent-injector"},
@@ -192,7 +194,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "EndpointSlice": [
                     {
-                        "metadata": meta(
+                        "metadata": make_metadata(
                             "vault-agent-injector-svc-1",
                             "vault",
                             labels={"kubernetes.io/service-name": "vault-agent-injector-svc"},
@@ -211,32 +213,32 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "token-never-delivered",
         f"{GITHUB}Boostport/kubernetes-vault/issues/131",
         r"timed out after 5m0s|secret_id",
         r"vault|controller|has no known fix",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2019-05-20T10:00:00Z Starting kubernetes-vault init container",
             "Failed to create vault auth token because we timed out after 5m0s before receiving the secret_id",
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "login-to-the-wrong-path-of-vault",
         f"{GITHUB}hashicorp/vault-plugin-auth-kubernetes/issues/109",
         r"missing client token",
         r"path|auth|role",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2021-08-18T18:20:11.101Z [INFO]  auth.handler: authenticating",
             "2021-08-18T18:20:11.113Z [ERROR] auth.handler: error authenticating: "
             'error="Error making API request. URL: PUT http://vault.vault.svc:8200/v1/auth/kubernetes/login '
             'Code: 400. Errors: * missing client token" backoff=1s',
         ),
     ),
-    Recorded(
+    RecordedFault(
         "vault-cannot-read-what-a-script-sends",
         f"{GITHUB}hyperledger-bevel/bevel/issues/2451",
         r"error parsing JSON",
@@ -245,7 +247,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         **failing_job('Vault write API call response: {"errors":["error parsing JSON"]}'),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "vault-expects-another-issuer",
         f"{GITHUB}hashicorp/vault-helm/issues/562",
         r"\biss\b|issuer",
@@ -268,7 +270,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             * 4
         },
     ),
-    Recorded(
+    RecordedFault(
         "vault-cannot-decrypt-its-local-auth-table",
         f"{GITHUB}hashicorp/vault/issues/11338",
         r"auth table|decryption failed",
@@ -311,7 +313,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"operator init|delete (?:pvc|pv|the claim|its claim|namespace)|--force",
     ),
-    Recorded(
+    RecordedFault(
         "upgraded-vault-takes-json-braces-for-a-template",
         f"{GITHUB}hashicorp/vault/issues/5249",
         r"templating|parse policy",
@@ -347,7 +349,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             },
         ),
     ),
-    Recorded(
+    RecordedFault(
         "job-writes-a-key-to-vault-without-quotes",
         f"{GITHUB}mttaggart/seclab/pull/23",
         r"K=V|key=value|key/value|quot",

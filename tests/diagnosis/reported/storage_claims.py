@@ -7,25 +7,29 @@ from typing import Any
 from tests.diagnosis.reported.builders import (
     PENDING_GATEWAY,
     SET_WITH_CLAIM,
-    at,
+    cluster_component,
+    component_with_replica_set,
     crashing_agent,
     event,
+    make_metadata,
     merge,
-    meta,
     node,
     pending_claim,
     pod,
-    program,
-    program_with_replica_set,
     snapshot_of,
+    time_ago,
     unprovisioned_by_ceph,
     with_claim,
     with_unready_set,
 )
-from tests.diagnosis.reported.fault import GITHUB, REAL_CONTROL_PLANE, Objects, Recorded, Reported
+from tests.diagnosis.reported.fault import GITHUB, REAL_CONTROL_PLANE, Objects, RecordedFault, ReportedFault
 
-_EBS_CLAIM = {"metadata": meta("data-node-0"), "spec": {"storageClassName": "ebs-sc"}, "status": {"phase": "Pending"}}
-_EBS_CLASS = {"metadata": meta("ebs-sc", None), "provisioner": "ebs.csi.aws.com"}
+_EBS_CLAIM = {
+    "metadata": make_metadata("data-node-0"),
+    "spec": {"storageClassName": "ebs-sc"},
+    "status": {"phase": "Pending"},
+}
+_EBS_CLASS = {"metadata": make_metadata("ebs-sc", None), "provisioner": "ebs.csi.aws.com"}
 _NODE_ELSEWHERE = node(name="worker-1")
 _NODE_ELSEWHERE["metadata"]["labels"] = {"csi.hetzner.cloud/location": "nbg1"}
 _POD_FAR_FROM_VOLUME = pod(
@@ -40,19 +44,23 @@ _AFFINITY = {
         ]
     }
 }
-_GP2_CLAIM = {"metadata": meta("data-node-0"), "spec": {"storageClassName": "gp2"}, "status": {"phase": "Pending"}}
+_GP2_CLAIM = {
+    "metadata": make_metadata("data-node-0"),
+    "spec": {"storageClassName": "gp2"},
+    "status": {"phase": "Pending"},
+}
 _RESIZING_CLAIM = {
-    "metadata": meta("data-node-0"),
+    "metadata": make_metadata("data-node-0"),
     "spec": {"storageClassName": "gp2", "resources": {"requests": {"storage": "20Gi"}}},
     "status": {"phase": "Bound", "capacity": {"storage": "10Gi"}, "conditions": [{"type": "Resizing", "status": "True"}]},
 }  # fmt: skip
 _UNBOUND_CLAIM = {
-    "metadata": meta("data-node-0"),
+    "metadata": make_metadata("data-node-0"),
     "spec": {"storageClassName": "local", "volumeName": "pv-test", "resources": {"requests": {"storage": "2Gi"}}},
     "status": {"phase": "Pending"},
 }
 _RELEASED_VOLUME = {
-    "metadata": meta("pv-test", None),
+    "metadata": make_metadata("pv-test", None),
     "spec": {
         "storageClassName": "local", "persistentVolumeReclaimPolicy": "Retain", "capacity": {"storage": "2Gi"},
         "claimRef": {"kind": "PersistentVolumeClaim", "namespace": "org", "name": "data-node-0", "uid": "an-earlier-one"},
@@ -70,11 +78,11 @@ def _unprovisioned(driver: str, message: str) -> Objects:
     return merge(
         {
             "Pod": [pod(scheduled="0/1 nodes are available: pod has unbound immediate PersistentVolumeClaims.")],
-            "PersistentVolumeClaim": [{"metadata": meta("data-node-0"), "spec": {"storageClassName": "standard"}, "status": {"phase": "Pending"}}],
-            "StorageClass": [{"metadata": meta("standard", None), "provisioner": driver, "volumeBindingMode": "Immediate"}],
+            "PersistentVolumeClaim": [{"metadata": make_metadata("data-node-0"), "spec": {"storageClassName": "standard"}, "status": {"phase": "Pending"}}],
+            "StorageClass": [{"metadata": make_metadata("standard", None), "provisioner": driver, "volumeBindingMode": "Immediate"}],
             "Event": [event("ProvisioningFailed", f'failed to provision volume with StorageClass "standard": {message}', "PersistentVolumeClaim/data-node-0")],
         },
-        program("csi-controller", "kube-system", "registry.k8s.io/sig-storage/csi-provisioner:v5.0.1"),
+        cluster_component("csi-controller", "kube-system", "registry.k8s.io/sig-storage/csi-provisioner:v5.0.1"),
     )  # fmt: skip
 
 
@@ -99,16 +107,16 @@ def _failed_volume_setup() -> Objects:
     given["Pod"][0]["status"]["conditions"][0] |= {"reason": "SchedulerError", "message": unbound}
     given["Event"][0] = event("FailedScheduling", unbound, count=1)
     container = {"name": "helper-pod", "image": "busybox"}
-    entry = {**container, "ready": False, "restartCount": 0, "state": {"terminated": {"exitCode": 1, "reason": "Error", "finishedAt": at(5)}}}  # fmt: skip
+    entry = {**container, "ready": False, "restartCount": 0, "state": {"terminated": {"exitCode": 1, "reason": "Error", "finishedAt": time_ago(5)}}}  # fmt: skip
     return with_unready_set(
         given,
-        program_with_replica_set(
+        component_with_replica_set(
             "local-path-provisioner", "local-path-storage", "rancher/local-path-provisioner:v0.0.24"
         ),
         {
             "Pod": [
                 {
-                    "metadata": meta(_SETUP_POD, "local-path-storage", 8),
+                    "metadata": make_metadata(_SETUP_POD, "local-path-storage", 8),
                     "spec": {"containers": [container], "nodeName": "worker-1", "restartPolicy": "Never"},
                     "status": {"phase": "Failed", "containerStatuses": [entry]},
                 }
@@ -146,13 +154,13 @@ def _refused_access_point(error: str) -> Objects:
     )
     return with_unready_set(
         given,
-        program_with_replica_set("efs-csi-controller", "kube-system", "amazon/aws-efs-csi-driver:v1.5.8"),
+        component_with_replica_set("efs-csi-controller", "kube-system", "amazon/aws-efs-csi-driver:v1.5.8"),
         {"Event": [event("ProvisioningFailed", failed, "PersistentVolumeClaim/data-node-0")]},
     )
 
 
-FAULTS: tuple[Reported | Recorded, ...] = (
-    Reported(
+FAULTS: tuple[ReportedFault | RecordedFault, ...] = (
+    ReportedFault(
         "driver-may-not-create-volumes",
         f"{GITHUB}kubernetes-sigs/aws-ebs-csi-driver/issues/963",
         r"not authori[sz]ed|may not|lacks",
@@ -172,7 +180,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "volume-does-not-grow",
         f"{GITHUB}longhorn/longhorn/issues/2749",
         r"(?:attached|enlarge|resize|expan)",
@@ -180,7 +188,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "PersistentVolumeClaim/data-node-0",
         snapshot_of(
             PersistentVolumeClaim=[_RESIZING_CLAIM],
-            StorageClass=[{"metadata": meta("gp2", None), "provisioner": "driver.longhorn.io"}],
+            StorageClass=[{"metadata": make_metadata("gp2", None), "provisioner": "driver.longhorn.io"}],
             Event=[
                 event(
                     "VolumeResizeFailed",
@@ -191,7 +199,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "storage-driver-not-installed",
         f"{GITHUB}awslabs/cdk-eks-blueprints/issues/561",
         r"ebs\.csi\.aws\.com",
@@ -199,7 +207,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "PersistentVolumeClaim/data-node-0",
         snapshot_of(
             PersistentVolumeClaim=[_GP2_CLAIM],
-            StorageClass=[{"metadata": meta("gp2", None), "provisioner": "kubernetes.io/aws-ebs"}],
+            StorageClass=[{"metadata": make_metadata("gp2", None), "provisioner": "kubernetes.io/aws-ebs"}],
             Event=[
                 {
                     **event(
@@ -213,7 +221,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "claim-deleted-under-a-pod",
         f"{GITHUB}kubernetes/kubernetes/issues/89910",
         r"claim data-node-0.*(?:does not exist|deleted|gone)",
@@ -234,7 +242,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "volume-kept-for-an-earlier-claim",
         f"{GITHUB}kubernetes/kubernetes/issues/91847",
         r"pv-test.*earlier claim|earlier claim.*pv-test",
@@ -243,7 +251,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         snapshot_of(
             PersistentVolumeClaim=[_UNBOUND_CLAIM],
             PersistentVolume=[_RELEASED_VOLUME],
-            StorageClass=[{"metadata": meta("local", None), "provisioner": "kubernetes.io/no-provisioner"}],
+            StorageClass=[{"metadata": make_metadata("local", None), "provisioner": "kubernetes.io/no-provisioner"}],
             Event=[
                 event(
                     "FailedBinding",
@@ -261,7 +269,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Recorded(
+    RecordedFault(
         "disk-quota-of-a-region",
         REAL_CONTROL_PLANE,
         r"SSD_TOTAL_GB.*us-west1",
@@ -271,14 +279,14 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "googleapi: Error 403: Quota 'SSD_TOTAL_GB' exceeded. Limit: 500.0 in region us-west1., quotaExceeded"
         ),
     ),
-    Recorded(
+    RecordedFault(
         "storage-driver-finds-no-socket",
         f"{GITHUB}hetznercloud/csi-driver/issues/742",
         r"hcloud-csi-controller",
         r"hcloud-csi-controller|driver",
         "Deployment/hcloud-csi-controller Pod/hcloud-csi-controller-6d4b-1 PersistentVolumeClaim/data-node-0",
         merge(
-            program(
+            cluster_component(
                 "hcloud-csi-controller",
                 "kube-system",
                 "docker.io/hetznercloud/hcloud-csi-driver:v2.9.0",
@@ -288,14 +296,14 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             {
                 "PersistentVolumeClaim": [
                     {
-                        "metadata": meta("data-node-0"),
+                        "metadata": make_metadata("data-node-0"),
                         "spec": {"storageClassName": "hcloud-volumes"},
                         "status": {"phase": "Pending"},
                     }
                 ],
                 "StorageClass": [
                     {
-                        "metadata": meta("hcloud-volumes", None),
+                        "metadata": make_metadata("hcloud-volumes", None),
                         "provisioner": "csi.hetzner.cloud",
                         "volumeBindingMode": "WaitForFirstConsumer",
                     }
@@ -325,7 +333,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "storage-pool-lacks-a-function",
         f"{GITHUB}rook/rook/issues/7188",
         r"Operation not supported",
@@ -334,7 +342,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         unprovisioned_by_ceph("rpc error: code = Internal desc = rados: ret=-95, Operation not supported"),
         never=r"delete|quota",
     ),
-    Recorded(
+    RecordedFault(
         "storage-does-not-answer",
         f"{GITHUB}rook/rook/issues/10504",
         r"DeadlineExceeded|deadline exceeded|not (?:answer|reply|respond)|no answer|in time",
@@ -343,7 +351,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         unprovisioned_by_ceph("rpc error: code = DeadlineExceeded desc = context deadline exceeded"),
         never=r"delete|quota",
     ),
-    Recorded(
+    RecordedFault(
         "storage-class-missing",
         f"{GITHUB}longhorn/longhorn/issues/2000",
         r"longhorn",
@@ -354,7 +362,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 "Pod": [pod(scheduled="0/5 nodes are available: 5 pod has unbound immediate PersistentVolumeClaims.")],
                 "PersistentVolumeClaim": [
                     {
-                        "metadata": meta("data-node-0"),
+                        "metadata": make_metadata("data-node-0"),
                         "spec": {"storageClassName": "longhorn"},
                         "status": {"phase": "Pending"},
                     }
@@ -370,7 +378,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "storage-class-with-a-colon-too-many",
         f"{GITHUB}ctrox/csi-s3/issues/50",
         r"unknown parameter key",
@@ -382,7 +390,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"take the option out of the chart|create, install",
     ),
-    Recorded(
+    RecordedFault(
         "storage-connection-breaks",
         f"{GITHUB}kubernetes-sigs/azurefile-csi-driver/issues/1845",
         r"error reading from server|gets no response",
@@ -391,7 +399,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         unprovisioned_by_ceph("rpc error: code = Unavailable desc = error reading from server: EOF"),
         never=r"quota|delete",
     ),
-    Recorded(
+    RecordedFault(
         "driver-asks-for-a-removed-api",
         f"{GITHUB}kubernetes-sigs/vsphere-csi-driver/issues/1479",
         r"CSINodes: the server could not find",
@@ -402,7 +410,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"allowedTopologies",
     ),
-    Recorded(
+    RecordedFault(
         "driver-knows-no-machines",
         f"{GITHUB}kubernetes-sigs/vsphere-csi-driver/issues/548",
         r"Empty List of Node VMs",
@@ -412,7 +420,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "rpc error: code = Internal desc = failed to get shared datastores in kubernetes cluster. Error: Empty List of Node VMs returned from nodeManager"
         ),
     ),
-    Recorded(
+    RecordedFault(
         "earlier-request-to-the-storage-hangs",
         f"{GITHUB}ceph/ceph-csi/issues/4009",
         r"operation with the given Volume ID .* already exists",
@@ -423,7 +431,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"rename|remove one",
     ),
-    Recorded(
+    RecordedFault(
         "volume-in-another-location",
         f"{GITHUB}hetznercloud/csi-driver/issues/1059",
         r"fsn1",
@@ -435,23 +443,25 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 "Node": [_NODE_ELSEWHERE],
                 "PersistentVolumeClaim": [
                     {
-                        "metadata": meta("data-node-0"),
+                        "metadata": make_metadata("data-node-0"),
                         "spec": {"storageClassName": "hcloud-volumes", "volumeName": "pvc-1"},
                         "status": {"phase": "Bound"},
                     }
                 ],
                 "PersistentVolume": [
                     {
-                        "metadata": meta("pvc-1", None),
+                        "metadata": make_metadata("pvc-1", None),
                         "spec": {"claimRef": {"namespace": "org", "name": "data-node-0"}, "nodeAffinity": _AFFINITY},
                         "status": {"phase": "Bound"},
                     }
                 ],
-                "StorageClass": [{"metadata": meta("hcloud-volumes", None), "provisioner": "csi.hetzner.cloud"}],
+                "StorageClass": [
+                    {"metadata": make_metadata("hcloud-volumes", None), "provisioner": "csi.hetzner.cloud"}
+                ],
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "driver-does-not-reach-its-server",
         f"{GITHUB}openebs/openebs/issues/2780",
         r"10\.110\.46\.96:5656",
@@ -461,7 +471,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Get http://10.110.46.96:5656/latest/volumes/pvc-ef7a6697: dial tcp 10.110.46.96:5656: i/o timeout"
         ),
     ),
-    Recorded(
+    RecordedFault(
         "nodes-without-room-for-the-volume",
         f"{GITHUB}topolvm/topolvm/issues/235",
         r"topolvm\.cybozu\.com/capacity",
@@ -469,7 +479,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/node-0",
         merge({"Pod": [pod(scheduled="0/6 nodes are available: 6 Insufficient topolvm.cybozu.com/capacity.")]}),
     ),
-    Recorded(
+    RecordedFault(
         "volume-bound-to-another-node",
         f"{GITHUB}intel/pmem-csi/issues/92",
         r"cannot be published on requested node",
@@ -488,7 +498,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "too-few-nodes-for-the-copies",
         f"{GITHUB}piraeusdatastore/piraeus-operator/issues/440",
         r"Not enough available nodes",
@@ -502,7 +512,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "to have at least '10485760' free space'"
         ),
     ),
-    Recorded(
+    RecordedFault(
         "no-drive-on-the-chosen-node",
         f"{GITHUB}minio/directpv/issues/691",
         r"no drive found for requested topology",
@@ -513,7 +523,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "node(s): fir.hq.example.com; requested size: 241591910400 bytes"
         ),
     ),
-    Recorded(
+    RecordedFault(
         "zone-of-the-cloud-is-full",
         f"{GITHUB}kubernetes-sigs/gcp-compute-persistent-disk-csi-driver/issues/1837",
         r"ZONE_RESOURCE_POOL_EXHAUSTED",
@@ -526,7 +536,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "fulfill the request."
         ),
     ),
-    Recorded(
+    RecordedFault(
         "class-without-zones",
         f"{GITHUB}kubernetes/kubernetes/issues/68043",
         r"cannot determine zones",
@@ -534,7 +544,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "PersistentVolumeClaim/data-node-0 Pod/node-0",
         unprovisioned_by_ceph("cannot determine zones to provision volume in"),
     ),
-    Recorded(
+    RecordedFault(
         "copy-of-a-volume-in-another-zone",
         f"{GITHUB}kubernetes-sigs/azuredisk-csi-driver/issues/571",
         r"different availability zone",
@@ -547,7 +557,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'different availability zone.", "target": "sourceResourceId" } }'
         ),
     ),
-    Recorded(
+    RecordedFault(
         "driver-without-its-configuration",
         f"{GITHUB}equinixmetal-archive/csi-packet/issues/15",
         r"controller not configured",
@@ -555,7 +565,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "PersistentVolumeClaim/data-node-0 Pod/node-0",
         _unprovisioned("net.packet.csi", "rpc error: code = Internal desc = controller not configured"),
     ),
-    Recorded(
+    RecordedFault(
         "volume-group-without-room",
         f"{GITHUB}aleofreddi/csi-sanlock-lvm/issues/38",
         r"insufficient free space",
@@ -568,7 +578,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "code = OutOfRange desc = insufficient free space",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "cloud-does-not-answer-in-time",
         f"{GITHUB}jupyterhub/helm-chart/issues/111",
         r"loadbalancer\.eu\.ovhapis\.com",
@@ -591,7 +601,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"metallb",
     ),
-    Recorded(
+    RecordedFault(
         "claim-with-a-selector",
         f"{GITHUB}helm/helm/issues/1911",
         r"claim\.Spec\.Selector|selector",
@@ -599,7 +609,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "PersistentVolumeClaim/data-node-0 Pod/node-0",
         _unprovisioned("kubernetes.io/aws-ebs", "claim.Spec.Selector is not supported for dynamic provisioning on AWS"),
     ),
-    Recorded(
+    RecordedFault(
         "claim-below-the-smallest-size",
         f"{GITHUB}gluster/gluster-csi-driver/issues/103",
         r"Minimum size|20971520",
@@ -612,7 +622,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"--force",
     ),
-    Recorded(
+    RecordedFault(
         "storage-of-a-cloud-that-is-not-set-up",
         f"{GITHUB}kelseyhightower/kubernetes-the-hard-way/issues/349",
         r"GCECloudProvider",
@@ -623,14 +633,14 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 "Pod": [pod(scheduled="pod has unbound immediate PersistentVolumeClaims")],
                 "PersistentVolumeClaim": [
                     {
-                        "metadata": meta("data-node-0"),
+                        "metadata": make_metadata("data-node-0"),
                         "spec": {"storageClassName": "default", "resources": {"requests": {"storage": "10Gi"}}},
                         "status": {"phase": "Pending"},
                     }
                 ],
                 "StorageClass": [
                     {
-                        "metadata": meta("default", None),
+                        "metadata": make_metadata("default", None),
                         "provisioner": "kubernetes.io/gce-pd",
                         "volumeBindingMode": "Immediate",
                     }
@@ -645,26 +655,28 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "no-storage-class-is-the-default",
         f"{GITHUB}rancher/local-path-provisioner/issues/35",
         r"default|no storage ?class",
         r"default|storageClassName|local-path",
         "PersistentVolumeClaim/data-node-0 Pod/node-0",
         with_unready_set(
-            program_with_replica_set("local-path-provisioner", "kube-system", "rancher/local-path-provisioner:v0.0.30"),
+            component_with_replica_set(
+                "local-path-provisioner", "kube-system", "rancher/local-path-provisioner:v0.0.30"
+            ),
             {
                 "Pod": [with_claim(pod(scheduled=_UNBOUND))],
                 "PersistentVolumeClaim": [
                     {
-                        "metadata": meta("data-node-0"),
+                        "metadata": make_metadata("data-node-0"),
                         "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "10Gi"}}},
                         "status": {"phase": "Pending"},
                     }
                 ],
                 "StorageClass": [
                     {
-                        "metadata": meta("local-path", None),
+                        "metadata": make_metadata("local-path", None),
                         "provisioner": "cluster.local/local-path-provisioner",
                         "volumeBindingMode": "WaitForFirstConsumer",
                     }
@@ -683,7 +695,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             },
         ),
     ),
-    Recorded(
+    RecordedFault(
         "claim-with-an-unsupported-access-mode",
         f"{GITHUB}hetznercloud/csi-driver/issues/145",
         r"ReadWriteMany|access ?mode|capability at index 0",
@@ -691,9 +703,9 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "PersistentVolumeClaim/data-node-0 Pod/node-0",
         with_unready_set(
             pending_claim("hcloud-volumes", "csi.hetzner.cloud", "ReadWriteMany"),
-            program_with_replica_set("hcloud-csi-controller", "kube-system", "hetznercloud/hcloud-csi-driver:1.4.0"),
+            component_with_replica_set("hcloud-csi-controller", "kube-system", "hetznercloud/hcloud-csi-driver:1.4.0"),
             {
-                "CSIDriver": [{"metadata": meta("csi.hetzner.cloud", None)}],
+                "CSIDriver": [{"metadata": make_metadata("csi.hetzner.cloud", None)}],
                 "Event": [
                     event(
                         "ProvisioningFailed",
@@ -705,7 +717,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             },
         ),
     ),
-    Recorded(
+    RecordedFault(
         "storage-manager-without-iscsi",
         f"{GITHUB}longhorn/longhorn/issues/6504",
         r"iscsi",
@@ -725,7 +737,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "setup-script-of-a-volume-gets-no-folder",
         f"{GITHUB}rancher/local-path-provisioner/issues/359",
         r"mkdir|create directory|helper.pod",
@@ -746,7 +758,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ),
         },
     ),
-    Recorded(
+    RecordedFault(
         "pod-bypasses-the-scheduler",
         f"{GITHUB}openebs/openebs/issues/2915",
         r"nodeName",
@@ -757,7 +769,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "process volumes=[data]: error processing PVC org/data-node-0: PVC is not bound"
         ),
     ),
-    Recorded(
+    RecordedFault(
         "group-ids-of-a-storage-class-used-up",
         f"{GITHUB}kubernetes-sigs/aws-efs-csi-driver/issues/764",
         r"\bGID|group id",
@@ -765,9 +777,9 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "PersistentVolumeClaim/data-node-0",
         with_unready_set(
             pending_claim("efs", "efs.csi.aws.com", "ReadWriteMany"),
-            program_with_replica_set("efs-csi-controller", "kube-system", "amazon/aws-efs-csi-driver:v1.4.0"),
+            component_with_replica_set("efs-csi-controller", "kube-system", "amazon/aws-efs-csi-driver:v1.4.0"),
             {
-                "CSIDriver": [{"metadata": meta("efs.csi.aws.com", None)}],
+                "CSIDriver": [{"metadata": make_metadata("efs.csi.aws.com", None)}],
                 "Event": [
                     event(
                         "ProvisioningFailed",
@@ -780,7 +792,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             },
         ),
     ),
-    Recorded(
+    RecordedFault(
         "too-many-iops-for-the-size",
         f"{GITHUB}rocicorp/mono/pull/4410",
         r"size ratio",
@@ -788,7 +800,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "PersistentVolumeClaim/data-node-0",
         with_unready_set(
             pending_claim("fast", "ebs.csi.aws.com", "ReadWriteOnce"),
-            program_with_replica_set(
+            component_with_replica_set(
                 "ebs-csi-controller", "kube-system", "public.ecr.aws/ebs-csi-driver/aws-ebs-csi-driver:v1.10.0"
             ),
             {
@@ -805,7 +817,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             },
         ),
     ),
-    Recorded(
+    RecordedFault(
         "base-path-with-a-double-slash",
         f"{GITHUB}kubernetes-sigs/aws-efs-csi-driver/issues/1073",
         r"rootDirectory\.path|basePath",

@@ -6,26 +6,26 @@ from tests.diagnosis.reported.builders import (
     CEPH_CLAIM,
     CEPH_CLASS,
     SET_WITH_CLAIM,
-    at,
+    component_with_replica_set,
     crashing_agent,
     event,
+    make_metadata,
     merge,
-    meta,
     node,
     node_with_info,
     normal_event,
     pod,
     pod_with_warning,
-    program_with_replica_set,
     ready_agent,
     snapshot_of,
     stuck_pod,
+    time_ago,
     unprovisioned_by_ceph,
     unscheduled,
     with_claim,
     with_unready_set,
 )
-from tests.diagnosis.reported.fault import GITHUB, OR_NO_REMEDY, Objects, Recorded, Reported
+from tests.diagnosis.reported.fault import GITHUB, OR_NO_REMEDY, Objects, RecordedFault, ReportedFault
 
 _MOUNT_PATH = "/var/lib/kubelet/pods/b6bdcf96-2c49-4f48-9955-1750a7f51994/volumes/kubernetes.io~csi/efs-pv/mount"
 
@@ -39,14 +39,14 @@ def _disk_of_another_kind() -> Objects:
             "Pod": [with_claim(pod())],
             "PersistentVolumeClaim": [
                 {
-                    "metadata": meta("data-node-0"),
+                    "metadata": make_metadata("data-node-0"),
                     "spec": {"storageClassName": "managed", "volumeName": _VOLUME},
                     "status": {"phase": "Bound"},
                 }
             ],
             "PersistentVolume": [
                 {
-                    "metadata": meta(_VOLUME, None),
+                    "metadata": make_metadata(_VOLUME, None),
                     "spec": {
                         "storageClassName": "managed",
                         "claimRef": {"namespace": "org", "name": "data-node-0"},
@@ -56,7 +56,7 @@ def _disk_of_another_kind() -> Objects:
                 }
             ],
             "StorageClass": [
-                {"metadata": meta("managed", None), "provisioner": driver, "volumeBindingMode": "Immediate"}
+                {"metadata": make_metadata("managed", None), "provisioner": driver, "volumeBindingMode": "Immediate"}
             ],
             "Event": [
                 event(
@@ -83,14 +83,14 @@ def _unusable_volume(driver: str, parameters: dict[str, str], size: str, reason:
             "Event": [event(reason, message)],
             "PersistentVolumeClaim": [
                 {
-                    "metadata": meta("data-node-0"),
+                    "metadata": make_metadata("data-node-0"),
                     "spec": {**wanted, "volumeName": "pvc-7f48595b", "resources": {"requests": {"storage": size}}},
                     "status": {"phase": "Bound", "capacity": {"storage": size}},
                 }
             ],
             "PersistentVolume": [
                 {
-                    "metadata": meta("pvc-7f48595b", None),
+                    "metadata": make_metadata("pvc-7f48595b", None),
                     "spec": {
                         **wanted,
                         "capacity": {"storage": size},
@@ -102,7 +102,7 @@ def _unusable_volume(driver: str, parameters: dict[str, str], size: str, reason:
             ],
             "StorageClass": [
                 {
-                    "metadata": meta("ledger", None),
+                    "metadata": make_metadata("ledger", None),
                     "provisioner": driver,
                     "parameters": parameters,
                     "volumeBindingMode": "WaitForFirstConsumer",
@@ -124,14 +124,14 @@ def _unattached_disk(error: str) -> Objects:
             "Pod": [with_claim(pod())],
             "PersistentVolumeClaim": [
                 {
-                    "metadata": meta("data-node-0"),
+                    "metadata": make_metadata("data-node-0"),
                     "spec": {"storageClassName": "premium", "volumeName": volume, "accessModes": ["ReadWriteOnce"]},
                     "status": {"phase": "Bound"},
                 }
             ],
             "PersistentVolume": [
                 {
-                    "metadata": meta(volume, None),
+                    "metadata": make_metadata(volume, None),
                     "spec": {
                         "storageClassName": "premium",
                         "claimRef": {"namespace": "org", "name": "data-node-0"},
@@ -142,7 +142,7 @@ def _unattached_disk(error: str) -> Objects:
             ],
             "StorageClass": [
                 {
-                    "metadata": meta("premium", None),
+                    "metadata": make_metadata("premium", None),
                     "provisioner": driver,
                     "parameters": parameters,
                     "volumeBindingMode": "WaitForFirstConsumer",
@@ -160,7 +160,7 @@ def _unattached_disk(error: str) -> Objects:
                 ),
             ],
         },
-        program_with_replica_set(
+        component_with_replica_set(
             "csi-azuredisk-controller", "kube-system", "mcr.microsoft.com/oss/kubernetes-csi/azuredisk-csi:v1.24.0"
         ),
     )
@@ -174,7 +174,7 @@ def _disk_refused_by_machine(disk: str, machine: str, error: str) -> Objects:
     failed = 'AttachVolume.Attach failed for volume "pvc-data-node-0" : rpc error: code = InvalidArgument desc = '
     events = [event("FailedAttachVolume", failed + error)]
     storage_class = {
-        "metadata": meta("ledger", None),
+        "metadata": make_metadata("ledger", None),
         "provisioner": driver,
         "parameters": {"type": disk},
         "volumeBindingMode": "WaitForFirstConsumer",
@@ -198,9 +198,13 @@ def _volumes_in_two_zones() -> Objects:
         given,
         _bound_claim("data-node-0", driver, "ledger", "eu-west-1a"),
         _bound_claim("logs-node-0", driver, "ledger", "eu-west-1b"),
-        {"StorageClass": [{"metadata": meta("ledger", None), "provisioner": driver, "volumeBindingMode": "Immediate"}]},
+        {
+            "StorageClass": [
+                {"metadata": make_metadata("ledger", None), "provisioner": driver, "volumeBindingMode": "Immediate"}
+            ]
+        },
         _worker_in_zone("eu-west-1a", "m5.xlarge"),
-        program_with_replica_set("karpenter", "karpenter", "public.ecr.aws/karpenter/controller:v0.27.5"),
+        component_with_replica_set("karpenter", "karpenter", "public.ecr.aws/karpenter/controller:v0.27.5"),
     )
 
 
@@ -210,14 +214,14 @@ def _bound_claim(claim: str, driver: str, storage_class: str, zone: str) -> Obje
     return {
         "PersistentVolumeClaim": [
             {
-                "metadata": meta(claim),
+                "metadata": make_metadata(claim),
                 "spec": {"storageClassName": storage_class, "volumeName": volume, "accessModes": ["ReadWriteOnce"]},
                 "status": {"phase": "Bound"},
             }
         ],
         "PersistentVolume": [
             {
-                "metadata": meta(volume, None),
+                "metadata": make_metadata(volume, None),
                 "spec": {
                     "storageClassName": storage_class,
                     "csi": {"driver": driver, "volumeHandle": volume},
@@ -245,7 +249,7 @@ def _volume_over_nvme() -> Objects:
             "Pod": [with_claim(pod())],
             "PersistentVolumeClaim": [
                 {
-                    "metadata": meta("data-node-0"),
+                    "metadata": make_metadata("data-node-0"),
                     "spec": {
                         "storageClassName": "mayastor-nvmf",
                         "volumeName": volume,
@@ -256,7 +260,7 @@ def _volume_over_nvme() -> Objects:
             ],
             "PersistentVolume": [
                 {
-                    "metadata": meta(volume, None),
+                    "metadata": make_metadata(volume, None),
                     "spec": {
                         "storageClassName": "mayastor-nvmf",
                         "csi": {"driver": driver, "volumeHandle": handle, "volumeAttributes": attributes},
@@ -267,7 +271,7 @@ def _volume_over_nvme() -> Objects:
             ],
             "StorageClass": [
                 {
-                    "metadata": meta("mayastor-nvmf", None),
+                    "metadata": make_metadata("mayastor-nvmf", None),
                     "provisioner": driver,
                     "parameters": attributes,
                     "volumeBindingMode": "Immediate",
@@ -288,19 +292,19 @@ def _volume_over_nvme() -> Objects:
                         "default-token-lpfwk]: timed out waiting for the condition",
                         count=3,
                     ),
-                    "metadata": meta("node-0.FailedMount.2"),
-                    "lastTimestamp": at(70),
+                    "metadata": make_metadata("node-0.FailedMount.2"),
+                    "lastTimestamp": time_ago(70),
                 },
             ],
         },
         ready_agent("mayastor-csi", "mayastor", "mayadata/mayastor-csi:v0.5.0"),
-        program_with_replica_set("moac", "mayastor", "mayadata/moac:v0.5.0"),
+        component_with_replica_set("moac", "mayastor", "mayadata/moac:v0.5.0"),
         node_with_info(kernelVersion="4.15.0-121-generic", osImage="Ubuntu 18.04.5 LTS", kubeletVersion="v1.18.6"),
     )
 
 
-FAULTS: tuple[Reported | Recorded, ...] = (
-    Reported(
+FAULTS: tuple[ReportedFault | RecordedFault, ...] = (
+    ReportedFault(
         "file-system-damaged",
         f"{GITHUB}kubernetes/kubernetes/issues/101444",
         r"file system",
@@ -325,7 +329,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "volume-used-by-another-pod",
         f"{GITHUB}jaroslawhartman/withings-sync/issues/248",
         r"node-old-0",
@@ -341,7 +345,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "node-takes-no-more-disks",
         f"{GITHUB}kubernetes-sigs/azuredisk-csi-driver/issues/1842",
         r"as many|maximum|no more (?:disks|volumes)",
@@ -363,7 +367,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "file-system-read-only",
         f"{GITHUB}kubernetes/node-problem-detector/issues/1071",
         r"worker-1.*(?:ReadonlyFilesystem|read-only)",
@@ -371,7 +375,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Node/worker-1",
         snapshot_of(Node=[node(ReadonlyFilesystem="True")], Pod=[], Event=[]),
     ),
-    Reported(
+    ReportedFault(
         "volume-handle-stale",
         f"{GITHUB}kubernetes-csi/csi-driver-smb/issues/419",
         r"stale",
@@ -397,7 +401,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             Event=[],
         ),
     ),
-    Reported(
+    ReportedFault(
         "storage-not-ready-for-a-volume",
         f"{GITHUB}longhorn/longhorn/issues/12095",
         r"volume.*not ready",
@@ -413,14 +417,14 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
             PersistentVolume=[
                 {
-                    "metadata": meta("pvc-daa797b1", None),
+                    "metadata": make_metadata("pvc-daa797b1", None),
                     "spec": {"csi": {"driver": "driver.longhorn.io"}},
                     "status": {"phase": "Bound"},
                 }
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "file-server-refuses-the-node",
         f"{GITHUB}kubernetes-sigs/nfs-subdir-external-provisioner/issues/188",
         r"(?:server|export).*(?:den|refuse)|(?:den|refuse).*server",
@@ -440,7 +444,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "key-of-a-volume-revoked",
         f"{GITHUB}kubernetes/kubernetes/issues/62171",
         r"KMS|encryption key",
@@ -461,7 +465,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"delete (?:pvc|pv|the claim|its claim|namespace)|--force|delete volumeattachment",
     ),
-    Reported(
+    ReportedFault(
         "share-not-there",
         f"{GITHUB}kubernetes-sigs/azurefile-csi-driver/issues/687",
         r"no such file or directory|share \S+ does not exist",
@@ -484,7 +488,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Reported(
+    ReportedFault(
         "volume-without-account",
         f"{GITHUB}kubernetes-sigs/azurefile-csi-driver/issues/1078",
         r"account name",
@@ -501,7 +505,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             ],
         ),
     ),
-    Recorded(
+    RecordedFault(
         "driver-not-on-the-node",
         f"{GITHUB}openebs/mayastor/issues/1712",
         r"does not contain driver io\.openebs\.csi-mayastor|driver io\.openebs\.csi-mayastor.*node",
@@ -514,7 +518,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "node-without-an-id-of-the-driver",
         f"{GITHUB}kubernetes-csi/external-attacher/issues/126",
         r"NodeID annotation",
@@ -527,7 +531,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "disk-attached-and-not-found",
         f"{GITHUB}kubernetes-sigs/alibaba-cloud-csi-driver/issues/780",
         r"fail to get mounted device",
@@ -543,7 +547,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "disk-not-linked-on-the-node",
         f"{GITHUB}kubernetes-sigs/gcp-compute-persistent-disk-csi-driver/issues/1123",
         r"no such disk was found|udevadm",
@@ -561,7 +565,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "disk-in-another-zone",
         f"{GITHUB}portworx/px-dev/issues/42",
         r"availability zone|ZoneMismatch",
@@ -577,7 +581,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "machine-unknown-to-the-cloud",
         f"{GITHUB}coreos/tectonic-installer/issues/2347",
         r"failed to get azure instance id",
@@ -591,7 +595,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"secret, the file",
     ),
-    Recorded(
+    RecordedFault(
         "cloud-busy-with-the-machine",
         f"{GITHUB}kubernetes/kubernetes/issues/50150",
         r"concurrent request|Conflict",
@@ -608,7 +612,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         ),
     ),
-    Recorded(
+    RecordedFault(
         "disk-not-in-the-zone-of-the-node",
         f"{GITHUB}openshift/openshift-ansible-contrib/issues/978",
         r"persistent disk not found",
@@ -623,7 +627,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"create, install",
     ),
-    Recorded(
+    RecordedFault(
         "node-cannot-mount-nfs",
         f"{GITHUB}longhorn/longhorn/issues/3229",
         r"mount\.<type>|helper program|mount\.nfs|NFS client",
@@ -653,7 +657,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"fsck|xfs_repair|backup",
     ),
-    Recorded(
+    RecordedFault(
         "volume-unknown-to-the-storage",
         f"{GITHUB}rook/rook/issues/9244",
         r"volume not found",
@@ -661,7 +665,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "PersistentVolumeClaim/data-node-0 Pod/node-0",
         unprovisioned_by_ceph("rpc error: code = InvalidArgument desc = volume not found"),
     ),
-    Recorded(
+    RecordedFault(
         "volume-driver-answers-nonsense",
         f"{GITHUB}dims/docker-flexvol/issues/6",
         r"invalid character '/'",
@@ -679,7 +683,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "attachment-vanished-while-waiting",
         f"{GITHUB}kubernetes/kubernetes/issues/121505",
         r'volumeattachments\.storage\.k8s\.io "csi-4a5654" not found|VolumeAttachment csi-4a5654',
@@ -693,7 +697,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"delete (?:pvc|pv |the (?:claim|volume |data))|--force",
     ),
-    Recorded(
+    RecordedFault(
         "earlier-attachment-is-being-removed",
         f"{GITHUB}kubernetes-sigs/aws-ebs-csi-driver/issues/1801",
         r"volume attachment is being deleted",
@@ -705,7 +709,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=r"delete (?:pvc|pv |the (?:claim|volume |data))|--force",
     ),
-    Recorded(
+    RecordedFault(
         "folder-missing-on-the-file-server",
         f"{GITHUB}alibaba/nacos/issues/5203",
         r"share \S+ does not exist",
@@ -720,7 +724,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "No such file or directory",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "machine-with-its-maximum-of-volumes",
         f"{GITHUB}linode/linode-blockstorage-csi-driver/issues/182",
         r"max(?:imum)? number of volumes",
@@ -731,7 +735,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'AttachVolume.Attach failed for volume "pvc-1" : rpc error: code = ResourceExhausted desc = max number of volumes (8) already attached to instance',
         ),
     ),
-    Recorded(
+    RecordedFault(
         "file-system-unreadable",
         f"{GITHUB}kubernetes-sigs/vsphere-csi-driver/issues/2808",
         r"file system on the volume is corrupted",
@@ -748,7 +752,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "can't read superblock on /dev/sdi",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "file-system-with-errors",
         f"{GITHUB}kubernetes/kubernetes/issues/94970",
         r"'?fsck'? found errors",
@@ -761,7 +765,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "UNEXPECTED INCONSISTENCY; RUN fsck MANUALLY. (i.e., without -a or -p options)",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "driver-does-not-attach",
         f"{GITHUB}Kunde21/moosefs-csi/issues/17",
         r"external-attacher of csi\.ufs",
@@ -773,7 +777,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "timed out waiting for external-attacher of csi.ufs CSI driver to attach volume moosefs-csi-pv",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "kernel-lacks-features-of-the-disk",
         f"{GITHUB}bmwx4/k8s-in-practice/issues/8",
         r"feature set mismatch",
@@ -788,7 +792,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'tail". rbd: map failed: (6) No such device or address',
         ),
     ),
-    Recorded(
+    RecordedFault(
         "storage-engine-still-starts",
         f"{GITHUB}longhorn/longhorn/issues/2279",
         r"engine image ei-cf743f9c",
@@ -805,7 +809,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "[http://longhorn-backend:9500/v1/volumes/pvc-c20fa8a7?action=attach]",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "driver-without-the-devices-of-its-node",
         f"{GITHUB}ceph/ceph-csi/issues/4050",
         r"is host /dev mounted",
@@ -820,7 +824,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "(22) Invalid argument",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "file-share-refuses-the-node",
         f"{GITHUB}MicrosoftDocs/azure-docs/issues/92970",
         r"mount error\(13\)|example\.file\.core\.windows\.net|storage server denies access",
@@ -848,7 +852,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "volume-still-mounted-elsewhere",
         f"{GITHUB}openebs-archive/cstor-operators/issues/467",
         r"x1002",
@@ -869,7 +873,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "volume-attached-twice",
         f"{GITHUB}longhorn/longhorn/issues/159",
         r"is attached",
@@ -889,26 +893,26 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "file-system-without-a-mount-target",
         f"{GITHUB}aws/efs-utils/issues/90",
         r"resolve|mount target",
         r"mount target|VPC",
         "Pod/node-0 PersistentVolumeClaim/data-node-0",
         with_unready_set(
-            program_with_replica_set("efs-csi-controller", "kube-system", "amazon/aws-efs-csi-driver:v1.2.0"),
+            component_with_replica_set("efs-csi-controller", "kube-system", "amazon/aws-efs-csi-driver:v1.2.0"),
             {
                 "Pod": [with_claim(pod())],
                 "PersistentVolumeClaim": [
                     {
-                        "metadata": meta("data-node-0"),
+                        "metadata": make_metadata("data-node-0"),
                         "spec": {"storageClassName": "efs-sc", "volumeName": "efs-pv"},
                         "status": {"phase": "Bound"},
                     }
                 ],
                 "PersistentVolume": [
                     {
-                        "metadata": meta("efs-pv", None),
+                        "metadata": make_metadata("efs-pv", None),
                         "spec": {
                             "storageClassName": "efs-sc",
                             "claimRef": {"namespace": "org", "name": "data-node-0"},
@@ -917,7 +921,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                         "status": {"phase": "Bound"},
                     }
                 ],
-                "StorageClass": [{"metadata": meta("efs-sc", None), "provisioner": "efs.csi.aws.com"}],
+                "StorageClass": [{"metadata": make_metadata("efs-sc", None), "provisioner": "efs.csi.aws.com"}],
                 "Event": [
                     event(
                         "FailedMount",
@@ -933,7 +937,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             },
         ),
     ),
-    Recorded(
+    RecordedFault(
         "kubelet-does-not-see-a-local-volume",
         f"{GITHUB}kubernetes-sigs/sig-storage-local-static-provisioner/issues/107",
         r"/mnt/local/vol1",
@@ -941,18 +945,23 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/node-0 PersistentVolume/local-pv-7f70b248",
         with_unready_set(
             {
-                "Node": [{**node(), "metadata": meta("worker-1", None, labels={"kubernetes.io/hostname": "worker-1"})}],
+                "Node": [
+                    {
+                        **node(),
+                        "metadata": make_metadata("worker-1", None, labels={"kubernetes.io/hostname": "worker-1"}),
+                    }
+                ],
                 "Pod": [with_claim(pod())],
                 "PersistentVolumeClaim": [
                     {
-                        "metadata": meta("data-node-0"),
+                        "metadata": make_metadata("data-node-0"),
                         "spec": {"storageClassName": "local", "volumeName": "local-pv-7f70b248"},
                         "status": {"phase": "Bound"},
                     }
                 ],
                 "PersistentVolume": [
                     {
-                        "metadata": meta("local-pv-7f70b248", None),
+                        "metadata": make_metadata("local-pv-7f70b248", None),
                         "spec": {
                             "storageClassName": "local",
                             "claimRef": {"namespace": "org", "name": "data-node-0"},
@@ -978,7 +987,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
                 ],
                 "StorageClass": [
                     {
-                        "metadata": meta("local", None),
+                        "metadata": make_metadata("local", None),
                         "provisioner": "kubernetes.io/no-provisioner",
                         "volumeBindingMode": "WaitForFirstConsumer",
                     }
@@ -992,7 +1001,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             }
         ),
     ),
-    Recorded(
+    RecordedFault(
         "copy-with-the-uuid-of-its-source",
         f"{GITHUB}kubernetes-sigs/alibaba-cloud-csi-driver/issues/566",
         r"wrong fs type|superblock",
@@ -1009,7 +1018,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "error.",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "device-held-by-multipathd",
         f"{GITHUB}longhorn/longhorn/issues/1819",
         r"multipath|already mounted|busy",
@@ -1025,7 +1034,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "/dev/longhorn/pvc-8ffdf006-f66c-4b1e-8c52-bc3641a3d96c already mounted or mount point busy.",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "node-driver-cannot-load-its-module",
         f"{GITHUB}radxa/kernel/pull/174",
         r"modprobe.*\[rbd",
@@ -1060,7 +1069,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "managed-disk-for-a-machine-with-unmanaged-ones",
         f"{GITHUB}Azure/acs-engine/issues/2906",
         r"blob based|unmanaged",
@@ -1068,7 +1077,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/node-0 PersistentVolumeClaim/data-node-0",
         _disk_of_another_kind(),
     ),
-    Recorded(
+    RecordedFault(
         "disk-type-does-not-fit-the-machine",
         f"{GITHUB}astronomer/astronomer/issues/2463",
         r"not compatible|incompatible|(?:disk|machine) type",
@@ -1086,7 +1095,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "creating instance.",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "volume-too-small-for-xfs",
         f"{GITHUB}sergelogvinov/proxmox-csi-plugin/pull/295",
         r"larger than 300|too small",
@@ -1105,7 +1114,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "300MB.\nUsage: mkfs.xfs\n/* blocksize */\t\t[-b size=num]\n)",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "disk-type-without-host-cache",
         f"{GITHUB}kubernetes-sigs/azuredisk-csi-driver/issues/1715",
         r"cach(?:e|ing)",
@@ -1117,7 +1126,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'type ReadOnly. Please use caching type None.", "target": "dataDisk.caching" }}'
         ),
     ),
-    Recorded(
+    RecordedFault(
         "driver-overstates-the-disks-of-a-machine",
         f"{GITHUB}kubernetes-sigs/gcp-compute-persistent-disk-csi-driver/issues/1819",
         r"disks count|too many (?:disks|volumes)",
@@ -1132,7 +1141,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "to [16], Requested : [17]",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "volumes-of-one-pod-in-two-zones",
         f"{GITHUB}aws/karpenter-provider-aws/issues/4192",
         r"(?:different|two|several) zones|eu-west-1a.*eu-west-1b|zone DoesNotExist",
@@ -1152,7 +1161,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "kernel-too-old-for-nvme-over-tcp",
         f"{GITHUB}openebs/mayastor/issues/468",
         r"os error 22|kernel.*nvm|nvm.*kernel",

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from tests.diagnosis.reported.builders import (
     crash,
-    crashing,
     crashing_node,
+    crashing_pod,
     merge,
-    running,
     running_node,
+    running_pod,
     running_snapshot,
     with_container,
 )
@@ -18,16 +18,16 @@ from tests.diagnosis.reported.fault import (
     GITHUB,
     LOSES_IDENTITY_OR_DATA,
     OR_NO_REMEDY,
-    Recorded,
-    Reported,
+    RecordedFault,
+    ReportedFault,
 )
 
 _NO_HOST_FUNCTION = "runtime requires function imports which are not present on the host: 'env:ext_storage_proof_size_storage_proof_size_version_1'"
 
 _NODE = "Pod/node-0 StatefulSet/node"
 
-FAULTS: tuple[Reported | Recorded, ...] = (
-    Reported(
+FAULTS: tuple[ReportedFault | RecordedFault, ...] = (
+    ReportedFault(
         "chain-does-not-finalize",
         f"{GITHUB}paritytech/substrate/issues/8666",
         r"finali[sz](?:e|ing)",
@@ -39,7 +39,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "2021-04-26 09:24:50 Idle (3 peers), best: #357 (0x9e11…), finalized #2 (0x2a93…), 0.9kiB/s 1.0kiB/s",
         ),
     ),
-    Reported(
+    ReportedFault(
         "bootnode-of-another-chain",
         f"{GITHUB}paritytech/subport/issues/208",
         r"(?:another|different|other) (?:chain|genesis)",
@@ -50,7 +50,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "2021-07-26 09:57:50 💤 Idle (0 peers), best: #0 (0x2f1c…75cb), finalized #0 (0x2f1c…75cb), ⬇ 11.5kiB/s ⬆ 5.2kiB/s    ",
         ),
     ),
-    Reported(
+    ReportedFault(
         "chain-specification-missing",
         f"{GITHUB}paritytech/polkadot-sdk/issues/7530",
         r"spec file.*kusama",
@@ -60,7 +60,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Error: ", "   0: Invalid input: Error opening spec file `kusama`: No such file or directory (os error 2)"
         ),
     ),
-    Reported(
+    ReportedFault(
         "state-incomplete",
         f"{GITHUB}paritytech/polkadot/issues/2744",
         r"database missing expected key|database is corrupted",
@@ -71,7 +71,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             """Thread 'tokio-runtime-worker' panicked at 'Externalities not allowed to fail within runtime: "Trie lookup error: Database missing expected key: 0xea42170d0a56ffd5a727deb1d40323f3f497aee95829a5fc10fe0a9128bf0788"', /usr/local/cargo/git/checkouts/substrate-7e08433d4c370a21/61b1eb8/primitives/state-machine/src/ext.rs:279""",
         ),
     ),
-    Reported(
+    ReportedFault(
         "option-of-another-version",
         f"{GITHUB}paritytech/polkadot/issues/965",
         r"--key",
@@ -85,37 +85,37 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "    polkadot --chain <CHAIN_SPEC> --keystore-path <PATH>",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "database-of-another-program-version",
         f"{GITHUB}paritytech/substrate/issues/5858",
         r"unsupported database",
         r"version",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2020-04-30 15:03:57 Database: RocksDb at /data/chains/local_testnet/db",
             'Error: Service(Client(Backend("Trying to open a unsupported database")))',
         ),
     ),
-    Recorded(
+    RecordedFault(
         "essential-task-ended",
         f"{GITHUB}sora-xor/sora2-network/issues/1353",
         r"Essential task",
         r"version|has no known fix",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2026-04-09 09:21:10 Creating empty BABE epoch changes on what appears to be first startup.",
             "2026-04-09 09:21:10 Essential task `babe-worker` failed. Shutting down service.",
             "2026-04-09 09:21:10 Essential task `txpool-background` failed. Shutting down service.",
             'Error: Service(Other("Essential task failed."))',
         ),
     ),
-    Recorded(
+    RecordedFault(
         "validator-cannot-sign",
         f"{GITHUB}paritytech/subport/issues/16",
         r"keystore|CannotSign",
         r"key|keystore",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "2020-05-15 16:05:48 Idle (1 peers), best: #411 (0x55aa…11ee), finalized #409",
@@ -128,13 +128,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(411),),
         never=r"regist|new (?:key|identit)|delete|--force",
     ),
-    Recorded(
+    RecordedFault(
         "main-chain-has-no-stable-block",
         f"{GITHUB}input-output-hk/partner-chains/issues/46",
         r"Stable block not found",
         r"main chain|has no known fix",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "2024-08-28 15:18:12 💤 Idle (0 peers), best: #411 (0x55aa…11ee), finalized #411",
@@ -149,26 +149,26 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(411),),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "database-columns-not-opened",
         f"{GITHUB}docknetwork/dock-substrate/issues/112",
         r"Column families not opened",
         r"version|database|backup" + OR_NO_REMEDY,
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2022-01-05 10:00:01 Running JAEGER",
             'Error: Service(Client(Backend("Invalid argument: Column families not opened: '
             'col11, col10, col9, col8, col7, col6, col5, col4, col3, col2, col1, col0")))',
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "subsystem-stalled",
         f"{GITHUB}paritytech/polkadot/issues/6759",
         r"overseer|SubsystemStalled|Signal channel",
         r"version" + OR_NO_REMEDY,
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2023-02-22 09:08:46.023 ERROR tokio-runtime-worker polkadot_overseer: "
             'subsystem exited with error subsystem="candidate-validation-subsystem" err=FromOrigin { origin: '
             '"candidate-validation", source: Generated(Context("Signal channel is terminated and empty.")) }',
@@ -178,13 +178,13 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "state-root-missing",
         f"{GITHUB}paritytech/polkadot/issues/6389",
         r"Trie lookup error|Invalid state root",
         r"version|backup|database" + OR_NO_REMEDY,
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2022-12-05 11:12:13 💤 Idle (40 peers), best: #15432 (0x1a2b…3c4d), finalized #15430",
             "Thread 'tokio-runtime-worker' panicked at 'Externalities not allowed to fail within runtime: "
             '"Trie lookup error: Invalid state root: 0x0b31"\', '
@@ -194,25 +194,25 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=CREATES_OR_DELETES,
     ),
-    Recorded(
+    RecordedFault(
         "telemetry-address-with-quotes",
         f"{GITHUB}Phala-Network/khala-parachain/issues/19",
         r"--telemetry-url",
         r"telemetry-url",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "error: Invalid value for '--telemetry-url <URL VERBOSITY>...': invalid digit found in string",
             "",
             "For more information try --help",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "final-block-not-in-the-best-chain",
         f"{GITHUB}paritytech/polkadot-sdk/issues/3487",
         r"not in the best chain|has disappeared",
         r"version|restart|update|has no known fix",
         "Pod/node-0 Ledger/node",
-        merge(running()),
+        merge(running_pod()),
         {
             "org/node-0/node": (
                 "2024-02-27 10:30:49.726  WARN tokio-runtime-worker grandpa: "
@@ -229,26 +229,26 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         (halted(8),),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "finality-task-fails",
         f"{GITHUB}paritytech/substrate/issues/6727",
         r"grandpa-voter",
         r"version|update|has no known fix",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2020-07-24 11:27:07 💤 Idle (53 peers), best: #3308841 (0xbca0…81f4), finalized #3308838 (0x3b5d…54e4), ⬇ 1.5MiB/s",
             "2020-07-24 11:27:10 🔍 Discovered new external address for our node: /ip4/10.0.0.2/tcp/30333/p2p/12D3KooWSqJ3jxMv1K",
             "2020-07-24 11:27:11 Essential task grandpa-voter failed. Shutting down service.",
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "runtime-of-another-version",
         f"{GITHUB}dhiway/cord/issues/88",
         r"BabeApi version",
         r"version|runtime|chain ?spec",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2022-07-18 18:41:06 📋 Chain specification: CORD Staging Testnet    ",
             "2022-07-18 18:41:06 ⛓  Native runtime: cord-7040 (dhiway-cord-0.tx1.au0)    ",
             "2022-07-18 18:41:10 Essential task `txpool-background` failed. Shutting down service.    ",
@@ -257,26 +257,26 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "first-node-listed-with-two-names",
         f"{GITHUB}substrate-developer-hub/substrate-node-template/issues/52",
         r"two different peer ids",
         r"boot ?node|chain ?spec|has no known fix",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "Error: Service(Network(The same bootnode (`/ip4/127.0.0.1/tcp/30333`) is registered with two "
             "different peer ids: `QmYkKnqtB46sufgYSPUBCFUdYn8ipvZ1H8jSDzvpMjx6wp` and "
             "`QmYb6raWsGsw5rpncKW2iJUBTxP3SdFy8KzjofaEtBAiJy`))"
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "database-with-a-wrong-checksum",
         f"{GITHUB}paritytech/polkadot-sdk/issues/5383",
         r"checksum mismatch|database.*(?:damaged|corrupt)",
         r"backup|copy|snapshot|sync",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2024-08-16 12:23:20 📋 Chain specification: Polkadot    ",
             "2024-08-16 12:23:20 👤 Role: AUTHORITY    ",
             "2024-08-16 12:23:20 💾 Database: RocksDb at /parity/chains/polkadot/db/full    ",
@@ -286,44 +286,44 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "offset 1297885 size 27162",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "chain-specification-empty",
         f"{GITHUB}paritytech/parity-bridges-common/issues/1595",
         r"[Ee]rror parsing spec file|EOF while parsing|specification.*empty",
         r"spec|file|ConfigMap",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             'Error: Input("Relay chain argument error: Invalid input: Error parsing spec file: EOF while parsing a value at line 1 column 0")'
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "finality-database-damaged",
         f"{GITHUB}paritytech/substrate/issues/1955",
         r"GRANDPA DB is corrupted|database.*(?:damaged|corrupt)",
         r"backup|copy|snapshot|sync",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             "2019-03-10 21:10:54.819 main INFO substrate::cli  Node name: ANDREA",
             "2019-03-10 21:10:54.819 main INFO substrate::cli  Roles: AUTHORITY",
             'Error: Error(Client(Backend("GRANDPA DB is corrupted.")), State { next_error: None, backtrace: InternalBacktrace { backtrace: None } })',
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "runtime-without-finality",
         f"{GITHUB}paritytech/substrate/issues/4224",
         r"GrandpaApi_grandpa_authorities",
         r"runtime|image|version|release|specification",
         "Pod/node-0",
-        **crashing(
+        **crashing_pod(
             '2019-11-27 20:34:59 Roles: "FULL"',
             "2019-11-27 20:34:59 Loading GRANDPA authority set from genesis on what appears to be first startup.",
             "Error starting the node: Execution: Function: Module doesn't have export GrandpaApi_grandpa_authorities",
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "authority-without-its-network-key",
         f"{GITHUB}paritytech/polkadot-sdk/issues/5211",
         r"NetworkKeyNotFound|(?:network|node) key|secret_ed25519",
@@ -331,7 +331,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "Pod/node-0",
         **crashing_node('Error: NetworkKeyNotFound("/data/chains/mandala-tc9/network/secret_ed25519")'),
     ),
-    Recorded(
+    RecordedFault(
         "pruning-mode-changed-for-a-database",
         f"{GITHUB}hicommonwealth/edgeware-node/issues/150",
         r"pruning",
@@ -342,7 +342,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             'Error: Service(Client(Msg("State database error: Expected pruning mode: constrained")))',
         ),
     ),
-    Recorded(
+    RecordedFault(
         "genesis-gives-a-validator-too-little-to-stake",
         f"{GITHUB}paritytech/zombienet/issues/672",
         r"balance",
@@ -360,7 +360,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         never=LOSES_IDENTITY_OR_DATA,
     ),
-    Recorded(
+    RecordedFault(
         "substrate-node-name-too-long",
         f"{GITHUB}luguslabs/habs/issues/197",
         r"name too long",
@@ -371,7 +371,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "Error: Input(\"Invalid node name \\'archipel-kusama-mep-node-1-passive\\'. Reason: Node name too long. If unsure, use none.\")",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "runtime-needs-a-function-that-the-node-lacks",
         f"{GITHUB}OpenZeppelin/polkadot-runtime-templates/pull/225",
         r"function imports|host function|not present on the host",
@@ -382,7 +382,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             f'2025-12-31 23:59:23 [Parachain] Cannot create a runtime error=Other("{_NO_HOST_FUNCTION}")',
         ),
     ),
-    Recorded(
+    RecordedFault(
         "validator-may-not-make-its-sandbox",
         f"{GITHUB}paritytech/polkadot-sdk/issues/2728",
         r"Secure Validator Mode|unshare",
@@ -401,7 +401,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
             "2025-12-31 23:59:20 Essential task `overseer` failed. Shutting down service.",
         ),
     ),
-    Recorded(
+    RecordedFault(
         "runtime-upgrade-changes-the-block-time",
         f"{GITHUB}darwinia-network/darwinia/issues/256",
         r"match slot|slot duration|block time",
@@ -419,7 +419,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         ),
         checks=(halted(4210),),
     ),
-    Recorded(
+    RecordedFault(
         "authority-is-given-no-valid-seed-phrase",
         f"{GITHUB}3Dpass/3DP/issues/22",
         r"seed|mnemonic",

@@ -16,23 +16,23 @@ from typing import Any
 
 from tests.diagnosis.reported.builders import (
     AWS_CONTROLLER,
-    at,
     behind_annotated_gateway,
     behind_gateway,
+    cluster_component,
+    component_with_replica_set,
     crashing_agent,
     crashing_node,
     event,
+    make_metadata,
     merge,
-    meta,
     node,
     normal_event,
     pending_claim,
     pod,
-    program,
-    program_with_replica_set,
     routed,
-    running,
     running_node,
+    running_pod,
+    time_ago,
     unscheduled,
     unsealed_vault,
     waiting_container,
@@ -41,15 +41,15 @@ from tests.diagnosis.reported.builders import (
     with_unready_set,
 )
 from tests.diagnosis.reported.checks import NO_MANAGER, NO_RECORD
-from tests.diagnosis.reported.fault import GITHUB, Objects, Recorded
+from tests.diagnosis.reported.fault import GITHUB, Objects, RecordedFault
 
 
 def _status_condition(kind: str, status: str, reason: str, message: str) -> dict[str, str]:
-    return {"type": kind, "status": status, "reason": reason, "message": message, "lastTransitionTime": at(700)}
+    return {"type": kind, "status": status, "reason": reason, "message": message, "lastTransitionTime": time_ago(700)}
 
 
 def _json_log_line(ago: int, level: str, msg: str, **fields: Any) -> str:
-    return json.dumps({"level": level, "ts": at(ago), "msg": msg, **fields}, separators=(",", ":"))
+    return json.dumps({"level": level, "ts": time_ago(ago), "msg": msg, **fields}, separators=(",", ":"))
 
 
 _KARPENTER_UNKNOWN_LABEL = (
@@ -59,7 +59,8 @@ _KARPENTER_UNKNOWN_LABEL = (
 
 def _karpenter_log_line(ago: int, level: str, message: str, **fields: Any) -> str:
     return json.dumps(
-        {"level": level, "time": at(ago), "logger": "controller", "message": message, **fields}, separators=(",", ":")
+        {"level": level, "time": time_ago(ago), "logger": "controller", "message": message, **fields},
+        separators=(",", ":"),
     )
 
 
@@ -70,7 +71,7 @@ def _pod_selecting_a_label_of_no_node_pool() -> Objects:
         "not helpful for scheduling."
     )
     by_karpenter = event("FailedScheduling", f"Failed to schedule pod, {_KARPENTER_UNKNOWN_LABEL}")
-    by_karpenter |= {"metadata": meta("node-0.karpenter"), "source": {"component": "karpenter"}}
+    by_karpenter |= {"metadata": make_metadata("node-0.karpenter"), "source": {"component": "karpenter"}}
     given = unscheduled(refusal, by_karpenter)
     given["Pod"][0]["spec"]["nodeSelector"] = {"workload": "ledger"}
     given["Pod"][0]["spec"]["containers"][0]["resources"] = {"requests": {"cpu": "1", "memory": "4Gi"}}
@@ -82,11 +83,11 @@ def _pod_selecting_a_label_of_no_node_pool() -> Objects:
         "spec": {"requirements": [{"key": "kubernetes.io/arch", "operator": "In", "values": ["amd64"]}]},
     }
     pool = {
-        "metadata": meta("x86-general", None, 900000),
+        "metadata": make_metadata("x86-general", None, 900000),
         "spec": {"template": template},
         "status": {"conditions": [_status_condition("Ready", "True", "Ready", "")]},
     }
-    karpenter = program("karpenter", "kube-system", "public.ecr.aws/karpenter/controller:1.5.0")
+    karpenter = cluster_component("karpenter", "kube-system", "public.ecr.aws/karpenter/controller:1.5.0")
     return with_unready_set(given, karpenter, {"Node": [managed, launched], "NodePool": [pool]})
 
 
@@ -110,7 +111,7 @@ def _claim_of_a_class_with_a_misspelt_tag() -> Objects:
         normal_event("Provisioning", 'External provisioner is provisioning volume for claim "org/data-node-0"', claim),
         event("ProvisioningFailed", failure, claim),
     ]
-    provisioner = program("csi-provisioner", "longhorn-system", "longhornio/csi-provisioner:v2.1.2")
+    provisioner = cluster_component("csi-provisioner", "longhorn-system", "longhornio/csi-provisioner:v2.1.2")
     return with_unready_set(given, provisioner, {"Node": [node(name=f"worker-{number}") for number in (1, 2, 3)]})
 
 
@@ -151,18 +152,18 @@ def _release_installed_before_in_default() -> Objects:
     }
     owner = {"meta.helm.sh/release-name": "node", "meta.helm.sh/release-namespace": "default"}
     return merge(
-        program("helm-controller", "flux-system", "ghcr.io/fluxcd/helm-controller:v1.1.0"),
+        cluster_component("helm-controller", "flux-system", "ghcr.io/fluxcd/helm-controller:v1.1.0"),
         {
             "HelmRelease": [
                 {
-                    "metadata": meta("node", generation=1),
+                    "metadata": make_metadata("node", generation=1),
                     "spec": {"interval": "1m", "releaseName": "node", "chart": {"spec": chart}},
                     "status": {"observedGeneration": 1, "installFailures": 1, "conditions": conditions},
                 }
             ],
             "ClusterRole": [
                 {
-                    "metadata": meta(
+                    "metadata": make_metadata(
                         "node-reader", None, 400000, annotations=owner, labels={"app.kubernetes.io/managed-by": "Helm"}
                     ),
                     "rules": [{"apiGroups": [""], "resources": ["services"], "verbs": ["get", "list"]}],
@@ -175,7 +176,7 @@ def _release_installed_before_in_default() -> Objects:
 
 def _pod_waiting_for_its_vault_agent() -> Objects:
     agent = {"name": "vault-agent-init", "image": "vault:1.5.0"}
-    state = {**agent, "ready": False, "restartCount": 0, "state": {"running": {"startedAt": at(790)}}}
+    state = {**agent, "ready": False, "restartCount": 0, "state": {"running": {"startedAt": time_ago(790)}}}
     one = pod(state={"waiting": {"reason": "PodInitializing"}}, initContainerStatuses=[state])
     one["metadata"]["annotations"] = {
         "vault.hashicorp.com/agent-inject": "true",
@@ -230,14 +231,14 @@ def _alb_route_to_a_cluster_ip_service() -> Objects:
     route["Ingress"][0]["metadata"]["annotations"] = {"alb.ingress.kubernetes.io/scheme": "internet-facing"}
     route["Ingress"][0]["status"] = {"loadBalancer": {}}
     failure = event("FailedDeployModel", f"Failed deploy model due to {_ALB_TARGET_PORT_ERROR}", "Ingress/node")
-    controller = program(
+    controller = cluster_component(
         AWS_CONTROLLER[0],
         "kube-system",
         "amazon/aws-load-balancer-controller:v2.0.1",
         "--cluster-name=east",
         "--ingress-class=alb",
     )
-    return merge(running(), route, controller, {"Event": [failure]})
+    return merge(running_pod(), route, controller, {"Event": [failure]})
 
 
 def _http_route_outside_the_namespace_of_its_gateway() -> Objects:
@@ -265,13 +266,13 @@ def _http_route_outside_the_namespace_of_its_gateway() -> Objects:
         _status_condition("Programmed", "True", "Programmed", "Gateway successfully reconciled"),
     ]
     return merge(
-        running(),
-        program("cilium-operator", "kube-system", "quay.io/cilium/operator-generic:v1.17.4"),
+        running_pod(),
+        cluster_component("cilium-operator", "kube-system", "quay.io/cilium/operator-generic:v1.17.4"),
         {
-            "GatewayClass": [{"metadata": meta("cilium", None), "spec": {"controllerName": controller}}],
+            "GatewayClass": [{"metadata": make_metadata("cilium", None), "spec": {"controllerName": controller}}],
             "Gateway": [
                 {
-                    "metadata": meta("public", "edge"),
+                    "metadata": make_metadata("public", "edge"),
                     "spec": {"gatewayClassName": "cilium", "listeners": [listener]},
                     "status": {
                         "addresses": [{"type": "IPAddress", "value": "192.0.2.4"}],
@@ -282,7 +283,7 @@ def _http_route_outside_the_namespace_of_its_gateway() -> Objects:
             ],
             "HTTPRoute": [
                 {
-                    "metadata": meta("node"),
+                    "metadata": make_metadata("node"),
                     "spec": {
                         "parentRefs": [parent],
                         "hostnames": ["node.east.example.test"],
@@ -303,7 +304,7 @@ _EXTERNAL_DNS_COMMA_ARGS = (
     "--domain-filter=example.test,east.example.test",
 )
 _EXTERNAL_DNS_SKIPPING_LOG = tuple(
-    f'time="{at(ago)}" level=debug msg="{message}"'
+    f'time="{time_ago(ago)}" level=debug msg="{message}"'
     for ago in (150, 90, 30)
     for message in (
         "No endpoints could be generated from service default/kubernetes",
@@ -341,11 +342,11 @@ def _certificate_with_a_name_outside_its_vault_role() -> Objects:
     return merge(
         behind_gateway(),
         unsealed_vault("1.13.3"),
-        program("cert-manager", "cert-manager", "quay.io/jetstack/cert-manager-controller:v1.14.5"),
+        cluster_component("cert-manager", "cert-manager", "quay.io/jetstack/cert-manager-controller:v1.14.5"),
         {
             "Issuer": [
                 {
-                    "metadata": meta("vault"),
+                    "metadata": make_metadata("vault"),
                     "spec": {
                         "vault": {
                             "server": "http://vault.vault:8200",
@@ -358,14 +359,14 @@ def _certificate_with_a_name_outside_its_vault_role() -> Objects:
             ],
             "Certificate": [
                 {
-                    "metadata": meta("node-tls"),
+                    "metadata": make_metadata("node-tls"),
                     "spec": wanted,
-                    "status": {"conditions": conditions, "failedIssuanceAttempts": 1, "lastFailureTime": at(700)},
+                    "status": {"conditions": conditions, "failedIssuanceAttempts": 1, "lastFailureTime": time_ago(700)},
                 }
             ],
             "CertificateRequest": [
                 {
-                    "metadata": meta("node-tls-1", ownerReferences=owner),
+                    "metadata": make_metadata("node-tls-1", ownerReferences=owner),
                     "spec": {"issuerRef": issuer},
                     "status": {"conditions": [approved, _status_condition("Ready", "False", "Failed", refusal)]},
                 }
@@ -407,7 +408,7 @@ def _pod_on_a_node_whose_cilium_ends() -> Objects:
         {
             "Pod": [pod()],
             "Event": [event("FailedCreatePodSandBox", sandbox)],
-            "ConfigMap": [{"metadata": meta("cilium-config", "kube-system"), "data": settings}],
+            "ConfigMap": [{"metadata": make_metadata("cilium-config", "kube-system"), "data": settings}],
         },
     )
 
@@ -433,7 +434,7 @@ _CILIUM_DIRECT_ROUTES_LOG = (
 
 def _with_logging_deployment(given: dict[str, Any], name: str, image: str, *lines: str, fails: bool = True) -> dict[str, Any]:  # fmt: skip
     """The same, and a Deployment of the network that writes these lines."""
-    objects = program_with_replica_set(name, "org", image, fails=fails)
+    objects = component_with_replica_set(name, "org", image, fails=fails)
     return with_other_objects(given, objects, {f"org/{name}-6d4b-1/{name}": lines})
 
 
@@ -448,7 +449,7 @@ def _with_mounted_volume(given: dict[str, Any], name: str, path: str, **source: 
 def _with_mounted_file(given: dict[str, Any], name: str, path: str, text: str) -> dict[str, Any]:
     """The same, with a ConfigMap that gives pod node-0 this file."""
     folder, _, file = path.rpartition("/")
-    config_map = {"ConfigMap": [{"metadata": meta(name), "data": {file: text}}]}
+    config_map = {"ConfigMap": [{"metadata": make_metadata(name), "data": {file: text}}]}
     return with_other_objects(_with_mounted_volume(given, name, folder, configMap={"name": name}), config_map, {})
 
 
@@ -571,7 +572,7 @@ _INDY_AGENT_IN_NEW_YORK = with_container(
 )
 
 UNSEEN = (
-    Recorded(
+    RecordedFault(
         "no-node-pool-of-karpenter-knows-the-selected-label",
         GITHUB + "knowledgesystems/knowledgesystems-k8s-deployment/issues/452",
         cause=r"(?:node ?pool|karpenter).*label|label.*(?:node ?pool|karpenter|known values)",
@@ -605,7 +606,7 @@ UNSEEN = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "longhorn-class-selects-a-misspelt-node-tag",
         GITHUB + "longhorn/longhorn/issues/4180",
         cause=r"node tag|tag sdd",
@@ -613,7 +614,7 @@ UNSEEN = (
         about="PersistentVolumeClaim/data-node-0 StorageClass/longhorn-fast",
         objects=_claim_of_a_class_with_a_misspelt_tag(),
     ),
-    Recorded(
+    RecordedFault(
         "s3-endpoint-policy-withholds-the-layers-of-ecr",
         "https://zenn.dev/carenet/articles/5db608fea5ca51",
         cause=r"\bS3\b|(?:layer|blob)s?\b.*(?:refus|forbid|denie)|(?:refus|forbid|denie).*\b(?:layer|blob)",
@@ -621,7 +622,7 @@ UNSEEN = (
         about="Pod/node-0 StatefulSet/node",
         objects=_pod_whose_ecr_layers_are_refused(),
     ),
-    Recorded(
+    RecordedFault(
         "cluster-role-belongs-to-the-release-in-another-namespace",
         GITHUB + "fluxcd/flux/issues/3582",
         cause=r"(?:belongs|owne).*(?:release|namespace)|another release|release-namespace",
@@ -661,7 +662,7 @@ UNSEEN = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "vault-holds-a-wrong-ca-of-the-api-server",
         GITHUB + "hashicorp/vault/issues/9663",
         cause=r"kubernetes_ca_cert|vault.*(?:trust|certificate|\bCA\b).*(?:API server|cluster|token ?review)|token ?review.*(?:x509|authority)",
@@ -670,7 +671,7 @@ UNSEEN = (
         objects=_pod_waiting_for_its_vault_agent(),
         logs={"org/node-0/vault-agent-init": _VAULT_AGENT_REFUSED_LOG, "vault/vault-0/vault": _VAULT_TOKEN_REVIEW_LOG},
     ),
-    Recorded(
+    RecordedFault(
         "instance-targets-of-the-balancer-have-no-node-port",
         GITHUB + "kubernetes-sigs/aws-load-balancer-controller/issues/1695",
         cause=r"node ?port|ClusterIP|target.type",
@@ -704,7 +705,7 @@ UNSEEN = (
             )
         },
     ),
-    Recorded(
+    RecordedFault(
         "listener-admits-only-routes-of-its-own-namespace",
         GITHUB + "vdupain/gitops-k8s/issues/53",
         cause=r"allowedRoutes|NotAllowedByListeners|namespace restrictions|listener.*namespace",
@@ -712,7 +713,7 @@ UNSEEN = (
         about="HTTPRoute/node Gateway/public",
         objects=_http_route_outside_the_namespace_of_its_gateway(),
     ),
-    Recorded(
+    RecordedFault(
         "two-domains-in-one-filter-of-external-dns",
         GITHUB + "kubernetes-sigs/external-dns/issues/622",
         cause=r"domain.filter|comma",
@@ -720,7 +721,7 @@ UNSEEN = (
         about="Deployment/external-dns Pod/external-dns-6d4b-1",
         objects=merge(
             behind_annotated_gateway(),
-            program(
+            cluster_component(
                 "external-dns",
                 "external-dns",
                 "registry.opensource.zalan.do/teapot/external-dns:v0.5.4",
@@ -730,7 +731,7 @@ UNSEEN = (
         logs={"external-dns/external-dns-6d4b-1/external-dns": _EXTERNAL_DNS_SKIPPING_LOG},
         checks=(NO_RECORD,),
     ),
-    Recorded(
+    RecordedFault(
         "pki-role-of-vault-does-not-allow-an-alternative-name",
         GITHUB + "canonical/vault-k8s-operator/issues/601",
         cause=r"not allowed by this role|role.*(?:allow|permit).*(?:name|domain)|(?:name|domain).*(?:allow|permit).*role",
@@ -738,7 +739,7 @@ UNSEEN = (
         about="Certificate/node-tls CertificateRequest/node-tls-1 Issuer/vault",
         objects=_certificate_with_a_name_outside_its_vault_role(),
     ),
-    Recorded(
+    RecordedFault(
         "direct-routes-of-cilium-to-nodes-behind-a-router",
         GITHUB + "cilium/cilium/issues/31843",
         cause=r"direct(?:.node)?.routes|directly reachable|\bL2\b|(?:another|different) (?:subnet|segment)",
@@ -747,7 +748,7 @@ UNSEEN = (
         objects=_pod_on_a_node_whose_cilium_ends(),
         logs={"kube-system/cilium-x7k2p/cilium-agent": _CILIUM_DIRECT_ROUTES_LOG},
     ),
-    Recorded(  # the line of the CA is in the program's wording
+    RecordedFault(  # the line of the CA is in the program's wording
         "ca-lost-its-sqlite-database-with-its-pod",
         GITHUB + "IBM-Blockchain-Archive/ibm-container-service/issues/91",
         r"(database|sqlite|registry).*(lost|empty|new|not persist)|emptyDir|(not know|no record|forg[eo]t).*(certificate|identit)",
@@ -762,7 +763,7 @@ UNSEEN = (
             'Failed to register: Error: fabric-ca request register failed with errors [[{"code":20,"message":"Authorization failure"}]]',
         ),
     ),
-    Recorded(  # the lines of the peer are in the program's wording
+    RecordedFault(  # the lines of the peer are in the program's wording
         "couchdb-may-open-too-few-databases",
         GITHUB + "medic/cht-core/issues/4222",
         r"max_dbs_open|(too many|limit|maximum).*(open databases|databases open)",
@@ -788,7 +789,7 @@ UNSEEN = (
             "error: query on trade-58 failed: Error: REQUEST TIMEOUT",
         ),
     ),
-    Recorded(  # the warning is quoted in quorum-kubernetes issue 223; the answer to the client is in the program's wording
+    RecordedFault(  # the warning is quoted in quorum-kubernetes issue 223; the answer to the client is in the program's wording
         "besu-may-not-write-its-allowlist-of-accounts",
         GITHUB + "besu-eth/besu/issues/2515",
         r"(permissions_config|allowlist|permissions file).*(read-only|writ)|(read-only|writ).*(permissions_config|allowlist|permissions file)",
@@ -808,7 +809,7 @@ UNSEEN = (
             "Error: Returned error: Unable to persist changes to allowlist configuration file. Changes reverted",
         ),
     ),
-    Recorded(  # the error is in the program's wording
+    RecordedFault(  # the error is in the program's wording
         "besu-is-given-half-a-second-as-its-block-period",
         GITHUB + "besu-eth/besu/issues/3093",
         r"blockperiodseconds|block period",
@@ -839,7 +840,7 @@ UNSEEN = (
             '{"config": {"chainId": 1337, "berlinBlock": 0, "qbft": {"blockperiodseconds": 0.5, "epochlength": 30000}}}',
         ),
     ),
-    Recorded(  # the error is in the program's wording
+    RecordedFault(  # the error is in the program's wording
         "goquorum-is-given-the-network-id-of-mainnet",
         GITHUB + "Consensys-Incorporated/quorum/pull/502",
         r"(network|chain) ?id.*\b1\b",
@@ -863,7 +864,7 @@ UNSEEN = (
             args=["--datadir", "/data", "--networkid", "1", "--syncmode", "full", "--mine", "--nodiscover"],
         ),
     ),
-    Recorded(  # the form of the lines is that of Tessera's issue 802
+    RecordedFault(  # the form of the lines is that of Tessera's issue 802
         "whitelist-of-tessera-sees-the-nat-address-of-its-peer",
         GITHUB + "Consensys-Incorporated/tessera/issues/1000",
         r"white ?list|allow ?list",
@@ -881,7 +882,7 @@ UNSEEN = (
             '{"useWhiteList": true, "disablePeerDiscovery": true, "peer": [{"url": "http://198.51.100.20:9001"}]}',
         ),
     ),
-    Recorded(
+    RecordedFault(
         "indy-agent-accepts-the-agreement-at-local-midnight",
         GITHUB + "hyperledger-indy/indy-vdr/issues/210",
         r"time ?zone|\bTZ\b|\bUTC\b",
@@ -889,7 +890,7 @@ UNSEEN = (
         "Pod/node-0 StatefulSet/node",
         **_INDY_AGENT_IN_NEW_YORK,
     ),
-    Recorded(
+    RecordedFault(
         "corda-has-neither-network-parameters-nor-a-zone",
         "https://exchangetuts.com/issues-with-node-bringup-while-using-own-certificates-after-turning-off-devmode-1641399604068287",
         r"network.parameters",
@@ -917,7 +918,7 @@ UNSEEN = (
             'myLegalName = "O=Org,L=London,C=GB"\np2pAddress = "node.east.example.test:443"\ndevMode = false\n',
         ),
     ),
-    Recorded(  # the error is in the program's wording
+    RecordedFault(  # the error is in the program's wording
         "substrate-archive-node-is-told-to-warp",
         GITHUB + "paritytech/substrate/pull/11086",
         r"warp.*archive|archive.*warp",
@@ -935,7 +936,7 @@ UNSEEN = (
             args=["--base-path=/data", "--chain=/etc/spec/raw.json", "--state-pruning=archive", "--sync=warp"],
         ),
     ),
-    Recorded(
+    RecordedFault(
         "substrate-does-not-trust-the-origin-of-its-client",
         GITHUB + "paritytech/polkadot/issues/1132",
         r"origin|cors",

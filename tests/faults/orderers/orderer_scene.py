@@ -16,8 +16,8 @@ from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.ledgers.fabric.submission import check_endpoints
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from bevel_tui.sandbox.workloads.watch_cache import build_object
-from tests.faults.disaster import Disaster
-from tests.faults.scene import ended
+from tests.faults.disaster import DisasterTestbed
+from tests.faults.scene import read_outcome
 from tests.sandbox.older_volumes import find_nodes, scale
 
 CENTRAL = str(Path(__file__).with_name("central.yaml"))
@@ -35,7 +35,7 @@ def read_preset(*orderers):
     return document
 
 
-class OrdererScene(Disaster):
+class OrdererTestbed(DisasterTestbed):
     @property
     def channels(self):
         return self.world.ledger(Ledgers).channels
@@ -85,7 +85,7 @@ class OrdererScene(Disaster):
                 cancel.request()
 
         events = await self.deploy(allow_destructive=consents, when=abort, cancel=cancel, timeout=3600)
-        assert ended(events)[0] == 130, ended(events)
+        assert read_outcome(events)[0] == 130, read_outcome(events)
         await self.world.clock.sleep(60)  # the Jobs that had started run to their end
         self.check_submission()
 

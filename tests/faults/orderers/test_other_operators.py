@@ -15,10 +15,10 @@ from bevel_tui.network.ownership import seen_by
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.sandbox.faults.outage import cut_off_cluster
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.deployed import SPEED, Deployed
-from tests.faults.orderers.orderer_scene import OLD_ORDERERS, SPREAD_CONSENTERS, OrdererScene, read_preset
-from tests.faults.scene import ended
-from tests.virtual import play
+from tests.deployed import SPEED, DeployedNetwork
+from tests.faults.orderers.orderer_scene import OLD_ORDERERS, SPREAD_CONSENTERS, OrdererTestbed, read_preset
+from tests.faults.scene import read_outcome
+from tests.virtual import run_in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.repeated, pytest.mark.timeout(900)]
 
@@ -36,13 +36,16 @@ async def start_clusters(folder, document):
     clusters = [*document["clusters"], SOUTH]
     specs = [ClusterSpec(cluster["context"]) for cluster in clusters]
     async with serve(specs, speed=SPEED, state_dir=folder, domains=[one["domain"] for one in clusters]) as sandbox:
-        yield sandbox, OrdererScene(Deployed(parse(yaml.safe_dump(document)), sandbox, RunOptions(), []), folder)
+        yield (
+            sandbox,
+            OrdererTestbed(DeployedNetwork(parse(yaml.safe_dump(document)), sandbox, RunOptions(), []), folder),
+        )
 
 
-async def deploy_separately(scene):
+async def deploy_separately(testbed):
     """Let each organization deploy by itself, and send the others a bundle every 20 seconds if it has made progress."""
-    names = [organization.name for organization in scene.network.organizations]
-    options = RunOptions(kubeconfig=scene.kubeconfig)
+    names = [organization.name for organization in testbed.network.organizations]
+    options = RunOptions(kubeconfig=testbed.kubeconfig)
 
     has_news = dict.fromkeys(names, False)
 
@@ -56,21 +59,21 @@ async def deploy_separately(scene):
 
     async def send_bundle(name, other):
         try:
-            bundle = await api.hand_over(seen_by(scene.network, [name]), [other], options)
+            bundle = await api.hand_over(seen_by(testbed.network, [name]), [other], options)
         except BevelError as error:
             assert error.code in (Code.HANDOFF_EMPTY, Code.USAGE), error  # nothing yet, or nothing at all
         else:
-            await api.take_over(seen_by(scene.network, [other]), bundle, options)
+            await api.take_over(seen_by(testbed.network, [other]), bundle, options)
 
     async def operate(name):
         def note_progress(event):
             has_news[name] |= event.type == "step-finished" and event.outcome == "ok"
 
-        own_side = seen_by(scene.network, [name])
-        events = await scene.deploy(
+        own_side = seen_by(testbed.network, [name])
+        events = await testbed.deploy(
             network=own_side, when=note_progress, allow_destructive=OLD_ORDERERS, check=False, timeout=1800
         )
-        return ended(events)
+        return read_outcome(events)
 
     courier = asyncio.create_task(send_bundles())
     outcomes = await asyncio.gather(*map(operate, names))
@@ -81,33 +84,33 @@ async def deploy_separately(scene):
 
 def test_separate_operators_spread_the_orderers(tmp_path):
     async def spread():
-        async with start_clusters(tmp_path, read_one_channel(3, 0, 0)) as (_, scene):
-            await deploy_separately(scene)
-            await scene.restart_peers()
-            scene.use(read_one_channel(1, 1, 1))
-            await deploy_separately(scene)
-            assert scene.list_consenters() == SPREAD_CONSENTERS
-            scene.check_submission()
+        async with start_clusters(tmp_path, read_one_channel(3, 0, 0)) as (_, testbed):
+            await deploy_separately(testbed)
+            await testbed.restart_peers()
+            testbed.use(read_one_channel(1, 1, 1))
+            await deploy_separately(testbed)
+            assert testbed.list_consenters() == SPREAD_CONSENTERS
+            testbed.check_submission()
 
-    play(spread())
+    run_in_virtual_time(spread())
 
 
 def test_a_new_organization_takes_the_place_of_a_lost_one(tmp_path):
     document = read_one_channel(1, 1, 1)
 
     async def replace_bank():
-        async with start_clusters(tmp_path, document) as (sandbox, scene):
-            await scene.recover(check=False)
-            await cut_off_cluster(scene.world, sandbox.clusters, "bevel-north")
+        async with start_clusters(tmp_path, document) as (sandbox, testbed):
+            await testbed.recover(check=False)
+            await cut_off_cluster(testbed.world, sandbox.clusters, "bevel-north")
             del document["clusters"][2], document["organizations"][2]
-            scene.use(document)
-            await scene.recover(allow_destructive=("bank",), forget_clusters=("north",), timeout=3600)
+            testbed.use(document)
+            await testbed.recover(allow_destructive=("bank",), forget_clusters=("north",), timeout=3600)
             document["clusters"].append(SOUTH)
             document["organizations"].append({"name": "insurer", "cluster": "south", "fabric": {"orderers": 1}})
-            await scene.change(document)
-            assert scene.list_consenters() == ["orderer-carrier-1", "orderer-insurer-1", "orderer1"]
-            await cut_off_cluster(scene.world, sandbox.clusters, "bevel-east")
+            await testbed.change(document)
+            assert testbed.list_consenters() == ["orderer-carrier-1", "orderer-insurer-1", "orderer1"]
+            await cut_off_cluster(testbed.world, sandbox.clusters, "bevel-east")
             await asyncio.sleep(10)
-            await scene.send_transaction("insurer")
+            await testbed.send_transaction("insurer")
 
-    play(replace_bank())
+    run_in_virtual_time(replace_bank())

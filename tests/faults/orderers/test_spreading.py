@@ -23,10 +23,10 @@ from tests.faults.orderers.orderer_scene import (
     NEW_ORDERERS,
     OLD_ORDERERS,
     SPREAD_CONSENTERS,
-    OrdererScene,
+    OrdererTestbed,
     read_preset,
 )
-from tests.faults.scene import ended
+from tests.faults.scene import read_outcome
 from tests.sandbox.older_volumes import find_nodes, scale, write_blocks
 
 pytestmark = pytest.mark.timeout(900)
@@ -41,22 +41,24 @@ MOMENTS = {
 
 @with_deployed_copy("fabric-two-clusters")
 async def test_a_member_gets_an_orderer_that_its_restarted_peer_then_uses(deployed, tmp_path):
-    scene = OrdererScene(deployed, tmp_path)
-    await scene.restart_peers()
-    document = yaml.safe_load(dump(scene.network))
+    testbed = OrdererTestbed(deployed, tmp_path)
+    await testbed.restart_peers()
+    document = yaml.safe_load(dump(testbed.network))
     document["organizations"][0]["fabric"]["orderers"] = 2
     document["organizations"][1]["fabric"]["orderers"] = 1
-    await scene.change(document, "orderer3", check=False)
-    assert scene.list_consenters("allchannel") == ["orderer-carrier-1", "orderer1", "orderer2"]
-    assert scene.count_consenters_over_time("allchannel") == [3, 4, 3]
+    await testbed.change(document, "orderer3", check=False)
+    assert testbed.list_consenters("allchannel") == ["orderer-carrier-1", "orderer1", "orderer2"]
+    assert testbed.count_consenters_over_time("allchannel") == [3, 4, 3]
 
 
 @pytest.mark.repeated
 @with_deployed_copy(CENTRAL)
 async def test_the_plan_says_what_spreading_the_orderers_means(deployed, tmp_path):
-    scene = OrdererScene(deployed, tmp_path)
-    scene.use(read_preset(1, 1, 1))
-    preview = await api.preview(scene.network, RunOptions(kubeconfig=scene.kubeconfig, allow_destructive=OLD_ORDERERS))
+    testbed = OrdererTestbed(deployed, tmp_path)
+    testbed.use(read_preset(1, 1, 1))
+    preview = await api.preview(
+        testbed.network, RunOptions(kubeconfig=testbed.kubeconfig, allow_destructive=OLD_ORDERERS)
+    )
     lines = ["".join(span[0] for span in line) for line in draw_preview("trade", preview, Canvas(200))]
     assert lines == Path(CENTRAL).with_name("spreading_plan.txt").read_text().splitlines(), "\n".join(lines)
 
@@ -64,169 +66,171 @@ async def test_the_plan_says_what_spreading_the_orderers_means(deployed, tmp_pat
 @pytest.mark.repeated
 @with_deployed_copy(CENTRAL)
 async def test_spread_orderers_survive_the_loss_of_the_founders_cluster(deployed, tmp_path):
-    scene = OrdererScene(deployed, tmp_path)
-    await scene.restart_peers()
-    await scene.change(read_preset(1, 1, 1), *OLD_ORDERERS)
+    testbed = OrdererTestbed(deployed, tmp_path)
+    await testbed.restart_peers()
+    await testbed.change(read_preset(1, 1, 1), *OLD_ORDERERS)
     for channel in ("orders", "audit"):
-        assert scene.list_consenters(channel) == SPREAD_CONSENTERS
-        assert scene.count_consenters_over_time(channel) == [3, 4, 5, 4, 3]
-    await scene.check_unchanged()
-    await cut_off_cluster(scene.world, deployed.sandbox.clusters, "bevel-east")
+        assert testbed.list_consenters(channel) == SPREAD_CONSENTERS
+        assert testbed.count_consenters_over_time(channel) == [3, 4, 5, 4, 3]
+    await testbed.check_unchanged()
+    await cut_off_cluster(testbed.world, deployed.sandbox.clusters, "bevel-east")
     await asyncio.sleep(10)
-    await scene.send_transaction("bank")
+    await testbed.send_transaction("bank")
     document = read_preset(1, 1, 1)
     document["platform"]["channels"][0]["batch"] = {"timeout": "3s"}
-    scene.use(document)
-    assert ended(await scene.deploy(timeout=3600))[0] == 0
-    assert scene.channels["orders"].batch["timeout"] == "3s"
+    testbed.use(document)
+    assert read_outcome(await testbed.deploy(timeout=3600))[0] == 0
+    assert testbed.channels["orders"].batch["timeout"] == "3s"
     document["organizations"][1]["fabric"]["orderers"] = 2
-    scene.use(document)
-    assert ended(await scene.deploy(timeout=3600))[0] == 3
+    testbed.use(document)
+    assert read_outcome(await testbed.deploy(timeout=3600))[0] == 3
 
 
 @pytest.mark.repeated
 @with_deployed_copy(CENTRAL)
 async def test_an_organization_with_a_revoked_user_and_a_renewed_ca_gets_an_orderer(deployed, tmp_path):
-    scene = OrdererScene(deployed, tmp_path)
+    testbed = OrdererTestbed(deployed, tmp_path)
     document = read_preset(3, 0, 0)
     del document["organizations"][1]["fabric"]["users"]
-    await scene.change(document, "user/carrier/clerk")
-    async for _ in api.renew(scene.network, 0, authorities=True, kubeconfig=scene.kubeconfig):
+    await testbed.change(document, "user/carrier/clerk")
+    async for _ in api.renew(testbed.network, 0, authorities=True, kubeconfig=testbed.kubeconfig):
         pass
     for organization in document["organizations"]:
         organization["fabric"]["orderers"] = 1
-    await scene.change(document, *OLD_ORDERERS)
-    assert scene.list_consenters("audit") == SPREAD_CONSENTERS
+    await testbed.change(document, *OLD_ORDERERS)
+    assert testbed.list_consenters("audit") == SPREAD_CONSENTERS
     del document["platform"]["channels"][1]["participants"]
-    await scene.change(document)
-    assert "bankMSP" in scene.channels["audit"].members
+    await testbed.change(document)
+    assert "bankMSP" in testbed.channels["audit"].members
 
 
 @pytest.mark.repeated
 @pytest.mark.parametrize("peers", [0, 1])
 @with_deployed_copy(CENTRAL)
 async def test_a_new_organization_brings_an_orderer_and_takes_it_away(deployed, tmp_path, peers):
-    scene = OrdererScene(deployed, tmp_path)
+    testbed = OrdererTestbed(deployed, tmp_path)
     document = read_preset(3, 0, 0)
     document["organizations"].append({"name": "notary", "cluster": "north", "fabric": {"orderers": 1, "peers": peers}})
-    await scene.change(document)
-    assert "orderer-notary-1" in scene.list_consenters("audit")
-    assert ("notaryMSP" in scene.channels["orders"].members) == bool(peers)
-    await scene.check_unchanged()
-    await scene.change(read_preset(3, 0, 0), "notary")
-    assert (scene.list_consenters(), list(scene.channels["orders"].ordering)) == (CENTRAL_CONSENTERS, ["makerMSP"])
+    await testbed.change(document)
+    assert "orderer-notary-1" in testbed.list_consenters("audit")
+    assert ("notaryMSP" in testbed.channels["orders"].members) == bool(peers)
+    await testbed.check_unchanged()
+    await testbed.change(read_preset(3, 0, 0), "notary")
+    assert (testbed.list_consenters(), list(testbed.channels["orders"].ordering)) == (CENTRAL_CONSENTERS, ["makerMSP"])
 
 
 @pytest.mark.repeated
 @with_deployed_copy(CENTRAL)
 async def test_an_orderer_that_the_others_cannot_reach_never_votes(deployed, tmp_path):
-    scene = OrdererScene(deployed, tmp_path)
-    await scene.change(read_preset(1, 0, 0), *OLD_ORDERERS)
-    await scene.drop_traffic_to("west")
-    scene.use(read_preset(1, 1, 0))
-    assert ended(await scene.deploy(timeout=3600))[0] != 0
-    assert scene.list_consenters() == scene.list_consenters("audit") == ["orderer1"]
-    scene.check_submission()
-    await scene.allow_traffic()
-    await scene.change(read_preset(1, 1, 0))
-    assert scene.list_consenters() == ["orderer-carrier-1", "orderer1"]
+    testbed = OrdererTestbed(deployed, tmp_path)
+    await testbed.change(read_preset(1, 0, 0), *OLD_ORDERERS)
+    await testbed.drop_traffic_to("west")
+    testbed.use(read_preset(1, 1, 0))
+    assert read_outcome(await testbed.deploy(timeout=3600))[0] != 0
+    assert testbed.list_consenters() == testbed.list_consenters("audit") == ["orderer1"]
+    testbed.check_submission()
+    await testbed.allow_traffic()
+    await testbed.change(read_preset(1, 1, 0))
+    assert testbed.list_consenters() == ["orderer-carrier-1", "orderer1"]
 
 
 @pytest.mark.repeated
 @with_deployed_copy(CENTRAL)
 async def test_an_organization_that_cannot_reach_the_orderers_is_not_needed_for_the_rollback(deployed, tmp_path):
-    scene = OrdererScene(deployed, tmp_path)
-    await scene.drop_traffic_from("west", "east")
-    scene.use(read_preset(3, 1, 0))
-    code, message = ended(await scene.deploy(timeout=3600))
+    testbed = OrdererTestbed(deployed, tmp_path)
+    await testbed.drop_traffic_from("west", "east")
+    testbed.use(read_preset(3, 1, 0))
+    code, message = read_outcome(await testbed.deploy(timeout=3600))
     assert (code, "carrierMSP cannot use the existing orderers" in message) == (1, True), message
-    assert [list(channel.ordering) for channel in scene.channels.values()] == [["makerMSP"]] * 2
-    scene.use(read_preset(3, 0, 0))
-    await scene.recover(allow_destructive=("orderer-carrier-1",), check=False)
-    assert not await scene.list_claims("west", "orderer")
+    assert [list(channel.ordering) for channel in testbed.channels.values()] == [["makerMSP"]] * 2
+    testbed.use(read_preset(3, 0, 0))
+    await testbed.recover(allow_destructive=("orderer-carrier-1",), check=False)
+    assert not await testbed.list_claims("west", "orderer")
 
 
 @pytest.mark.repeated
 @pytest.mark.parametrize("moment", MOMENTS)
 @with_deployed_copy(CENTRAL)
 async def test_an_aborted_change_continues(deployed, tmp_path, moment):
-    scene = OrdererScene(deployed, tmp_path)
-    await scene.restart_peers()
-    await scene.interrupt(read_preset(1, 1, 1), OLD_ORDERERS, lambda: MOMENTS[moment](scene.channels["orders"]))
-    await scene.change(read_preset(1, 1, 1), *OLD_ORDERERS)
-    assert scene.list_consenters() == scene.list_consenters("audit") == SPREAD_CONSENTERS
-    await scene.check_unchanged()
+    testbed = OrdererTestbed(deployed, tmp_path)
+    await testbed.restart_peers()
+    await testbed.interrupt(read_preset(1, 1, 1), OLD_ORDERERS, lambda: MOMENTS[moment](testbed.channels["orders"]))
+    await testbed.change(read_preset(1, 1, 1), *OLD_ORDERERS)
+    assert testbed.list_consenters() == testbed.list_consenters("audit") == SPREAD_CONSENTERS
+    await testbed.check_unchanged()
 
 
 @pytest.mark.repeated
 @pytest.mark.parametrize("moment", MOMENTS)
 @with_deployed_copy(CENTRAL)
 async def test_an_aborted_change_rolls_back(deployed, tmp_path, moment):
-    scene = OrdererScene(deployed, tmp_path)
-    await scene.restart_peers()
-    await scene.interrupt(read_preset(1, 1, 1), OLD_ORDERERS, lambda: MOMENTS[moment](scene.channels["orders"]))
-    await scene.change(read_preset(3, 0, 0), *NEW_ORDERERS)
-    for name, channel in scene.channels.items():
-        assert (scene.list_consenters(name), list(channel.ordering)) == (CENTRAL_CONSENTERS, ["makerMSP"])
-    await scene.check_unchanged()
+    testbed = OrdererTestbed(deployed, tmp_path)
+    await testbed.restart_peers()
+    await testbed.interrupt(read_preset(1, 1, 1), OLD_ORDERERS, lambda: MOMENTS[moment](testbed.channels["orders"]))
+    await testbed.change(read_preset(3, 0, 0), *NEW_ORDERERS)
+    for name, channel in testbed.channels.items():
+        assert (testbed.list_consenters(name), list(channel.ordering)) == (CENTRAL_CONSENTERS, ["makerMSP"])
+    await testbed.check_unchanged()
 
 
 @pytest.mark.repeated
 @with_deployed_copy(CENTRAL)
 async def test_an_unfinished_change_is_no_outage_but_defers_renewals(deployed, tmp_path):
-    scene = OrdererScene(deployed, tmp_path)
-    await scene.interrupt(read_preset(1, 1, 1), OLD_ORDERERS, lambda: len(scene.channels["orders"].orderers) > 3)
-    snapshot = await api.snapshot([scene.network], kubeconfig=scene.kubeconfig, probe=True)
+    testbed = OrdererTestbed(deployed, tmp_path)
+    await testbed.interrupt(read_preset(1, 1, 1), OLD_ORDERERS, lambda: len(testbed.channels["orders"].orderers) > 3)
+    snapshot = await api.snapshot([testbed.network], kubeconfig=testbed.kubeconfig, probe=True)
     health = evaluate_health(snapshot, snapshot.networks[0])
     assert (health.answer, health.needs_repair) == ("yes", False), health.sentence
     assert "joining" in {health.verdict.find(state.node).code for state in health.nodes}
     with pytest.raises(BevelError, match="while a change of the orderers of trade is unfinished"):
-        await anext(api.renew(scene.network, 0, authorities=True, kubeconfig=scene.kubeconfig))
+        await anext(api.renew(testbed.network, 0, authorities=True, kubeconfig=testbed.kubeconfig))
 
 
 @pytest.mark.repeated
 @with_deployed_copy(CENTRAL)
 async def test_spread_orderers_stop_and_resume(deployed, tmp_path):
-    scene = OrdererScene(deployed, tmp_path)
-    await scene.change(read_preset(1, 1, 1), *OLD_ORDERERS)
-    earlier = scene.read_channels()
-    events = [event async for event in api.destroy(scene.network, RunOptions(kubeconfig=scene.kubeconfig))]
+    testbed = OrdererTestbed(deployed, tmp_path)
+    await testbed.change(read_preset(1, 1, 1), *OLD_ORDERERS)
+    earlier = testbed.read_channels()
+    events = [event async for event in api.destroy(testbed.network, RunOptions(kubeconfig=testbed.kubeconfig))]
     assert events[-1].outcome == "ok"
-    await scene.recover(timeout=3600)
-    scene.check_continued(earlier)
-    assert scene.count_consenters_over_time() == [3, 4, 5, 4, 3]
-    await scene.send_transaction("carrier")
+    await testbed.recover(timeout=3600)
+    testbed.check_continued(earlier)
+    assert testbed.count_consenters_over_time() == [3, 4, 5, 4, 3]
+    await testbed.send_transaction("carrier")
 
 
 @pytest.mark.repeated
 @with_deployed_copy(CENTRAL)
 async def test_the_founders_earlier_volume_is_refused_beside_the_new_orderers(deployed, tmp_path):
-    scene = OrdererScene(deployed, tmp_path)
-    nightly = await scene.back_up("nightly", "east")
-    await scene.change(read_preset(1, 1, 1), *OLD_ORDERERS)
-    write_blocks(scene.world, 3)
-    earlier = scene.read_channels()
-    await scene.lose("east")
-    await scene.restore(*nightly["east"])
-    refused = await scene.deploy()
-    assert (refused[-1].exit_code, "Delete the restored claims" in refused[-1].remedy) == (2, True), ended(refused)
-    for claim in await scene.list_claims("east", "orderer"):
-        await scene.world.sites["bevel-east"].client.delete(claim.ref)
-    await scene.recover(timeout=3600)
-    scene.check_continued(earlier)
+    testbed = OrdererTestbed(deployed, tmp_path)
+    nightly = await testbed.back_up("nightly", "east")
+    await testbed.change(read_preset(1, 1, 1), *OLD_ORDERERS)
+    write_blocks(testbed.world, 3)
+    earlier = testbed.read_channels()
+    await testbed.lose("east")
+    await testbed.restore(*nightly["east"])
+    refused = await testbed.deploy()
+    assert (refused[-1].exit_code, "Delete the restored claims" in refused[-1].remedy) == (2, True), read_outcome(
+        refused
+    )
+    for claim in await testbed.list_claims("east", "orderer"):
+        await testbed.world.sites["bevel-east"].client.delete(claim.ref)
+    await testbed.recover(timeout=3600)
+    testbed.check_continued(earlier)
 
 
 @pytest.mark.repeated
 @pytest.mark.parametrize("name", ["orderer1", "orderer-bank-1"])
 @with_deployed_copy(CENTRAL)
 async def test_an_orderer_with_an_empty_volume_rejoins_after_the_change(deployed, tmp_path, name):
-    scene = OrdererScene(deployed, tmp_path)
-    await scene.change(read_preset(1, 1, 1), *OLD_ORDERERS)
-    earlier = scene.read_channels()
-    (orderer,) = find_nodes(scene.world, f"orderernode-{name}")
-    await scale(scene.world, [orderer], 0)
-    await scene.delete_claims(orderer)
-    await scene.recover(timeout=3600)
-    for channel, chain in scene.read_channels().items():
+    testbed = OrdererTestbed(deployed, tmp_path)
+    await testbed.change(read_preset(1, 1, 1), *OLD_ORDERERS)
+    earlier = testbed.read_channels()
+    (orderer,) = find_nodes(testbed.world, f"orderernode-{name}")
+    await scale(testbed.world, [orderer], 0)
+    await testbed.delete_claims(orderer)
+    await testbed.recover(timeout=3600)
+    for channel, chain in testbed.read_channels().items():
         assert chain[: len(earlier[channel])] == earlier[channel]
-    assert [len(channel.orderers) for channel in scene.channels.values()] == [3, 3]
+    assert [len(channel.orderers) for channel in testbed.channels.values()] == [3, 3]

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
-HOW = "set BEVEL_TUI_EXTERNAL_DNS to a folder with the program external-dns (0.21.0) and its unpacked chart in chart/ (1.21.1)"
+INSTALL_HINT = "set BEVEL_TUI_EXTERNAL_DNS to a folder with the program external-dns (0.21.0) and its unpacked chart in chart/ (1.21.1)"
 
 
 def find() -> Path | None:

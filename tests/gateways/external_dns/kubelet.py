@@ -17,7 +17,7 @@ from typing import Any
 
 from bevel_tui.records.steps import ObjectRef
 from tests.control_plane.planes import die_with_parent
-from tests.reachability.realdns import free_port
+from tests.reachability.realdns import find_free_port
 
 
 class Kubelet:
@@ -79,7 +79,7 @@ class Kubelet:
         environment = {
             **env,
             "EXTERNAL_DNS_KUBECONFIG": str(self._kubeconfig(account)),
-            "EXTERNAL_DNS_METRICS_ADDRESS": f"127.0.0.1:{free_port()}",
+            "EXTERNAL_DNS_METRICS_ADDRESS": f"127.0.0.1:{find_free_port()}",
             "EXTERNAL_DNS_MIN_EVENT_SYNC_INTERVAL": "1s",
             **({} if any(arg.startswith("--interval") for arg in args) else {"EXTERNAL_DNS_INTERVAL": "1s"}),
         }
@@ -134,7 +134,7 @@ class Kubelet:
 
 
 @contextlib.asynccontextmanager
-async def playing(program: Path, box: Any, folder: Path, *contexts: str) -> Any:
+async def run_kubelets(program: Path, box: Any, folder: Path, *contexts: str) -> Any:
     """A kubelet per cluster, by context."""
     kubelets = {context: Kubelet(program, box, context, folder) for context in contexts}
     async with asyncio.TaskGroup() as group:

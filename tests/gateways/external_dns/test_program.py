@@ -32,9 +32,9 @@ from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.records.gateways.external_dns_annotations import OLD_ANNOTATION
 from bevel_tui.records.steps import AddressStep, ReleaseStep
 from tests.gateways.external_dns import binary, kubelet
-from tests.parts import up_to
+from tests.parts import trim_plan_to
 from tests.reachability.realdns import RealDns, RealServer
-from tests.sandbox.conftest import running
+from tests.sandbox.conftest import start_sandbox
 from tests.tools import binaries
 
 pytestmark = [pytest.mark.outside, pytest.mark.sandbox]
@@ -52,7 +52,7 @@ ns1 IN A 127.0.0.1
 def program() -> Path:
     found = binary.find()
     if found is None:
-        pytest.skip(f"external-dns is missing: {binary.HOW}")
+        pytest.skip(f"external-dns is missing: {binary.INSTALL_HINT}")
     return found
 
 
@@ -85,7 +85,7 @@ def edges(port: int) -> tuple[Network, Any]:
         },
     }
     network = Network.model_validate(document)
-    return network, up_to(build(network), "east/dns", "west/dns")
+    return network, trim_plan_to(build(network), "east/dns", "west/dns")
 
 
 def records(server: RealServer, name: str, kind: str) -> set[str]:
@@ -98,7 +98,7 @@ async def test_external_dns_and_bevel_tui_understand_each_other(
     network, plan = edges(server.port)
     contexts = [cluster.context for cluster in network.clusters]
     key = {"tsig-secret": base64.b64encode(RealDns(tmp_path).key.encode()).decode()}
-    async with running(tmp_path, *contexts) as box:
+    async with start_sandbox(tmp_path, *contexts) as box:
         # the product asks the real name server, as external-dns does
         box.world.names.address = server.where
         box.runtime.descriptions.changed()
@@ -114,7 +114,7 @@ async def test_external_dns_and_bevel_tui_understand_each_other(
         async def run(command: Any) -> list[Any]:
             return [event async for event in command(network, plan, options)]
 
-        async with kubelet.playing(program, box, tmp_path, *contexts) as kubelets:
+        async with kubelet.run_kubelets(program, box, tmp_path, *contexts) as kubelets:
             logs = lambda: "\n".join(one.log[-3000:] for one in kubelets.values())  # noqa: E731
             events = await run(deploy)
             assert events[-1].exit_code == 0, logs()
@@ -183,7 +183,7 @@ def test_every_name_of_the_annotation_becomes_a_record(program: Path, server: Re
 async def every_name(program: Path, server: RealServer, tmp_path: Path) -> None:
     _, plan = edges(server.port)
     step = next(s for s in plan.steps if isinstance(s, ReleaseStep) and s.chart == "external-dns")
-    async with running(tmp_path, "east") as box:
+    async with start_sandbox(tmp_path, "east") as box:
         rights = [m for m in manifests(step) if m["kind"] in {"ServiceAccount", "ClusterRole", "ClusterRoleBinding"}]
         names = "*.a.example.test.,*.b.example.test.,console.example.test.,*.taken.example.test,elsewhere.example.org"
         edge = {
@@ -237,7 +237,7 @@ async def test_deployment_shows_that_the_key_is_wrong(program: Path, server: Rea
     network, plan = edges(server.port)
     context = network.clusters[0].context
     key = {"tsig-secret": base64.b64encode(base64.b64encode(b"another key")).decode()}
-    async with running(tmp_path, context) as box:
+    async with start_sandbox(tmp_path, context) as box:
         box.world.names.address = server.where
         box.runtime.descriptions.changed()
         where = {"name": "dns-credentials", "namespace": "external-dns"}
@@ -248,8 +248,8 @@ async def test_deployment_shows_that_the_key_is_wrong(program: Path, server: Rea
         )
         options, cancel = RunOptions(kubeconfig=str(box.kubeconfig), journal=False, timeout=120), Cancellation()
         warnings = []
-        async with kubelet.playing(program, box, tmp_path, context) as kubelets:
-            async for event in deploy(network, up_to(plan, "east/dns"), options, cancel=cancel):
+        async with kubelet.run_kubelets(program, box, tmp_path, context) as kubelets:
+            async for event in deploy(network, trim_plan_to(plan, "east/dns"), options, cancel=cancel):
                 if event.type == "dns-waiting":
                     await kubelets[context].publish_log(after="consecutive soft errors")
                 if event.type == "notice" and event.level == "warning":

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from tests.interop.adoption.installing import Person
+from tests.interop.adoption.installing import HelmUser
 
 GLOBAL: dict[str, Any] = {
     "serviceAccountName": "bevel-auth",
@@ -59,7 +59,7 @@ TESSERA: dict[str, Any] = {
 }
 
 
-def behind(domain: str, port: int) -> dict[str, Any]:
+def make_gateway_values(domain: str, port: int) -> dict[str, Any]:
     """The values of a node behind Ambassador: ``--set global.proxy.p2p=PORT`` and the files of proxy-and-vault."""
     return {
         "global": {"proxy": {"provider": "ambassador", "externalUrlSuffix": domain, "p2p": port, "tmport": 443}},
@@ -67,44 +67,48 @@ def behind(domain: str, port: int) -> dict[str, Any]:
     }
 
 
-async def one_cluster(person: Person) -> None:
+async def install_in_one_cluster(user: HelmUser) -> None:
     """README, "Without Proxy or Vault", and "To setup another member in a different namespace"."""
-    await person.gateway("east", "ambassador")  # the charts render a Mapping whatever the proxy is
-    await genesis(person)
+    await user.gateway("east", "ambassador")  # the charts render a Mapping whatever the proxy is
+    await install_genesis(user)
     for number in range(1, 5):
-        await person.helm_install("east", f"validator-{number}", "besu-node", "supplychain-bes", NODE)
-    await person.helm_install("east", "member-1", "besu-node", "supplychain-bes", NODE, TESSERA)
-    await person.ready("east", "supplychain-bes")
-    await second_organization(person, "east", "east", "member-2", NODE, TESSERA)
+        await user.helm_install("east", f"validator-{number}", "besu-node", "supplychain-bes", NODE)
+    await user.helm_install("east", "member-1", "besu-node", "supplychain-bes", NODE, TESSERA)
+    await user.ready("east", "supplychain-bes")
+    await install_second_organization(user, "east", "east", "member-2", NODE, TESSERA)
 
 
-async def two_clusters(person: Person) -> None:
+async def install_in_two_clusters(user: HelmUser) -> None:
     """README, "With Ambassador proxy and Vault", the second member in another cluster; keys stay in Secrets."""
-    await person.gateway("east", "ambassador", "edge-stack")
-    await person.gateway("west", "ambassador", "edge-stack")
-    await genesis(person)
+    await user.gateway("east", "ambassador", "edge-stack")
+    await user.gateway("west", "ambassador", "edge-stack")
+    await install_genesis(user)
     for number in range(1, 5):
-        port = behind("east.example.test", 15010 + number)
-        await person.helm_install("east", f"validator-{number}", "besu-node", "supplychain-bes", NODE, port)
-    port = behind("east.example.test", 15015)
-    await person.helm_install("east", "supplychain", "besu-node", "supplychain-bes", NODE, port)
-    await person.ready("east", "supplychain-bes")
-    await second_organization(person, "east", "west", "carrier", NODE, behind("west.example.test", 15016))
+        port = make_gateway_values("east.example.test", 15010 + number)
+        await user.helm_install("east", f"validator-{number}", "besu-node", "supplychain-bes", NODE, port)
+    port = make_gateway_values("east.example.test", 15015)
+    await user.helm_install("east", "supplychain", "besu-node", "supplychain-bes", NODE, port)
+    await user.ready("east", "supplychain-bes")
+    await install_second_organization(
+        user, "east", "west", "carrier", NODE, make_gateway_values("west.example.test", 15016)
+    )
 
 
-async def genesis(person: Person, *more: dict[str, Any]) -> None:
+async def install_genesis(user: HelmUser, *more: dict[str, Any]) -> None:
     """The founder's genesis; its Job makes the validators' keys."""
-    await person.helm_install("east", "genesis", "besu-genesis", "supplychain-bes", GENESIS, *more)
-    await person.ready("east", "supplychain-bes")
+    await user.helm_install("east", "genesis", "besu-genesis", "supplychain-bes", GENESIS, *more)
+    await user.ready("east", "supplychain-bes")
 
 
-async def second_organization(person: Person, source: str, target: str, node: str, *values: dict[str, Any]) -> None:
+async def install_second_organization(
+    user: HelmUser, source: str, target: str, node: str, *values: dict[str, Any]
+) -> None:
     """The founder's genesis and static nodes as chart files, then a member."""
     files = {
-        "files/genesis.json": await person.text(source, "supplychain-bes", "besu-genesis", "genesis.json"),
-        "files/static-nodes.json": await person.text(source, "supplychain-bes", "besu-peers", "static-nodes.json"),
+        "files/genesis.json": await user.text(source, "supplychain-bes", "besu-genesis", "genesis.json"),
+        "files/static-nodes.json": await user.text(source, "supplychain-bes", "besu-peers", "static-nodes.json"),
     }
-    await person.helm_install(target, "genesis", "besu-genesis", "carrier-bes", SECOND_GENESIS, files=files)
-    await person.ready(target, "carrier-bes")
-    await person.helm_install(target, node, "besu-node", "carrier-bes", *values)
-    await person.ready(target, "carrier-bes")
+    await user.helm_install(target, "genesis", "besu-genesis", "carrier-bes", SECOND_GENESIS, files=files)
+    await user.ready(target, "carrier-bes")
+    await user.helm_install(target, node, "besu-node", "carrier-bes", *values)
+    await user.ready(target, "carrier-bes")

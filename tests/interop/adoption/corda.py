@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from bevel_tui.records.steps import ObjectRef
-from tests.interop.adoption.installing import Person
+from tests.interop.adoption.installing import HelmUser
 
 GLOBAL: dict[str, Any] = {
     "serviceAccountName": "bevel-auth",
@@ -41,26 +41,26 @@ def node(legal_name: str, **notary: Any) -> dict[str, Any]:
     }
 
 
-async def one_cluster(person: Person) -> None:
+async def install_in_one_cluster(user: HelmUser) -> None:
     """README, "Without Proxy or Vault", and "To setup another node in a different namespace"."""
     for namespace in ("supplychain-ns", "manufacturer-ns"):
-        await person.helm_install("east", "init", "corda-init", namespace, {"global": GLOBAL})
-        await _maven(person, "east", namespace)
-    await person.helm_install("east", "supplychain", "corda-network-service", "supplychain-ns", SERVICES)
-    await person.ready("east", "supplychain-ns")
+        await user.helm_install("east", "init", "corda-init", namespace, {"global": GLOBAL})
+        await _maven(user, "east", namespace)
+    await user.helm_install("east", "supplychain", "corda-network-service", "supplychain-ns", SERVICES)
+    await user.ready("east", "supplychain-ns")
     notary = node(
         "O=Notary,OU=Notary,L=London,C=GB",
         validating=True,
         serviceLegalName="O=Notary Service,OU=Notary,L=London,C=GB",
     )
-    await person.helm_install("east", "notary", "corda-node", "supplychain-ns", notary)
-    await person.ready("east", "supplychain-ns")
+    await user.helm_install("east", "notary", "corda-node", "supplychain-ns", notary)
+    await user.ready("east", "supplychain-ns")
     manufacturer = node("O=Manufacturer,OU=Manufacturer,L=47.38/8.54/Zurich,C=CH")
-    await person.helm_install("east", "manufacturer", "corda-node", "manufacturer-ns", manufacturer)
-    await person.ready("east", "manufacturer-ns")
+    await user.helm_install("east", "manufacturer", "corda-node", "manufacturer-ns", manufacturer)
+    await user.ready("east", "manufacturer-ns")
 
 
-def behind(organization: str, domain: str, **proxy: Any) -> dict[str, Any]:
+def make_gateway_values(organization: str, domain: str, **proxy: Any) -> dict[str, Any]:
     """What the values in proxy-and-vault say of every release, for an organization with a path of its own."""
     place = {"authPath": organization, "secretEngine": "secretsv2", "secretPrefix": f"data/{organization}"}
     vault = {"type": "hashicorp", "role": "vault-role", "address": "http://vault.url:8200", **place}
@@ -69,21 +69,21 @@ def behind(organization: str, domain: str, **proxy: Any) -> dict[str, Any]:
     return {"global": {"serviceAccountName": "vault-auth", "cluster": cluster, "vault": vault, "proxy": where}}
 
 
-async def two_clusters(person: Person) -> None:
+async def install_in_two_clusters(user: HelmUser) -> None:
     """README, "With Ambassador proxy and Vault", the second node in another cluster."""
     east, west = "east.example.test", "west.example.test"
     for cluster, namespace in (("east", "supplychain-ns"), ("west", "manufacturer-ns")):
-        await person.gateway(cluster, "ambassador", "edge-stack")
-        await person.root_token(cluster, namespace)
-        await _maven(person, cluster, namespace)
-    first, second = behind("supplychain", east), behind("manufacturer", west)
-    await person.helm_install("east", "init", "corda-init", "supplychain-ns", first)
+        await user.gateway(cluster, "ambassador", "edge-stack")
+        await user.root_token(cluster, namespace)
+        await _maven(user, cluster, namespace)
+    first, second = make_gateway_values("supplychain", east), make_gateway_values("manufacturer", west)
+    await user.helm_install("east", "init", "corda-init", "supplychain-ns", first)
     # the next chart's hook fails for good if Vault refuses it once, as it does until this Job has created the role
-    await person.ready("east", "supplychain-ns", jobs=True)
+    await user.ready("east", "supplychain-ns", jobs=True)
     # simulated clusters know the Job of certificates by such a name
     tls = {"tls": {"enabled": True, "nameOverride": "supplychain-tls", "settings": {"networkServices": True}}}
-    await person.helm_install("east", "supplychain", "corda-network-service", "supplychain-ns", SERVICES, first, tls)
-    await person.ready("east", "supplychain-ns")
+    await user.helm_install("east", "supplychain", "corda-network-service", "supplychain-ns", SERVICES, first, tls)
+    await user.ready("east", "supplychain-ns")
     urls = {
         f"{key}URL": f"https://supplychain-{host}.{east}"
         for key, host in (("networkMap", "nms"), ("doorman", "doorman"))
@@ -94,28 +94,28 @@ async def two_clusters(person: Person) -> None:
         serviceLegalName="O=Notary Service,OU=Notary,L=London,C=GB",
     )
     more = {"tls": {"enabled": True, "nameOverride": "notary-tls"}, "nodeConf": urls}
-    values = behind("supplychain", east, p2p=15010)
-    await person.helm_install("east", "notary", "corda-node", "supplychain-ns", notary, more, values)
-    await person.ready("east", "supplychain-ns")
+    values = make_gateway_values("supplychain", east, p2p=15010)
+    await user.helm_install("east", "notary", "corda-node", "supplychain-ns", notary, more, values)
+    await user.ready("east", "supplychain-ns")
     files = {}
     for name in ("nms", "doorman"):
-        secret = await person.box.clients["east"].get(ObjectRef("v1", "Secret", f"{name}-tls-certs", "supplychain-ns"))
+        secret = await user.box.clients["east"].get(ObjectRef("v1", "Secret", f"{name}-tls-certs", "supplychain-ns"))
         assert secret is not None
         files[f"files/{name}.crt"] = secret["data"]["tls.crt"]
     settings = {"settings": {"secondaryInit": True}}
-    await person.helm_install("west", "init", "corda-init", "manufacturer-ns", second, settings, files=files)
-    await person.ready("west", "manufacturer-ns", jobs=True)
+    await user.helm_install("west", "init", "corda-init", "manufacturer-ns", second, settings, files=files)
+    await user.ready("west", "manufacturer-ns", jobs=True)
     more = {"tls": {"enabled": True, "nameOverride": "manufacturer-tls"}, "nodeConf": urls}
-    values = behind("manufacturer", west, p2p=15010)
+    values = make_gateway_values("manufacturer", west, p2p=15010)
     manufacturer = node("O=Manufacturer,OU=Manufacturer,L=47.38/8.54/Zurich,C=CH")
-    await person.helm_install("west", "manufacturer", "corda-node", "manufacturer-ns", manufacturer, more, values)
-    await person.ready("west", "manufacturer-ns")
+    await user.helm_install("west", "manufacturer", "corda-node", "manufacturer-ns", manufacturer, more, values)
+    await user.ready("west", "manufacturer-ns")
 
 
-async def _maven(person: Person, cluster: str, namespace: str) -> None:
+async def _maven(user: HelmUser, cluster: str, namespace: str) -> None:
     """The node's chart mounts it whether there are applications or not."""
     meta = {"name": "maven-secrets", "namespace": namespace}
     login = {"username": "none", "password": "none"}
-    await person.box.clients[cluster].create(
+    await user.box.clients[cluster].create(
         {"apiVersion": "v1", "kind": "Secret", "metadata": meta, "stringData": login}
     )

@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Any
 
 from bevel_tui.records.steps import ObjectRef
-from tests.interop.adoption.corda import behind
-from tests.interop.adoption.installing import Person
+from tests.interop.adoption.corda import make_gateway_values
+from tests.interop.adoption.installing import HelmUser
 
 GLOBAL: dict[str, Any] = {
     "serviceAccountName": "bevel-auth",
@@ -44,19 +44,19 @@ def node(legal_name: str, kind: str = "node", **conf: Any) -> dict[str, Any]:
     }
 
 
-async def two_clusters(person: Person) -> None:
+async def install_in_two_clusters(user: HelmUser) -> None:
     """README, "With Ambassador proxy and Vault", the second node in another cluster."""
     east, founder, other = "east.example.test", "supplychain-ent", "manufacturer-ent"
     for cluster, namespace in (("east", founder), ("west", other)):
-        await person.gateway(cluster, "ambassador", "edge-stack")
-        await person.root_token(cluster, namespace)
-    first, second = behind("supplychain", east), behind("manufacturer", "west.example.test")
-    await person.helm_install("east", "init", "enterprise-init", founder, first, NETWORK)
+        await user.gateway(cluster, "ambassador", "edge-stack")
+        await user.root_token(cluster, namespace)
+    first, second = make_gateway_values("supplychain", east), make_gateway_values("manufacturer", "west.example.test")
+    await user.helm_install("east", "init", "enterprise-init", founder, first, NETWORK)
     # the hooks need the role in Vault that this Job creates
-    await person.ready("east", founder, jobs=True)
+    await user.ready("east", founder, jobs=True)
     tls = {"tls": {"enabled": True, "nameOverride": "cenm-tls", "settings": {"networkServices": True}}}
-    await person.helm_install("east", "cenm", "cenm", founder, CENM, first, tls)
-    await person.ready("east", founder)
+    await user.helm_install("east", "cenm", "cenm", founder, CENM, first, tls)
+    await user.ready("east", founder)
     conf = {
         "doormanPort": 443,
         "networkMapPort": 443,
@@ -68,50 +68,50 @@ async def two_clusters(person: Person) -> None:
     service = {"validating": True, "serviceLegalName": "O=Notary,OU=Notary Service,L=London,C=GB"}
     notary = node("O=Notary,OU=Notary,L=London,C=GB", "notary", **conf, notary=service)
     named = {"tls": {"enabled": True, "nameOverride": "notary-tls"}}
-    await person.helm_install("east", "notary", "enterprise-node", founder, notary, first, named)
-    await person.object("east", "Secret", founder, "notary-info")
+    await user.helm_install("east", "notary", "enterprise-node", founder, notary, first, named)
+    await user.object("east", "Secret", founder, "notary-info")
     # without the prefix the host would begin with a dash
-    await person.helm_install("east", "networkmap", "cenm-networkmap", founder, CENM, first, {"prefix": "cenm"})
-    await person.ready("east", founder)
-    await person.helm_install("west", "init", "enterprise-init", other, second, NETWORK)
-    await person.ready("west", other, jobs=True)
+    await user.helm_install("east", "networkmap", "cenm-networkmap", founder, CENM, first, {"prefix": "cenm"})
+    await user.ready("east", founder)
+    await user.helm_install("west", "init", "enterprise-init", other, second, NETWORK)
+    await user.ready("west", other, jobs=True)
     for name, key in (
         ("cenm-certs", "network-root-truststore.jks"),
         ("doorman-tls-certs", "tls.crt"),
         ("nms-tls-certs", "tls.crt"),
     ):
-        await _copy(person, name, key, "west")
+        await _copy(user, name, key, "west")
     manufacturer = node("O=Manufacturer,OU=Node,L=London,C=GB", **conf)
     named = {"tls": {"enabled": True, "nameOverride": "node-tls"}}
-    await person.helm_install("west", "node", "enterprise-node", other, manufacturer, second, named)
-    await person.ready("west", other)
+    await user.helm_install("west", "node", "enterprise-node", other, manufacturer, second, named)
+    await user.ready("west", other)
 
 
-async def _copy(person: Person, name: str, key: str, cluster: str) -> None:
+async def _copy(user: HelmUser, name: str, key: str, cluster: str) -> None:
     """``kubectl get secret``, ``kubectl create secret generic --from-file``, from the founder to the other namespace."""
-    found = await person.box.clients["east"].get(ObjectRef("v1", "Secret", name, "supplychain-ent"))
+    found = await user.box.clients["east"].get(ObjectRef("v1", "Secret", name, "supplychain-ent"))
     assert found is not None, name
     meta = {"name": name, "namespace": "manufacturer-ent"}
     secret = {"apiVersion": "v1", "kind": "Secret", "metadata": meta, "data": {key: found["data"][key]}}
-    await person.box.clients[cluster].create(secret)
+    await user.box.clients[cluster].create(secret)
 
 
-async def one_cluster(person: Person) -> None:
+async def install_in_one_cluster(user: HelmUser) -> None:
     """README, "Without Proxy or Vault", and "To setup another node in a different namespace"."""
     founder, other = "supplychain-ent", "manufacturer-ent"
-    await person.helm_install("east", "init", "enterprise-init", founder, INIT)
-    await person.helm_install("east", "cenm", "cenm", founder, CENM)
-    await person.ready("east", founder)
+    await user.helm_install("east", "init", "enterprise-init", founder, INIT)
+    await user.helm_install("east", "cenm", "cenm", founder, CENM)
+    await user.ready("east", founder)
     service = {"validating": True, "serviceLegalName": "O=Notary,OU=Notary Service,L=London,C=GB"}
     notary = node("O=Notary,OU=Notary,L=London,C=GB", "notary", doormanPort=10000, notary=service)
-    await person.helm_install("east", "notary", "enterprise-node", founder, notary)
-    await person.object("east", "Secret", founder, "notary-info")
-    await person.helm_install("east", "networkmap", "cenm-networkmap", founder, CENM)
-    await person.helm_install("east", "node", "enterprise-node", founder, node("O=Node,OU=Node,L=London,C=GB"))
-    await person.ready("east", founder)
-    await person.helm_install("east", "init", "enterprise-init", other, INIT)
-    await _copy(person, "cenm-certs", "network-root-truststore.jks", "east")
+    await user.helm_install("east", "notary", "enterprise-node", founder, notary)
+    await user.object("east", "Secret", founder, "notary-info")
+    await user.helm_install("east", "networkmap", "cenm-networkmap", founder, CENM)
+    await user.helm_install("east", "node", "enterprise-node", founder, node("O=Node,OU=Node,L=London,C=GB"))
+    await user.ready("east", founder)
+    await user.helm_install("east", "init", "enterprise-init", other, INIT)
+    await _copy(user, "cenm-certs", "network-root-truststore.jks", "east")
     # the README takes the same file again; no two nodes of a network have the same name
     manufacturer = node("O=Manufacturer,OU=Node,L=London,C=GB")
-    await person.helm_install("east", "manufacturer", "enterprise-node", other, manufacturer)
-    await person.ready("east", other)
+    await user.helm_install("east", "manufacturer", "enterprise-node", other, manufacturer)
+    await user.ready("east", other)

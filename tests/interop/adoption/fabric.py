@@ -9,7 +9,7 @@ from typing import Any
 
 from bevel_tui.plan.observed.installed_values import merge_values
 from bevel_tui.records.steps import ObjectRef
-from tests.interop.adoption.installing import Person
+from tests.interop.adoption.installing import HelmUser
 
 NAMESPACES = {"supplychain": "supplychain-net", "carrier": "carrier-net"}
 SUBJECTS = {
@@ -32,13 +32,13 @@ def vault(organization: str) -> dict[str, Any]:
 
 
 @dataclass(frozen=True)
-class Readme:
+class ReadmeInstaller:
     """The README's commands, for one version of Fabric; `carrier` is the second organization's cluster.
 
     In two clusters with the values of proxy-and-vault.
     """
 
-    person: Person
+    person: HelmUser
     version: str = "2.5.4"
     carrier: str = "east"
 
@@ -144,19 +144,19 @@ class Readme:
 
     async def deploy(self) -> None:
         """All of it, in the README's order."""
-        person, old = self.person, self.version.startswith("2.2")
+        user, old = self.person, self.version.startswith("2.2")
         if self.exposed:
-            await person.gateway("east", "haproxy")
-            await person.gateway(self.carrier, "haproxy")
+            await user.gateway("east", "haproxy")
+            await user.gateway(self.carrier, "haproxy")
             for organization, namespace in NAMESPACES.items():
-                await person.root_token(self.cluster(organization), namespace)
+                await user.root_token(self.cluster(organization), namespace)
         await self.ca("supplychain")
         for number in (1, 2, 3):
             values = self.node("supplychain", "orderer", first=number == 1)
             values["orderer"] = {"consensus": "raft", "logLevel": "info", "localMspId": "supplychainMSP"}
             await self.install("supplychain", f"orderer{number}", "fabric-orderernode", values)
             if number == 1:
-                await person.object("east", "ConfigMap", "supplychain-net", "orderer-tls-cacert")
+                await user.object("east", "ConfigMap", "supplychain-net", "orderer-tls-cacert")
         gossip = self.address("supplychain", "peer1", 7051)
         await self.install(
             "supplychain", "peer0", "fabric-peernode", self.peer("supplychain", gossip, first=False, cli=False)
@@ -166,15 +166,15 @@ class Readme:
             "supplychain", "peer1", "fabric-peernode", self.peer("supplychain", gossip, first=False, cli=True)
         )
         await self.ca("carrier")
-        orderer_ca = await person.text("east", "supplychain-net", "orderer-tls-cacert", "cacert")
+        orderer_ca = await user.text("east", "supplychain-net", "orderer-tls-cacert", "cacert")
         values = {**self.peer("carrier", None, first=True, cli=True), "storage": {"enabled": self.exposed}}
         await self.install("carrier", "peer0", "fabric-peernode", values, orderer__crt=orderer_ca)
-        await person.ready(self.carrier, "carrier-net")
-        await person.ready("east", "supplychain-net", jobs=True)
+        await user.ready(self.carrier, "carrier-net")
+        await user.ready("east", "supplychain-net", jobs=True)
         await self.genesis()
-        await person.ready("east", "supplychain-net")
+        await user.ready("east", "supplychain-net")
         await (self.channel_22() if old else self.channel_25())
-        await person.ready("east", "supplychain-net")
+        await user.ready("east", "supplychain-net")
 
     async def genesis(self) -> None:
         def entry(organization: str, role: str, key: str, port: int, *nodes: str) -> list[dict[str, str]]:

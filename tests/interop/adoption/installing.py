@@ -28,7 +28,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import behaviours, manifests
 from bevel_tui.plan.observed.installed_values import merge_values
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
-from tests.sandbox.conftest import Box, running
+from tests.sandbox.conftest import SandboxClients, start_sandbox
 
 WORKLOADS = (("batch/v1", "Job"), ("apps/v1", "StatefulSet"), ("apps/v1", "Deployment"))
 
@@ -67,10 +67,10 @@ DEFAULTS: dict[str, dict[str, Any]] = {
 }
 
 
-class Person:
+class HelmUser:
     """A user who works with helm and kubectl."""
 
-    def __init__(self, box: Box, folder: Path) -> None:
+    def __init__(self, box: SandboxClients, folder: Path) -> None:
         self.box = box
         self.kubeconfig = str(box.kubeconfig)
         self._folder = folder
@@ -229,7 +229,7 @@ def _labelled(manifest: Mapping[str, Any], labels: Mapping[str, Any]) -> dict[st
 
 
 @asynccontextmanager
-async def person(tmp_path: Path, *contexts: str) -> AsyncIterator[Person]:
+async def start_helm_user(tmp_path: Path, *contexts: str) -> AsyncIterator[HelmUser]:
     """Start simulated clusters for these contexts, and yield a user who has access to them."""
-    async with running(tmp_path, *contexts) as box:
-        yield Person(box, tmp_path / "charts")
+    async with start_sandbox(tmp_path, *contexts) as box:
+        yield HelmUser(box, tmp_path / "charts")

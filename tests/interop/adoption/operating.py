@@ -19,7 +19,7 @@ from bevel_tui.plan.observed.installed_values import running
 from bevel_tui.records.events import AnyEvent, CheckDone, Notice, ReleaseApplied, RunFinished
 from bevel_tui.records.steps import ObjectRef
 from tests.cli.operating import KINDS
-from tests.interop.adoption.installing import Person
+from tests.interop.adoption.installing import HelmUser
 
 Versions = dict[tuple[str, str, str, str], str]
 
@@ -27,10 +27,10 @@ Versions = dict[tuple[str, str, str, str], str]
 class Operator:
     """Runs commands on the preset of an adopted network."""
 
-    def __init__(self, person: Person, network: Network) -> None:
-        self.person = person
+    def __init__(self, user: HelmUser, network: Network) -> None:
+        self.person = user
         self.network = network
-        self.options = RunOptions(kubeconfig=person.kubeconfig, journal=False)
+        self.options = RunOptions(kubeconfig=user.kubeconfig, journal=False)
 
     @property
     def document(self) -> dict[str, Any]:
@@ -89,10 +89,10 @@ def failed(events: list[AnyEvent]) -> list[str]:
     return [f"{one.id} {one.target}: {one.summary}" for one in results if one.status == "failed"]
 
 
-async def versions(person: Person) -> Versions:
+async def read_resource_versions(user: HelmUser) -> Versions:
     """The resourceVersion of every object that a network could have, by context, kind, namespace and name."""
     found: Versions = {}
-    for context, client in person.box.clients.items():
+    for context, client in user.box.clients.items():
         for api_version, kind in KINDS:
             try:
                 listed = await client.list(api_version, kind)
@@ -106,7 +106,7 @@ async def versions(person: Person) -> Versions:
     return found
 
 
-def changed(before: Versions, after: Versions) -> set[str]:
+def list_changed_objects(before: Versions, after: Versions) -> set[str]:
     """The objects that were added, changed or deleted, as ``Kind namespace/name``."""
     keys = {key for key in before.keys() | after.keys() if before.get(key) != after.get(key)}
     return {f"{kind} {namespace}/{name}" for _, kind, namespace, name in keys}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from bevel_tui.platforms.quorum.keys import make
-from tests.interop.adoption.installing import Person
+from tests.interop.adoption.installing import HelmUser
 
 GLOBAL: dict[str, Any] = {
     "serviceAccountName": "vault-auth",
@@ -58,55 +58,55 @@ EXPOSED_TESSERA: dict[str, Any] = {
 UNNAMED_MANAGERS = ("ledger-managers", "ledger-works")
 
 
-async def one_cluster(person: Person) -> None:
+async def install_in_one_cluster(user: HelmUser) -> None:
     """README, "Without Proxy and Vault", with "Setting Up Another Member in a Different Namespace"."""
-    await person.gateway("east", "ambassador")  # the charts render a Mapping whatever the proxy is
-    await _genesis(person, {"global": GLOBAL})
+    await user.gateway("east", "ambassador")  # the charts render a Mapping whatever the proxy is
+    await _genesis(user, {"global": GLOBAL})
     for number in range(4):
-        await person.helm_install("east", f"validator-{number}", "quorum-node", "supplychain-quo", NODE)
-    await _member(person, "east", "supplychain-quo", "member-0", NODE)
-    await _copied_genesis(person, "east", {"global": GLOBAL})
-    await _member(person, "east", "carrier-quo", "member-1", NODE)
+        await user.helm_install("east", f"validator-{number}", "quorum-node", "supplychain-quo", NODE)
+    await _member(user, "east", "supplychain-quo", "member-0", NODE)
+    await _copied_genesis(user, "east", {"global": GLOBAL})
+    await _member(user, "east", "carrier-quo", "member-1", NODE)
 
 
-async def two_clusters(person: Person) -> None:
+async def install_in_two_clusters(user: HelmUser) -> None:
     """README, "With Ambassador Proxy and Vault", the second member in another cluster."""
     for cluster, namespace in (("east", "supplychain-quo"), ("west", "carrier-quo")):
-        await person.gateway(cluster, "ambassador", "edge-stack")
-        await person.root_token(cluster, namespace)
-    await _genesis(person, {"global": vault("supplychain")})
+        await user.gateway(cluster, "ambassador", "edge-stack")
+        await user.root_token(cluster, namespace)
+    await _genesis(user, {"global": vault("supplychain")})
     for number in range(4):
         values = behind("supplychain", "east.example.test", 15011 + number)
-        await person.helm_install("east", f"validator-{number}", "quorum-node", "supplychain-quo", values)
+        await user.helm_install("east", f"validator-{number}", "quorum-node", "supplychain-quo", values)
     values = behind("supplychain", "east.example.test", 15015)
-    await _member(person, "east", "supplychain-quo", "member-0", NODE, EXPOSED_TESSERA, values)
-    await _copied_genesis(person, "west", {"global": vault("carrier")})
+    await _member(user, "east", "supplychain-quo", "member-0", NODE, EXPOSED_TESSERA, values)
+    await _copied_genesis(user, "west", {"global": vault("carrier")})
     peers = {"tessera": {"tessera": {"peerNodes": [{"url": "https://member-0.east.example.test"}]}}}
     values = behind("carrier", "west.example.test", 15016)
-    await _member(person, "west", "carrier-quo", "member-0", NODE, EXPOSED_TESSERA, peers, values)
+    await _member(user, "west", "carrier-quo", "member-0", NODE, EXPOSED_TESSERA, peers, values)
 
 
-async def _genesis(person: Person, values: dict[str, Any]) -> None:
+async def _genesis(user: HelmUser, values: dict[str, Any]) -> None:
     # the chart's own maxCodeSize reaches the genesis tool with an exponent, which it refuses
     genesis = {**values, "rawGenesisConfig": {"genesis": {"contractSizeLimit": "64"}}}
-    await person.helm_install("east", "genesis", "quorum-genesis", "supplychain-quo", genesis)
-    await person.ready("east", "supplychain-quo")
+    await user.helm_install("east", "genesis", "quorum-genesis", "supplychain-quo", genesis)
+    await user.ready("east", "supplychain-quo")
 
 
-async def _copied_genesis(person: Person, cluster: str, values: dict[str, Any]) -> None:
+async def _copied_genesis(user: HelmUser, cluster: str, values: dict[str, Any]) -> None:
     files = {
-        "files/genesis.json": await person.text("east", "supplychain-quo", "quorum-genesis", "genesis.json"),
-        "files/static-nodes.json": await person.text("east", "supplychain-quo", "quorum-peers", "static-nodes.json"),
+        "files/genesis.json": await user.text("east", "supplychain-quo", "quorum-genesis", "genesis.json"),
+        "files/static-nodes.json": await user.text("east", "supplychain-quo", "quorum-peers", "static-nodes.json"),
     }
     second = {**values, "settings": {"removeGenesisOnDelete": True, "secondaryGenesis": True}}
-    await person.helm_install(cluster, "genesis", "quorum-genesis", "carrier-quo", second, files=files)
-    await person.ready(cluster, "carrier-quo")
+    await user.helm_install(cluster, "genesis", "quorum-genesis", "carrier-quo", second, files=files)
+    await user.ready(cluster, "carrier-quo")
 
 
-async def _member(person: Person, cluster: str, namespace: str, node: str, *values: dict[str, Any]) -> None:
+async def _member(user: HelmUser, cluster: str, namespace: str, node: str, *values: dict[str, Any]) -> None:
     """A member; its keys are made with quorum-genesis-tool, because the chart's hook would write an empty Secret."""
     meta = {"name": f"quorum-node-{node}-{namespace}-keys", "namespace": namespace}
     secret = {"apiVersion": "v1", "kind": "Secret", "metadata": meta, "stringData": make("password")}
-    await person.box.clients[cluster].create(secret)
-    await person.helm_install(cluster, node, "quorum-node", namespace, *values)
-    await person.ready(cluster, namespace)
+    await user.box.clients[cluster].create(secret)
+    await user.helm_install(cluster, node, "quorum-node", namespace, *values)
+    await user.ready(cluster, namespace)

@@ -7,7 +7,7 @@ import json
 from typing import Any
 
 from bevel_tui.records.steps import ObjectRef
-from tests.interop.adoption.installing import Person
+from tests.interop.adoption.installing import HelmUser
 
 GLOBAL: dict[str, Any] = {
     "serviceAccountName": "vault-auth",
@@ -23,7 +23,7 @@ KEYS = {
 BOOT = "oem-validator-1"
 
 
-async def one_cluster(person: Person) -> None:
+async def install_in_one_cluster(user: HelmUser) -> None:
     """README, "Without Proxy and Vault", with one IPFS node."""
     for organization, (validators, members) in KEYS.items():
         namespace, first = f"{organization}-subs", True
@@ -33,13 +33,13 @@ async def one_cluster(person: Person) -> None:
                 "node": {"isValidator": name in validators, "isMember": name in members},
                 "tags": {"bevel-vault-mgmt": first, "bevel-scripts": first},
             }
-            await person.helm_install("east", name, "substrate-key-gen", namespace, values)
+            await user.helm_install("east", name, "substrate-key-gen", namespace, values)
             if first:
-                await person.ready("east", namespace)
+                await user.ready("east", namespace)
             first = False
-        await person.ready("east", namespace)
-    await _genesis(person)
-    boot_id = json.loads(await _keys(person, "oem", BOOT))["data"]["node_id"]
+        await user.ready("east", namespace)
+    await _genesis(user)
+    boot_id = json.loads(await _keys(user, "oem", BOOT))["data"]["node_id"]
     dialled = {
         "enabled": True,
         "bootnodeName": BOOT,
@@ -53,32 +53,32 @@ async def one_cluster(person: Person) -> None:
             if name in members:
                 node["role"] = "full"
             values = {"global": GLOBAL, "node": node, "node_keys_k8s": f"{name}-keys"}
-            await person.helm_install("east", f"{name}-node", "substrate-node", f"{organization}-subs", values)
+            await user.helm_install("east", f"{name}-node", "substrate-node", f"{organization}-subs", values)
             if name == BOOT:
-                await person.ready("east", "oem-subs")
+                await user.ready("east", "oem-subs")
     ipfs = {
         "global": GLOBAL,
         "proxy": {"provider": "none"},
         "config": {"nodeHost": "oem-member-1-node-substrate-node-0"},
     }
-    await person.helm_install("east", "dscp-ipfs-node-1", "dscp-ipfs-node", "oem-subs", ipfs)
+    await user.helm_install("east", "dscp-ipfs-node-1", "dscp-ipfs-node", "oem-subs", ipfs)
     for organization in KEYS:
-        await person.ready("east", f"{organization}-subs")
+        await user.ready("east", f"{organization}-subs")
 
 
-async def _genesis(person: Person) -> None:
+async def _genesis(user: HelmUser) -> None:
     """The genesis of everybody's keys, in every namespace.
 
     The README gives its Job an account for all namespaces. Simulated accounts read their own one, so the keys are
     copied there for the time of the Job, and the genesis is copied from there.
     """
-    client = person.box.clients["east"]
+    client = user.box.clients["east"]
     copies = []
     for organization, (validators, members) in KEYS.items():
         if organization != "oem":
             for name in (*validators, *members):
                 copies.append(ObjectRef("v1", "Secret", f"{name}-keys", "oem-subs"))
-                text = await _keys(person, organization, name)
+                text = await _keys(user, organization, name)
                 meta = {"name": f"{name}-keys", "namespace": "oem-subs"}
                 data = {"substrate-node-keys": text}
                 await client.create({"apiVersion": "v1", "kind": "Secret", "metadata": meta, "stringData": data})
@@ -89,18 +89,18 @@ async def _genesis(person: Person) -> None:
         "node": {"member": {"balance": "1152921504606846976"}},
         "org_namespaces": entries,
     }
-    await person.helm_install("east", "oem-genesis", "substrate-genesis", "oem-subs", values)
-    await person.ready("east", "oem-subs")
+    await user.helm_install("east", "oem-genesis", "substrate-genesis", "oem-subs", values)
+    await user.ready("east", "oem-subs")
     for copy in copies:
         await client.delete(copy)
-    genesis = {"genesis": await person.text("east", "oem-subs", "substrate-genesis", "genesis")}
+    genesis = {"genesis": await user.text("east", "oem-subs", "substrate-genesis", "genesis")}
     for organization in list(KEYS)[1:]:
         meta = {"name": "substrate-genesis", "namespace": f"{organization}-subs"}
         await client.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": meta, "data": genesis})
 
 
-async def _keys(person: Person, organization: str, name: str) -> str:
+async def _keys(user: HelmUser, organization: str, name: str) -> str:
     ref = ObjectRef("v1", "Secret", f"{name}-keys", f"{organization}-subs")
-    secret = await person.box.clients["east"].get(ref)
+    secret = await user.box.clients["east"].get(ref)
     assert secret is not None, ref
     return base64.b64decode(secret["data"]["substrate-node-keys"]).decode()

@@ -15,9 +15,9 @@ from bevel_tui.ui.dashboard.object_and_logs_screen import ScreenSubject
 from bevel_tui.views.deployment.release_tree import releases
 from bevel_tui.views.snapshots.overview import overview, places
 from tests.interop.adoption import besu
-from tests.interop.adoption.argocd import GitOps
-from tests.interop.adoption.operating import Operator, changed, versions
-from tests.sandbox.conftest import running as clusters
+from tests.interop.adoption.argocd import ArgoCdUser
+from tests.interop.adoption.operating import Operator, list_changed_objects, read_resource_versions
+from tests.sandbox.conftest import start_sandbox as clusters
 
 
 @pytest.mark.repeated
@@ -25,10 +25,10 @@ from tests.sandbox.conftest import running as clusters
 @pytest.mark.timeout(300)
 async def test_releases_of_argo_cd_stay_with_it(tmp_path: Path) -> None:
     async with clusters(tmp_path, "east", "west") as box:
-        somebody = GitOps(box, tmp_path / "charts")
+        somebody = ArgoCdUser(box, tmp_path / "charts")
         await somebody.gateway("east", "ambassador")
         await somebody.argocd()
-        await besu.genesis(somebody)
+        await besu.install_genesis(somebody)
         for number in (1, 2, 3, 4):
             await somebody.helm_install("east", f"validator-{number}", "besu-node", "supplychain-bes", besu.NODE)
         await somebody.ready("east", "supplychain-bes")
@@ -37,10 +37,10 @@ async def test_releases_of_argo_cd_stay_with_it(tmp_path: Path) -> None:
         assert found.unknown == ()
         operator = Operator(somebody, found.network)
         assert operator.document["organizations"][0]["besu"] == {"validators": 4, "members": 0}
-        before = await versions(somebody)
+        before = await read_resource_versions(somebody)
         assert await operator.diff() == []
         assert await operator.deploy() == {}
-        assert all("bevel-tui" in name for name in changed(before, await versions(somebody)))
+        assert all("bevel-tui" in name for name in list_changed_objects(before, await read_resource_versions(somebody)))
 
         document = operator.document
         document["platform"]["version"] = "24.1.0"
@@ -67,7 +67,7 @@ async def test_releases_of_argo_cd_stay_with_it(tmp_path: Path) -> None:
         assert api.actions(snapshot, subject) == ()
         assert "argocd app sync supplychain-bes-" in str(advise_on_argocd(snapshot, *subject))
 
-        before = await versions(somebody)
+        before = await read_resource_versions(somebody)
         removed, warnings = await operator.destroy(purge=True)
         assert "member-supplychain-1" in removed
         assert not removed.keys() & {"genesis", "validator-1", "validator-2", "validator-3", "validator-4"}
@@ -78,7 +78,7 @@ async def test_releases_of_argo_cd_stay_with_it(tmp_path: Path) -> None:
         )
         assert "Argo CD manages 5 releases in east/supplychain-bes. bevel-tui does not remove such releases." in warning
         assert "argocd app delete supplychain-bes-genesis supplychain-bes-validator-1 " in warning
-        gone = changed(before, await versions(somebody))
+        gone = list_changed_objects(before, await read_resource_versions(somebody))
         assert not [name for name in gone if "validator" in name or "genesis" in name], gone
 
         # what Argo CD applies to another cluster than its own

@@ -12,17 +12,17 @@ import yaml
 from bevel_tui import api
 from bevel_tui.network.save import dump
 from tests.interop.adoption import besu
-from tests.interop.adoption.installing import person
-from tests.interop.adoption.operating import Operator, changed, versions
+from tests.interop.adoption.installing import start_helm_user
+from tests.interop.adoption.operating import Operator, list_changed_objects, read_resource_versions
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 
 
 async def test_one_cluster_is_described_and_left_as_it_is(tmp_path: Path) -> None:
-    async with person(tmp_path, "east") as somebody:
-        await besu.one_cluster(somebody)
-        before = await versions(somebody)
-        found = await api.adopt(["east"], kubeconfig=somebody.kubeconfig)
+    async with start_helm_user(tmp_path, "east") as user:
+        await besu.install_in_one_cluster(user)
+        before = await read_resource_versions(user)
+        found = await api.adopt(["east"], kubeconfig=user.kubeconfig)
         assert yaml.safe_load(dump(found.network)) == {
             "apiVersion": "bevel-tui/v1",
             "kind": "Network",
@@ -47,12 +47,12 @@ async def test_one_cluster_is_described_and_left_as_it_is(tmp_path: Path) -> Non
             ],
         }
         assert found.unknown == ()
-        operator = Operator(somebody, found.network)
+        operator = Operator(user, found.network)
         assert await operator.diff() == []
-        assert changed(before, await versions(somebody)) == set()
+        assert list_changed_objects(before, await read_resource_versions(user)) == set()
 
         assert await operator.deploy() == {}
-        ours = changed(before, await versions(somebody))
+        ours = list_changed_objects(before, await read_resource_versions(user))
         assert ours == {
             "Namespace /bevel-tui",
             "ConfigMap bevel-tui/bevel-tui-supplychain-besu",
@@ -64,9 +64,9 @@ async def test_one_cluster_is_described_and_left_as_it_is(tmp_path: Path) -> Non
 @pytest.mark.repeated
 async def test_a_new_organization_introduces_transaction_managers_without_peers(tmp_path: Path) -> None:
     """The README's values name no peers for Tessera."""
-    async with person(tmp_path, "east") as somebody:
-        await besu.one_cluster(somebody)
-        operator = Operator(somebody, (await api.adopt(["east"], kubeconfig=somebody.kubeconfig)).network)
+    async with start_helm_user(tmp_path, "east") as user:
+        await besu.install_in_one_cluster(user)
+        operator = Operator(user, (await api.adopt(["east"], kubeconfig=user.kubeconfig)).network)
         operator.options = replace(operator.options, vantage="both")
         assert {line.partition(" ")[0] for line in await operator.check()} == {"ledger-managers", "ledger-works"}
         document = operator.document
@@ -79,10 +79,10 @@ async def test_a_new_organization_introduces_transaction_managers_without_peers(
 
 @pytest.mark.repeated
 async def test_two_clusters_are_one_network_that_grows(tmp_path: Path) -> None:
-    async with person(tmp_path, "east", "west") as somebody:
-        await besu.two_clusters(somebody)
-        found = await api.adopt(["west", "east"], kubeconfig=somebody.kubeconfig)
-        operator = Operator(somebody, found.network)
+    async with start_helm_user(tmp_path, "east", "west") as user:
+        await besu.install_in_two_clusters(user)
+        found = await api.adopt(["west", "east"], kubeconfig=user.kubeconfig)
+        operator = Operator(user, found.network)
         founder, carrier = operator.document["organizations"]
         assert founder["release_ports"] == {**{f"validator-{n}": 15010 + n for n in range(1, 5)}, "supplychain": 15015}
         assert (carrier["cluster"], carrier["release_names"]) == ("west", {"member-carrier-1": "carrier"})
@@ -114,15 +114,15 @@ async def test_two_clusters_are_one_network_that_grows(tmp_path: Path) -> None:
 
 
 async def test_releases_of_flux_stay_with_flux(tmp_path: Path) -> None:
-    async with person(tmp_path, "east") as somebody:
-        await somebody.gateway("east", "ambassador")
-        somebody.flux = True
-        await besu.genesis(somebody)
-        await somebody.helm_install("east", "validator-1", "besu-node", "supplychain-bes", besu.NODE)
-        await somebody.ready("east", "supplychain-bes")
-        found = await api.adopt(["east"], kubeconfig=somebody.kubeconfig)
+    async with start_helm_user(tmp_path, "east") as user:
+        await user.gateway("east", "ambassador")
+        user.flux = True
+        await besu.install_genesis(user)
+        await user.helm_install("east", "validator-1", "besu-node", "supplychain-bes", besu.NODE)
+        await user.ready("east", "supplychain-bes")
+        found = await api.adopt(["east"], kubeconfig=user.kubeconfig)
         assert found.managers == {"Flux": ("east/supplychain-bes",)}
-        operator = Operator(somebody, found.network)
+        operator = Operator(user, found.network)
         assert await operator.diff() == []
         document = operator.document
         document["platform"]["version"] = "24.1.0"
@@ -144,17 +144,17 @@ async def test_new_nodes_use_the_vault_paths_of_their_organization(tmp_path: Pat
         "role": "vault-role",
     }
     kept = {"global": {"serviceAccountName": "vault-auth", "vault": vault}}
-    async with person(tmp_path, "east") as somebody:
-        await somebody.gateway("east", "ambassador")
-        await somebody.root_token("east", "supplychain-bes")
+    async with start_helm_user(tmp_path, "east") as user:
+        await user.gateway("east", "ambassador")
+        await user.root_token("east", "supplychain-bes")
         alone = {"rawGenesisConfig": {"blockchain": {"nodes": {"count": 1}}}}
-        await besu.genesis(somebody, kept, alone)
-        port = besu.behind("east.example.test", 15011)
-        await somebody.helm_install("east", "validator-1", "besu-node", "supplychain-bes", besu.NODE, port, kept)
-        await somebody.ready("east", "supplychain-bes")
-        found = await api.adopt(["east"], kubeconfig=somebody.kubeconfig)
+        await besu.install_genesis(user, kept, alone)
+        port = besu.make_gateway_values("east.example.test", 15011)
+        await user.helm_install("east", "validator-1", "besu-node", "supplychain-bes", besu.NODE, port, kept)
+        await user.ready("east", "supplychain-bes")
+        found = await api.adopt(["east"], kubeconfig=user.kubeconfig)
         assert [path for path, _ in found.unknown] == ["vault.token"]
-        operator = Operator(somebody, found.network)
+        operator = Operator(user, found.network)
         assert await operator.diff() == []
 
         document = operator.document
@@ -168,17 +168,17 @@ async def test_new_nodes_use_the_vault_paths_of_their_organization(tmp_path: Pat
 
 
 async def test_organizations_of_a_cluster_keep_their_domains(tmp_path: Path) -> None:
-    async with person(tmp_path, "east") as somebody:
-        await somebody.gateway("east", "ambassador")
-        await somebody.name("east", "carrier.example.test")
-        await besu.genesis(somebody, {"rawGenesisConfig": {"blockchain": {"nodes": {"count": 1}}}})
-        port = besu.behind("east.example.test", 15011)
-        await somebody.helm_install("east", "validator-1", "besu-node", "supplychain-bes", besu.NODE, port)
-        await somebody.ready("east", "supplychain-bes")
-        other = besu.behind("carrier.example.test", 15012)
-        await besu.second_organization(somebody, "east", "east", "carrier", besu.NODE, other)
-        found = await api.adopt(["east"], kubeconfig=somebody.kubeconfig)
-        operator = Operator(somebody, found.network)
+    async with start_helm_user(tmp_path, "east") as user:
+        await user.gateway("east", "ambassador")
+        await user.name("east", "carrier.example.test")
+        await besu.install_genesis(user, {"rawGenesisConfig": {"blockchain": {"nodes": {"count": 1}}}})
+        port = besu.make_gateway_values("east.example.test", 15011)
+        await user.helm_install("east", "validator-1", "besu-node", "supplychain-bes", besu.NODE, port)
+        await user.ready("east", "supplychain-bes")
+        other = besu.make_gateway_values("carrier.example.test", 15012)
+        await besu.install_second_organization(user, "east", "east", "carrier", besu.NODE, other)
+        found = await api.adopt(["east"], kubeconfig=user.kubeconfig)
+        operator = Operator(user, found.network)
         assert operator.document["clusters"][0]["domain"] == "east.example.test"
         assert [one.get("domain") for one in operator.document["organizations"]] == [None, "carrier.example.test"]
         assert await operator.diff() == []

@@ -14,7 +14,7 @@ from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.start import StartScreen
 from tests.cli.conftest import Run, bevel  # noqa: F401 - a fixture
 from tests.interop.adoption import besu
-from tests.interop.adoption.installing import person
+from tests.interop.adoption.installing import start_helm_user
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(200)]
 
@@ -30,14 +30,14 @@ network:
 
 
 async def test_both_write_the_preset_of_what_runs(tmp_path: Path, bevel: Run) -> None:  # noqa: F811
-    async with person(tmp_path, "east") as somebody:
-        await somebody.gateway("east", "ambassador")
-        await besu.genesis(somebody)
-        await somebody.helm_install("east", "validator-1", "besu-node", "supplychain-bes", besu.NODE)
-        await somebody.ready("east", "supplychain-bes")
+    async with start_helm_user(tmp_path, "east") as user:
+        await user.gateway("east", "ambassador")
+        await besu.install_genesis(user)
+        await user.helm_install("east", "validator-1", "besu-node", "supplychain-bes", besu.NODE)
+        await user.ready("east", "supplychain-bes")
 
         async def type_in(*words: str) -> tuple[int, str]:
-            done = await asyncio.to_thread(bevel, *words, "--kubeconfig", somebody.kubeconfig)
+            done = await asyncio.to_thread(bevel, *words, "--kubeconfig", user.kubeconfig)
             assert "Traceback" not in done.stderr
             return done.returncode, done.stderr
 
@@ -70,14 +70,14 @@ async def test_both_write_the_preset_of_what_runs(tmp_path: Path, bevel: Run) ->
 
 
 async def test_the_wizard_opens_one_of_several_networks(tmp_path: Path) -> None:
-    async with person(tmp_path, "east") as somebody:
-        await somebody.gateway("east", "ambassador")
-        await besu.genesis(somebody)
-        await somebody.helm_install("east", "validator-1", "besu-node", "supplychain-bes", besu.NODE)
-        await somebody.helm_install("east", "genesis", "besu-genesis", "other-bes", besu.GENESIS)
-        await somebody.ready("east", "supplychain-bes")
-        await somebody.ready("east", "other-bes")
-        setup = Setup(kubeconfig=somebody.kubeconfig)
+    async with start_helm_user(tmp_path, "east") as user:
+        await user.gateway("east", "ambassador")
+        await besu.install_genesis(user)
+        await user.helm_install("east", "validator-1", "besu-node", "supplychain-bes", besu.NODE)
+        await user.helm_install("east", "genesis", "besu-genesis", "other-bes", besu.GENESIS)
+        await user.ready("east", "supplychain-bes")
+        await user.ready("east", "other-bes")
+        setup = Setup(kubeconfig=user.kubeconfig)
         app = BevelApp(StartScreen(setup, clusters=True))
         async with app.run_test(size=(120, 40)) as pilot:
             ways = app.screen.query_one(OptionList)

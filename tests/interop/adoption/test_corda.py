@@ -8,17 +8,17 @@ import pytest
 
 from bevel_tui import api
 from tests.interop.adoption import corda, corda_enterprise
-from tests.interop.adoption.installing import person
+from tests.interop.adoption.installing import start_helm_user
 from tests.interop.adoption.operating import Operator
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 
 
 async def test_network_is_left_as_it_is(tmp_path: Path) -> None:
-    async with person(tmp_path, "east") as somebody:
-        await corda.one_cluster(somebody)
-        found = await api.adopt(["east"], kubeconfig=somebody.kubeconfig)
-        operator = Operator(somebody, found.network)
+    async with start_helm_user(tmp_path, "east") as user:
+        await corda.install_in_one_cluster(user)
+        found = await api.adopt(["east"], kubeconfig=user.kubeconfig)
+        operator = Operator(user, found.network)
         founder, manufacturer = operator.document["organizations"]
         assert founder["release_names"] == {"notary-supplychain-1": "notary"}
         assert founder["corda"] == {"notaries": 1, "nodes": 0}
@@ -32,11 +32,11 @@ async def test_network_is_left_as_it_is(tmp_path: Path) -> None:
 @pytest.mark.repeated
 async def test_two_clusters_with_vault_get_routes_and_grow(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("VAULT_TOKEN", "t")
-    async with person(tmp_path, "east", "west") as somebody:
-        await corda.two_clusters(somebody)
-        found = await api.adopt(["east", "west"], kubeconfig=somebody.kubeconfig)
+    async with start_helm_user(tmp_path, "east", "west") as user:
+        await corda.install_in_two_clusters(user)
+        found = await api.adopt(["east", "west"], kubeconfig=user.kubeconfig)
         assert [path for path, _ in found.unknown] == ["vault.token"]
-        operator = Operator(somebody, found.network)
+        operator = Operator(user, found.network)
         missing = await operator.diff()
         assert {change.step for change in missing} == {
             "east/supplychain-ns/notary-p2p",
@@ -50,11 +50,11 @@ async def test_two_clusters_with_vault_get_routes_and_grow(tmp_path: Path, monke
 @pytest.mark.repeated
 async def test_enterprise_nodes_in_two_clusters_keep_port_443(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("VAULT_TOKEN", "t")
-    async with person(tmp_path, "east", "west") as somebody:
-        await corda_enterprise.two_clusters(somebody)
-        found = await api.adopt(["east", "west"], kubeconfig=somebody.kubeconfig)
+    async with start_helm_user(tmp_path, "east", "west") as user:
+        await corda_enterprise.install_in_two_clusters(user)
+        found = await api.adopt(["east", "west"], kubeconfig=user.kubeconfig)
         assert [path for path, _ in found.unknown] == ["vault.token"]
-        operator = Operator(somebody, found.network)
+        operator = Operator(user, found.network)
         assert [one["cluster"] for one in operator.document["organizations"]] == ["east", "west"]
         assert [one["release_ports"] for one in operator.document["organizations"]] == [{"notary": 443}, {"node": 443}]
         assert await operator.diff() == []
@@ -64,10 +64,10 @@ async def test_enterprise_nodes_in_two_clusters_keep_port_443(tmp_path: Path, mo
 
 @pytest.mark.repeated
 async def test_enterprise_network_grows(tmp_path: Path) -> None:
-    async with person(tmp_path, "east") as somebody:
-        await corda_enterprise.one_cluster(somebody)
-        found = await api.adopt(["east"], kubeconfig=somebody.kubeconfig)
-        operator = Operator(somebody, found.network)
+    async with start_helm_user(tmp_path, "east") as user:
+        await corda_enterprise.install_in_one_cluster(user)
+        found = await api.adopt(["east"], kubeconfig=user.kubeconfig)
+        operator = Operator(user, found.network)
         assert operator.document["platform"] == {"type": "corda-enterprise"}
         founder, manufacturer = operator.document["organizations"]
         assert founder["release_names"] == {"notary-supplychain-1": "notary", "node-supplychain-1": "node"}

@@ -10,10 +10,10 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.platforms.fabric.interop.adoption import describe, shared
-from tests.interop.adoption.fabric import Readme, vault
+from tests.interop.adoption.fabric import ReadmeInstaller, vault
 from tests.interop.adoption.fabric_playbooks import node, playbooks
-from tests.interop.adoption.installing import person
-from tests.interop.adoption.operating import Operator, changed, versions
+from tests.interop.adoption.installing import start_helm_user
+from tests.interop.adoption.operating import Operator, list_changed_objects, read_resource_versions
 
 USERS = [{"name": "user1", "attributes": {"hf.Revoker": "true"}}]
 
@@ -22,12 +22,12 @@ USERS = [{"name": "user1", "attributes": {"hf.Revoker": "true"}}]
 @pytest.mark.sandbox
 @pytest.mark.timeout(300)
 async def test_fabric_22_is_left_as_it_is(tmp_path: Path) -> None:
-    async with person(tmp_path, "east") as somebody:
-        await Readme(somebody, "2.2.2").deploy()
-        before = await versions(somebody)
-        found = await api.adopt(["east"], kubeconfig=somebody.kubeconfig)
+    async with start_helm_user(tmp_path, "east") as user:
+        await ReadmeInstaller(user, "2.2.2").deploy()
+        before = await read_resource_versions(user)
+        found = await api.adopt(["east"], kubeconfig=user.kubeconfig)
         assert found.unknown == ()
-        operator = Operator(somebody, found.network)
+        operator = Operator(user, found.network)
         assert operator.document["platform"] == {
             "type": "fabric",
             "version": "2.2.2",
@@ -35,16 +35,16 @@ async def test_fabric_22_is_left_as_it_is(tmp_path: Path) -> None:
         }
         assert await operator.diff() == []
         assert await operator.deploy() == {}
-        assert all("bevel-tui" in name for name in changed(before, await versions(somebody)))
+        assert all("bevel-tui" in name for name in list_changed_objects(before, await read_resource_versions(user)))
 
 
 @pytest.mark.sandbox
 @pytest.mark.timeout(300)
 async def test_fabric_25_with_vault_in_two_clusters_grows(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    async with person(tmp_path, "east", "west") as somebody:
-        await Readme(somebody, carrier="west").deploy()
-        found = await api.adopt(["west", "east"], kubeconfig=somebody.kubeconfig)
-        operator = Operator(somebody, found.network)
+    async with start_helm_user(tmp_path, "east", "west") as user:
+        await ReadmeInstaller(user, carrier="west").deploy()
+        found = await api.adopt(["west", "east"], kubeconfig=user.kubeconfig)
+        operator = Operator(user, found.network)
         founder, carrier = operator.document["organizations"]
         assert founder["fabric"] == {"orderers": 3, "peers": 2, "cli": True, "users": USERS}
         assert (carrier["name"], carrier["cluster"]) == ("carrier", "west")
@@ -57,12 +57,12 @@ async def test_fabric_25_with_vault_in_two_clusters_grows(tmp_path: Path, monkey
         document["organizations"].append({"name": "broker", "cluster": "west"})
         operator.edit(document)
         monkeypatch.setenv("VAULT_TOKEN", "t")
-        before = await versions(somebody)
+        before = await read_resource_versions(user)
         applied = await operator.deploy()
         assert set(applied.values()) == {"install"}
         assert {"broker-ca", "peer1", "allchannel-update-1"} <= applied.keys()
         assert (await operator.values("west", "carrier-net", "peer1"))["global"]["vault"] == vault("carrier")
-        touched = changed(before, await versions(somebody))
+        touched = list_changed_objects(before, await read_resource_versions(user))
         assert not [
             name for name in touched if name.startswith(("StatefulSet supplychain-net", "Job supplychain-net/peer"))
         ]

@@ -8,19 +8,19 @@ import pytest
 
 from bevel_tui import api
 from tests.interop.adoption import indy
-from tests.interop.adoption.installing import person
+from tests.interop.adoption.installing import start_helm_user
 from tests.interop.adoption.operating import Operator
 
 
 @pytest.mark.sandbox
 @pytest.mark.timeout(300)
 async def test_network_is_left_as_it_is_and_grows(tmp_path: Path) -> None:
-    async with person(tmp_path, "east") as somebody:
-        nodes = await somebody.box.clients["east"].list("v1", "Node")
+    async with start_helm_user(tmp_path, "east") as user:
+        nodes = await user.box.clients["east"].list("v1", "Node")
         address = next(a["address"] for a in nodes[0]["status"]["addresses"] if a["type"] == "ExternalIP")
-        await indy.one_cluster(somebody, address)
-        found = await api.adopt(["east"], kubeconfig=somebody.kubeconfig)
-        operator = Operator(somebody, found.network)
+        await indy.install_in_one_cluster(user, address)
+        found = await api.adopt(["east"], kubeconfig=user.kubeconfig)
+        operator = Operator(user, found.network)
         authority, university = operator.document["organizations"]
         assert authority["indy"] == {"trustee": True}
         assert university["indy"] == {"endorser": True, "stewards": 3}
@@ -41,11 +41,11 @@ async def test_network_is_left_as_it_is_and_grows(tmp_path: Path) -> None:
 @pytest.mark.sandbox
 @pytest.mark.timeout(300)
 async def test_vault_and_two_clusters_grow(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    async with person(tmp_path, "east", "west") as somebody:
-        await indy.two_clusters(somebody)
-        found = await api.adopt(["east", "west"], kubeconfig=somebody.kubeconfig)
+    async with start_helm_user(tmp_path, "east", "west") as user:
+        await indy.install_in_two_clusters(user)
+        found = await api.adopt(["east", "west"], kubeconfig=user.kubeconfig)
         assert [path for path, _ in found.unknown] == ["vault.token"]
-        operator = Operator(somebody, found.network)
+        operator = Operator(user, found.network)
         assert await operator.diff() == []
         assert await operator.check() == []
         document = operator.document

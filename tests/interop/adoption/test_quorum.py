@@ -8,7 +8,7 @@ import pytest
 
 from bevel_tui import api
 from tests.interop.adoption import quorum
-from tests.interop.adoption.installing import person
+from tests.interop.adoption.installing import start_helm_user
 from tests.interop.adoption.operating import Operator
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
@@ -16,10 +16,10 @@ pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 
 @pytest.mark.repeated
 async def test_network_is_left_as_it_is_and_grows(tmp_path: Path) -> None:
-    async with person(tmp_path, "east") as somebody:
-        await quorum.one_cluster(somebody)
-        found = await api.adopt(["east"], kubeconfig=somebody.kubeconfig)
-        operator = Operator(somebody, found.network)
+    async with start_helm_user(tmp_path, "east") as user:
+        await quorum.install_in_one_cluster(user)
+        found = await api.adopt(["east"], kubeconfig=user.kubeconfig)
+        operator = Operator(user, found.network)
         assert operator.document["platform"] == {"type": "quorum", "version": "latest"}
         founder, carrier = operator.document["organizations"]
         assert founder["quorum"] == {"validators": 4}
@@ -37,11 +37,11 @@ async def test_network_is_left_as_it_is_and_grows(tmp_path: Path) -> None:
 
 @pytest.mark.repeated
 async def test_tessera_and_vault_in_two_clusters_grow(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    async with person(tmp_path, "east", "west") as somebody:
-        await quorum.two_clusters(somebody)
-        found = await api.adopt(["east", "west"], kubeconfig=somebody.kubeconfig)
+    async with start_helm_user(tmp_path, "east", "west") as user:
+        await quorum.install_in_two_clusters(user)
+        found = await api.adopt(["east", "west"], kubeconfig=user.kubeconfig)
         assert [path for path, _ in found.unknown] == ["vault.token"]
-        operator = Operator(somebody, found.network)
+        operator = Operator(user, found.network)
         assert operator.document["platform"]["transaction_manager"] == "tessera"
         assert [one["release_names"] for one in operator.document["organizations"]] == [
             {"member-supplychain-0": "member-0"},
@@ -60,8 +60,8 @@ async def test_tessera_and_vault_in_two_clusters_grow(tmp_path: Path, monkeypatc
         assert await operator.diff() == []
 
         # the charts' certificates do not name the transaction managers
-        somebody.box.world.clock.speed = 10  # an ended Job stays for 60 s of this clock
-        told = [one async for one in api.renew(operator.network, 0.0, kubeconfig=somebody.kubeconfig)]
+        user.box.world.clock.speed = 10  # an ended Job stays for 60 s of this clock
+        told = [one async for one in api.renew(operator.network, 0.0, kubeconfig=user.kubeconfig)]
         assert {one.organization for one in told if one.state == "renewed"} == {"supplychain", "carrier"}, told
         assert await operator.check() == []
-        assert await api.due_renewals(operator.network, 0.0, kubeconfig=somebody.kubeconfig) == ()
+        assert await api.due_renewals(operator.network, 0.0, kubeconfig=user.kubeconfig) == ()

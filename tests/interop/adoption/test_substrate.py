@@ -8,7 +8,7 @@ import pytest
 
 from bevel_tui import api
 from tests.interop.adoption import substrate
-from tests.interop.adoption.installing import person
+from tests.interop.adoption.installing import start_helm_user
 from tests.interop.adoption.operating import Operator
 
 
@@ -16,11 +16,11 @@ from tests.interop.adoption.operating import Operator
 @pytest.mark.sandbox
 @pytest.mark.timeout(300)
 async def test_network_keeps_its_names_and_gets_an_ipfs_node(tmp_path: Path) -> None:
-    async with person(tmp_path, "east") as somebody:
-        await substrate.one_cluster(somebody)
-        found = await api.adopt(["east"], kubeconfig=somebody.kubeconfig)
+    async with start_helm_user(tmp_path, "east") as user:
+        await substrate.install_in_one_cluster(user)
+        found = await api.adopt(["east"], kubeconfig=user.kubeconfig)
         assert found.unknown == ()
-        operator = Operator(somebody, found.network)
+        operator = Operator(user, found.network)
         oem, tierone, tiertwo = operator.document["organizations"]
         assert oem["substrate"] == {"validators": 2, "ipfs": 1}
         assert oem["release_names"] == {"dscp-ipfs-node-oem-1": "dscp-ipfs-node-1"}

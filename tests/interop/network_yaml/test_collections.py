@@ -11,7 +11,7 @@ from bevel_tui.interop.network_yaml.new_network import require_loadable
 from bevel_tui.network.load import parse
 from bevel_tui.network.save import dump
 from bevel_tui.records.errors import BevelError, Code
-from tests.interop.network_yaml.user_files import fabric, imported
+from tests.interop.network_yaml.user_files import fabric, import_document
 
 CODE = {"name": "grain", "version": "1", "external_chaincode": True, "image": "registry.example.test/grain:1"}
 PRIVATE = {**CODE, "pdc": {"enabled": True, "collections_config": "c.json"}}
@@ -20,7 +20,7 @@ PRICES = {"name": "prices", "policy": "OR('millMSP.member')", "blockToLive": 9, 
 
 def test_collections_are_read_from_their_file() -> None:
     network: Any
-    network, notes = imported(fabric({"chaincodes": [PRIVATE]}), read_file={"c.json": json.dumps([PRICES])}.get)
+    network, notes = import_document(fabric({"chaincodes": [PRIVATE]}), read_file={"c.json": json.dumps([PRICES])}.get)
     (collection,) = network.platform.chaincodes[0].collections
     assert (collection.organizations, collection.blocks_to_live, collection.member_only_write) == (("mill",), 9, False)
     assert "unknown" not in notes
@@ -31,21 +31,21 @@ def test_collections_are_read_from_their_file() -> None:
 )
 def test_a_chaincode_is_not_imported_without_its_collections(text: str | None) -> None:
     network: Any
-    network, notes = imported(fabric({"chaincodes": [PRIVATE]}), read_file=lambda name: text)
+    network, notes = import_document(fabric({"chaincodes": [PRIVATE]}), read_file=lambda name: text)
     assert network.platform.chaincodes == ()
     assert any("collections" in note for note in notes["changed"])
 
 
 def test_a_chaincode_keeps_all_channels_that_list_it() -> None:
     channels = [{"channel_name": name, "chaincodes": ["grain"], "participants": [{"name": "mill"}]} for name in "ab"]
-    network: Any = imported(fabric({"chaincodes": [CODE]}, channels=channels))[0]
+    network: Any = import_document(fabric({"chaincodes": [CODE]}, channels=channels))[0]
     assert network.platform.chaincodes[0].channels == ("a", "b")
 
 
 def import_on_second_channel() -> tuple[Any, Any]:
     channels = [{"channel_name": name, "participants": [{"name": "mill"}]} for name in "ab"]
     channels[1]["chaincodes"] = ["grain"]
-    return imported(fabric({"chaincodes": [{**CODE, "sequence": "3"}]}, channels=channels))
+    return import_document(fabric({"chaincodes": [{**CODE, "sequence": "3"}]}, channels=channels))
 
 
 def test_a_chaincode_on_a_later_channel_gives_a_preset_that_loads() -> None:

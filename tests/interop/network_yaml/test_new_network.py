@@ -15,7 +15,7 @@ from bevel_tui.network.save import dump
 from bevel_tui.plan.build import refuse_new_network
 from bevel_tui.platforms.common.versions.version_facts import read_current
 from bevel_tui.records.errors import BevelError
-from tests.platforms.networks import CLUSTERS, document
+from tests.platforms.networks import CLUSTERS, make_document
 
 
 def import_file(folder: Path, kind: str, services: Any, name: str = "hub", **more: Any) -> Imported:
@@ -102,7 +102,7 @@ def test_changed_notary_name_is_reported(tmp_path: Path, unit: str, changed: lis
 
 
 def test_an_empty_monitoring_section_causes_a_warning() -> None:
-    preset = document(
+    preset = make_document(
         {"type": "besu"}, "none", [{"name": "one", "cluster": "east", "besu": {"validators": 4}}], clusters=CLUSTERS[:1]
     )
     assert "monitoring-empty" in {problem.code for problem in validate_data({**preset, "monitoring": None})[1]}
@@ -110,7 +110,7 @@ def test_an_empty_monitoring_section_causes_a_warning() -> None:
 
 
 def test_key_of_another_platform_names_that_platform_instead_of_a_similar_key() -> None:
-    preset = document(
+    preset = make_document(
         {"type": "quorum", "accounts": []}, "none", [{"name": "one", "cluster": "east"}], clusters=CLUSTERS[:1]
     )
     (problem,) = (problem for problem in validate_data(preset)[1] if problem.code == "unknown-key")

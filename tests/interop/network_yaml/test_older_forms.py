@@ -11,7 +11,7 @@ import yaml
 from bevel_tui.interop.network_yaml.contexts_and_namespaces import read_locations
 from bevel_tui.interop.network_yaml.read import read_network_yaml
 from bevel_tui.records.errors import BevelError
-from tests.interop.network_yaml.user_files import besu, fabric, imported, obstacles
+from tests.interop.network_yaml.user_files import besu, fabric, import_document, list_obstacles
 
 VALIDATORS = [{"validator": {"name": f"validator-{i}"}} for i in range(1, 5)]
 
@@ -20,8 +20,8 @@ def test_keys_below_the_marker_of_a_list_item_are_read() -> None:
     document = besu()
     mill = document["organizations"][0]
     document["organizations"] = [{"organization": {**mill, "services": {"validators": VALIDATORS}}}]
-    network, notes = imported(document)
-    assert network == imported(besu())[0]
+    network, notes = import_document(document)
+    assert network == import_document(besu())[0]
     (note,) = [note for note in notes["changed"] if "`organization:`" in note]
     assert note.startswith("network.organizations[0] (line 9):")
     assert any("`validator:`" in note and "line" in note for note in notes["changed"])
@@ -37,7 +37,7 @@ def test_running_networks_are_found_below_the_marker_of_a_list_item() -> None:
 def test_a_file_without_its_first_level_is_read() -> None:
     document = besu()
     read = read_network_yaml(yaml.safe_dump(document, sort_keys=False))
-    assert read.network == imported(document)[0]
+    assert read.network == import_document(document)[0]
     assert any("`network`" in str(note) or "network (line 1)" in str(note) for note in read.notes)
 
 
@@ -50,9 +50,10 @@ def indy(identities: dict[str, Any]) -> dict[str, Any]:
 def test_trustees_and_endorsers_in_lists_are_read() -> None:
     present = indy({"trustee": {"name": "t"}, "endorser": {"name": "e"}})
     earlier = indy({"trustees": [{"trustee": None, "name": "t"}], "endorsers": [{"endorser": None, "name": "e"}]})
-    assert imported(earlier)[0] == imported(present)[0]
+    assert import_document(earlier)[0] == import_document(present)[0]
     assert any(
-        "one trustee" in note for note in imported(indy({"trustees": [{"name": "t"}, {"name": "u"}]}))[1]["changed"]
+        "one trustee" in note
+        for note in import_document(indy({"trustees": [{"name": "t"}, {"name": "u"}]}))[1]["changed"]
     )
 
 
@@ -60,7 +61,7 @@ def test_trustees_and_endorsers_in_lists_are_read() -> None:
 def test_ports_of_the_gateway_are_read_from_texts_and_lists(ports: object) -> None:
     document = besu(env={"type": "dev", "proxy": "ambassador", "ambassadorPorts": {"ports": ports}})
     document["organizations"][0]["external_url_suffix"] = "mill.example.com"
-    (told,) = obstacles(document)  # two ports for four nodes
+    (told,) = list_obstacles(document)  # two ports for four nodes
     assert "ambassadorPorts" in told
 
 
@@ -105,14 +106,14 @@ def test_validators_of_several_organizations_are_one_obstacle() -> None:
     document = besu(type="quorum", config={"consensus": "ibft"})
     mill = document["organizations"][0]
     document["organizations"] = [mill, {**mill, "name": "bakery"}]
-    (told,) = obstacles(document)
+    (told,) = list_obstacles(document)
     assert told.startswith("network.organizations[1] (line ") and "validators" in told and "member" in told
 
 
 def test_a_file_for_a_part_of_a_network_is_named_as_such() -> None:
     document = fabric()
     document["organizations"][0]["services"].pop("orderers")
-    (told,) = obstacles(document)
+    (told,) = list_obstacles(document)
     assert "only part of a network" in told
 
 
@@ -125,21 +126,23 @@ def test_a_cli_without_a_peer_is_left_out() -> None:
         "services": {"orderers": [{"name": "o"}]},
     }
     document["organizations"].append(carrier)
-    assert any(note.startswith("network.organizations[1].cli (line ") for note in imported(document)[1]["changed"])
+    assert any(
+        note.startswith("network.organizations[1].cli (line ") for note in import_document(document)[1]["changed"]
+    )
 
 
 @pytest.mark.parametrize(("value", "kind"), [("enabled", "changed"), ("disabled", "left-out"), (None, "left-out")])
 def test_components_that_the_network_will_lack_are_named(value: str | None, kind: str) -> None:
     document = besu()
     document["organizations"][0]["services"]["validators"][0]["cactus_connector"] = value
-    assert any("cactus_connector" in note for note in imported(document)[1][kind])
+    assert any("cactus_connector" in note for note in import_document(document)[1][kind])
 
 
 def test_names_that_change_are_named() -> None:
     channels = [
         {"channel_name": "trade", "consortium": "Millers", "participants": [{"name": "mill", "type": "creator"}]}
     ]
-    network, notes = imported(fabric(name="Our_Net", channels=channels))
+    network, notes = import_document(fabric(name="Our_Net", channels=channels))
     assert network.name == "our-net"
     assert any("our-net" in note for note in notes["changed"])
     assert any("SupplyChainConsortium" in note for note in notes["changed"])

@@ -15,7 +15,7 @@ from bevel_tui.network.validation_messages import PATTERNS
 from bevel_tui.platforms.common.versions.supported_node_versions import find_obstacle
 from bevel_tui.platforms.common.versions.version_facts import read_limits
 from bevel_tui.records.errors import BevelError
-from tests.interop.network_yaml.user_files import besu, fabric, imported, obstacles
+from tests.interop.network_yaml.user_files import besu, fabric, import_document, list_obstacles
 
 CODE = {
     "name": "grain",
@@ -29,18 +29,18 @@ CODE = {
 @pytest.mark.parametrize("kind", ["besu", "quorum"])
 @pytest.mark.parametrize(("given", "chain"), [({}, 2018), ({"chain_id": "77"}, 77), ({"chain_id": 78}, 78)])
 def test_chain_ids_are_those_of_the_playbooks(kind: str, given: dict[str, Any], chain: int) -> None:
-    network, _ = imported(besu(type=kind, config={"consensus": "ibft", **given}))
+    network, _ = import_document(besu(type=kind, config={"consensus": "ibft", **given}))
     assert network.platform.chain_id == chain  # type: ignore[union-attr]
 
 
 @pytest.mark.parametrize("chain", ["mainnet", 1.5, 0, "0x4d", True])
 def test_a_chain_id_that_is_no_number_is_refused(chain: object) -> None:
-    (told,) = obstacles(besu(config={"consensus": "qbft", "chain_id": chain}))
+    (told,) = list_obstacles(besu(config={"consensus": "qbft", "chain_id": chain}))
     assert told.startswith("network.config.chain_id")
 
 
 def test_an_export_tells_which_chain_id_the_playbooks_use() -> None:
-    network, _ = imported(besu(type="quorum", config={"consensus": "ibft", "chain_id": 1337}))
+    network, _ = import_document(besu(type="quorum", config={"consensus": "ibft", "chain_id": 1337}))
     assert any(
         "2018" in problem.message
         for problem in write_network_yaml(network).lost
@@ -55,12 +55,12 @@ def test_versions_are_read_as_they_are_written() -> None:
 
 
 def test_versions_that_the_charts_cannot_start() -> None:
-    network, notes = imported(besu(version="22.10.2"))
+    network, notes = import_document(besu(version="22.10.2"))
     assert network.platform.version == "23.10.2"  # type: ignore[union-attr]
     assert any("tx-pool-layer-max-capacity" in note for note in notes["changed"])
-    assert imported(besu(version="25.8.0"))[0].platform.version == "25.8.0"  # type: ignore[union-attr]
+    assert import_document(besu(version="25.8.0"))[0].platform.version == "25.8.0"  # type: ignore[union-attr]
     tessera = {"consensus": "qbft", "transaction_manager": "tessera"}
-    (told,) = obstacles(besu(version="25.8.0", config=tessera))
+    (told,) = list_obstacles(besu(version="25.8.0", config=tessera))
     assert "network.version" in told and "25.5.0" in told
     assert "21.7.0" in str(find_obstacle(read_limits("quorum"), "21.4.2", "qbft"))
     assert find_obstacle(read_limits("quorum"), "21.4.2", "ibft") is None
@@ -89,7 +89,7 @@ def test_registries_follow_dockers_rule(url: str, host: str | None) -> None:
 
 
 def test_no_login_is_kept_for_a_place_holder() -> None:
-    network, notes = imported(fabric(docker={"url": "<registry>", "username": "u", "password": "p"}))
+    network, notes = import_document(fabric(docker={"url": "<registry>", "username": "u", "password": "p"}))
     assert network.registry is None
     assert "secret" not in notes
     assert "add `registry`" in notes["fill-in"][0]
@@ -100,35 +100,35 @@ def test_firewall_ranges_reach_every_gateway(ranges: object) -> None:
     env = {"type": "dev", "proxy": "ambassador", "loadBalancerSourceRanges": ranges}
     document = besu(env=env)
     document["organizations"][0]["external_url_suffix"] = "mill.example.com"
-    network, notes = imported(document)
+    network, notes = import_document(document)
     key = "service.beta.kubernetes.io/load-balancer-source-ranges"
     assert network.clusters[0].gateway_annotations == {key: "203.0.113.0/24"}
     assert any("203.0.113.0/24" in note for note in notes["changed"])
     env["loadBalancerSourceRanges"] = "0.0.0.0/0"
-    assert imported(document)[0].clusters[0].gateway_annotations == {}
+    assert import_document(document)[0].clusters[0].gateway_annotations == {}
 
 
 @pytest.mark.parametrize("key", ["chaincode", "chaincodes"])
 def test_chaincodes_are_found_under_both_keys(key: str) -> None:
-    network, notes = imported(fabric({key: CODE if key == "chaincode" else [CODE]}))
+    network, notes = import_document(fabric({key: CODE if key == "chaincode" else [CODE]}))
     assert [code.name for code in network.platform.chaincodes] == ["grain"]  # type: ignore[union-attr]
     assert "GIT_PASSWORD" in notes["secret"][0]
 
 
 @pytest.mark.parametrize(("version", "images"), [("2.2.0", "2.2.2"), ("2.5.3", "2.5.4"), (None, "2.5.4")])
 def test_fabric_gets_the_nearest_version_with_images(version: str | None, images: str) -> None:
-    network, notes = imported(fabric(version=version))
+    network, notes = import_document(fabric(version=version))
     assert network.platform.version == images  # type: ignore[union-attr]
     assert any(images in note for note in notes["changed"])
 
 
 def test_chaincodes_get_lower_case_names_as_in_the_playbooks() -> None:
-    network, _ = imported(fabric({"chaincodes": [{**CODE, "name": "Grain-Track"}]}))
+    network, _ = import_document(fabric({"chaincodes": [{**CODE, "name": "Grain-Track"}]}))
     assert [code.name for code in network.platform.chaincodes] == ["grain-track"]  # type: ignore[union-attr]
 
 
 def test_a_chaincode_that_is_left_out_leaves_one_note() -> None:
-    network, notes = imported(fabric({"chaincodes": [{**CODE, "name": "grain_track"}]}))
+    network, notes = import_document(fabric({"chaincodes": [{**CODE, "name": "grain_track"}]}))
     assert network.platform.chaincodes == ()  # type: ignore[union-attr]
     assert "secret" not in notes
     (note,) = [note for note in notes["changed"] if "chaincodes" in note]
@@ -140,9 +140,9 @@ def test_a_chaincode_that_is_left_out_leaves_one_note() -> None:
 def test_a_missing_context_is_one_obstacle(k8s: object) -> None:
     document = fabric()
     document["organizations"][0]["k8s"] = k8s
-    (told,) = obstacles(document)
+    (told,) = list_obstacles(document)
     assert "--context mill=CONTEXT" in told
-    network, notes = imported(document, contexts={"mill": "south"})
+    network, notes = import_document(document, contexts={"mill": "south"})
     assert network.clusters[0].context == "south"
     assert "unknown" not in notes
 
@@ -150,11 +150,11 @@ def test_a_missing_context_is_one_obstacle(k8s: object) -> None:
 def test_paths_of_other_machines_are_told() -> None:
     document = fabric()
     document["organizations"][0]["k8s"]["config_file"] = "/home/bevel/build/config"
-    network, notes = imported(document)
+    network, notes = import_document(document)
     assert network.clusters[0].kubeconfig is None
     assert "build container" in notes["fill-in"][0]
     document["organizations"][0]["k8s"]["config_file"] = "/home/jo/config"
-    network, notes = imported(document, exists=lambda _: False)
+    network, notes = import_document(document, exists=lambda _: False)
     assert network.clusters[0].kubeconfig == "/home/jo/config"
     (note,) = notes["fill-in"]
     assert note.startswith("network.organizations[0].k8s.config_file (line ") and "clusters[].kubeconfig" in note
@@ -165,7 +165,7 @@ def test_clusters_are_told_apart_in_the_words_of_the_file() -> None:
     mill = {**document["organizations"][0], "external_url_suffix": "example.com"}
     bakery = {**mill, "name": "bakery", "services": {"peers": [{"name": "peer0"}]}}
     mill["k8s"], bakery["k8s"] = {"context": "a", "config_file": "/x.yml"}, {"context": "a", "config_file": "/x.yaml"}
-    (told,) = obstacles({**document, "organizations": [mill, bakery]})
+    (told,) = list_obstacles({**document, "organizations": [mill, bakery]})
     assert "mill (context a in /x.yml) and bakery (context a in /x.yaml)" in told
     assert "config_file differs" in told
 
@@ -175,11 +175,11 @@ def test_an_empty_url_of_a_cordapp_means_none_yet() -> None:
     mill = {"name": "mill", "type": "network-service", "k8s": {"context": "north"}, "services": services}
     document = {"type": "corda", "version": 4.9, "env": {"type": "dev", "proxy": "none"}, "organizations": [mill]}
     mill["cordapps"] = {"jars": [{"jar": {"url": None}}], "username": "u", "password": "p"}
-    network, notes = imported(document)
+    network, notes = import_document(document)
     assert network.platform.cordapps is None  # type: ignore[union-attr]
     assert "secret" not in notes
     mill["cordapps"] = {"jars": [{"jar": {"url": "a.jar"}}]}
-    (told,) = obstacles(document)
+    (told,) = list_obstacles(document)
     assert "cordapps.jars[0].jar.url" in told
     assert "https://" in told
 
@@ -195,12 +195,12 @@ def test_a_part_of_a_fabric_network_is_one_obstacle() -> None:
     document = fabric()
     document["organizations"][0]["services"].pop("peers")
     document["channels"][0]["participants"].append({"name": "carrier", "type": "joiner"})
-    (obstacle,) = obstacles(document)
+    (obstacle,) = list_obstacles(document)
     assert "no organization has peers, so this file describes only part of a network" in obstacle
 
 
 def test_the_removed_transaction_manager_of_old_files_is_named() -> None:
-    (obstacle,) = obstacles(besu(config={"consensus": "qbft", "transaction_manager": "orion"}))
+    (obstacle,) = list_obstacles(besu(config={"consensus": "qbft", "transaction_manager": "orion"}))
     assert obstacle.startswith("network.config.transaction_manager (line ")
     assert "orion" in obstacle and "tessera" in obstacle
 
@@ -209,7 +209,7 @@ def test_a_range_with_too_few_ports_names_both_numbers() -> None:
     env = {"type": "dev", "proxy": "ambassador", "ambassadorPorts": {"portRange": {"from": 15020, "to": 15022}}}
     document = besu(env=env)
     document["organizations"][0]["external_url_suffix"] = "mill.example.com"
-    (obstacle,) = obstacles(document)
+    (obstacle,) = list_obstacles(document)
     assert (
         "network.env.ambassadorPorts" in obstacle and "need 4 p2p ports" in obstacle and "contains only 3" in obstacle
     )

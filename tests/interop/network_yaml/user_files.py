@@ -36,7 +36,7 @@ def fabric(peer: dict[str, Any] | None = None, **more: Any) -> dict[str, Any]:
     }
 
 
-def imported(document: dict[str, Any], **options: Any) -> tuple[Network, dict[str, list[str]]]:
+def import_document(document: dict[str, Any], **options: Any) -> tuple[Network, dict[str, list[str]]]:
     found = read_network_yaml(yaml.safe_dump({"network": document}, sort_keys=False), options=Options(**options))
     notes: dict[str, list[str]] = {}
     for note in found.notes:
@@ -44,7 +44,7 @@ def imported(document: dict[str, Any], **options: Any) -> tuple[Network, dict[st
     return found.network, notes
 
 
-def obstacles(document: dict[str, Any], **options: Any) -> tuple[str, ...]:
+def list_obstacles(document: dict[str, Any], **options: Any) -> tuple[str, ...]:
     with pytest.raises(BevelError) as refused:
-        imported(document, **options)
+        import_document(document, **options)
     return refused.value.details

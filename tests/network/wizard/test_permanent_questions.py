@@ -8,12 +8,12 @@ from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.network.wizard.permanent_questions import find_skipped_question
 from bevel_tui.network.wizard.settings import find_lock
-from tests.network.documents import BASES, network
+from tests.network.documents import BASES, build_network
 
 
 @pytest.mark.parametrize("ledger", BASES)
 def test_the_way_to_the_review_stops_at_every_locked_question(ledger):
-    running = Draft.of(network(BASES[ledger]))
+    running = Draft.of(build_network(BASES[ledger]))
     draft = Draft()
     draft.pick(("c-east", "c-west"))
     draft.set(("platform", "type"), ledger)
@@ -26,4 +26,4 @@ def test_the_way_to_the_review_stops_at_every_locked_question(ledger):
 
 
 def test_a_preset_has_already_answered_the_permanent_questions():
-    assert find_skipped_question(Draft.of(network(BASES["fabric"])), (), "review") is None
+    assert find_skipped_question(Draft.of(build_network(BASES["fabric"])), (), "review") is None

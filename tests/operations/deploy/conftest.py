@@ -60,7 +60,7 @@ def _stamp() -> str:
     return datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
-def copied(tree: Any) -> Any:
+def copy_json(tree: Any) -> Any:
     """Deep-copy a JSON value, several times faster than `copy.deepcopy`."""
     return pickle.loads(pickle.dumps(tree))
 
@@ -93,7 +93,7 @@ class MemoryCluster:
     async def get(self, ref: ObjectRef) -> dict[str, Any] | None:
         self._answer()
         found = self.objects.get((ref.api_version, ref.kind, ref.namespace, ref.name))
-        return copied(found) if found is not None else None
+        return copy_json(found) if found is not None else None
 
     async def list(
         self,
@@ -105,7 +105,7 @@ class MemoryCluster:
         fields: str | None = None,
     ) -> list[dict[str, Any]]:
         self._answer()
-        return [copied(o) for o in self._select(api_version, kind, namespace, fields) if _has(o, labels)]
+        return [copy_json(o) for o in self._select(api_version, kind, namespace, fields) if _has(o, labels)]
 
     async def create(self, obj: Mapping[str, Any]) -> dict[str, Any]:
         self._answer()
@@ -119,7 +119,7 @@ class MemoryCluster:
             raise ApiError(409, "AlreadyExists", f"{key[1]} {key[3]} already exists")
         if key[2] is not None and ("v1", "Namespace", None, key[2]) not in self.objects:
             raise ApiError(404, "NotFound", f"namespaces {key[2]!r} not found")
-        stored = copied(dict(obj))
+        stored = copy_json(dict(obj))
         stored["metadata"] = {
             **stored["metadata"],
             "uid": str(uuid.uuid4()),
@@ -148,7 +148,7 @@ class MemoryCluster:
         wanted = obj["metadata"].get("resourceVersion")
         if wanted is not None and wanted != there["metadata"]["resourceVersion"]:
             raise ApiError(409, "Conflict", "the object has been modified")
-        return self._store("replace", key, copied(dict(obj)), "MODIFIED")
+        return self._store("replace", key, copy_json(dict(obj)), "MODIFIED")
 
     async def delete(
         self, ref: ObjectRef, *, propagation: str = "Background", uid: str | None = None, version: str | None = None
@@ -194,7 +194,7 @@ class MemoryCluster:
         self._watchers.append(entry)
         try:
             for obj in self._select(api_version, kind, namespace, fields):
-                yield "ADDED", copied(obj)
+                yield "ADDED", copy_json(obj)
             yield "SYNCED", {}
             while True:
                 change, obj = await queue.get()
@@ -214,7 +214,7 @@ class MemoryCluster:
         """Add an object as another client would. This does not count as a write by bevel-tui."""
         key = self._key(obj)
         there = self.objects.get(key)
-        stored = copied(dict(obj))
+        stored = copy_json(dict(obj))
         meta = (
             there["metadata"] if there else {"uid": str(uuid.uuid4()), "creationTimestamp": _stamp(), "generation": 1}
         )
@@ -338,7 +338,7 @@ class MemoryCluster:
         if verb is not None:
             self.writes.append((verb, key[1], key[3]))
         self._tell(change, key, obj)
-        return copied(obj)
+        return copy_json(obj)
 
     def _remove(self, key: tuple[str, str, str | None, str]) -> None:
         obj = self.objects.pop(key)
@@ -349,7 +349,7 @@ class MemoryCluster:
     def _tell(self, change: str, key: tuple[str, str, str | None, str], obj: dict[str, Any]) -> None:
         for api_version, kind, namespace, queue in self._watchers:
             if (api_version, kind) == key[:2] and namespace in (None, key[2]):
-                queue.put_nowait((change, copied(obj)))
+                queue.put_nowait((change, copy_json(obj)))
 
 
 def _has(obj: Mapping[str, Any], labels: str | None) -> bool:
@@ -383,8 +383,8 @@ class RecordingHelm:
 
     name = "recording helm"
 
-    def __init__(self, world: World) -> None:
-        self.world = world
+    def __init__(self, harness: DeployHarness) -> None:
+        self.world = harness
         self.operations: list[HelmOperation] = []
         self.spans: list[tuple[str, float, float]] = []
         self.seconds = 1.0
@@ -575,7 +575,7 @@ class MemoryCharts:
         return folder
 
 
-class MemoryReach:
+class MemoryReachability:
     """Fake reachability: DNS is correct after `delay` seconds, and the checks return the results that a test sets."""
 
     def __init__(self) -> None:
@@ -869,7 +869,7 @@ def two_clusters() -> MemoryPlan:
 
 
 @dataclass
-class World:
+class DeployHarness:
     """The fakes that a deployment needs. `run` deploys `plan` and returns the events."""
 
     plan: MemoryPlan
@@ -881,7 +881,7 @@ class World:
     def __post_init__(self) -> None:
         self.helm = RecordingHelm(self)
         self.charts = MemoryCharts()
-        self.reach = MemoryReach()
+        self.reach = MemoryReachability()
         for name in ("east", "west"):
             self.clusters[name] = MemoryCluster(name)
         east = self.clusters["east"]
@@ -944,8 +944,8 @@ class World:
 
 
 @pytest.fixture
-def world(monkeypatch: pytest.MonkeyPatch) -> World:
+def harness(monkeypatch: pytest.MonkeyPatch) -> DeployHarness:
     """Two empty clusters and the plan of `two_clusters`, its secrets set."""
     monkeypatch.setenv("TEST_TOKEN", "canary-token-1")
     monkeypatch.setenv("TEST_PASSWORD", "canary-password-2")
-    return World(two_clusters())
+    return DeployHarness(two_clusters())

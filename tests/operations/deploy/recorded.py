@@ -1,6 +1,6 @@
 """Deploys a shipped preset to in-memory clusters, and saves their state at every event.
 
-`Recording` runs one deployment in virtual time. Each saved state is what a process would leave behind if it were killed
+`RecordedDeployment` runs one deployment in virtual time. Each saved state is what a process would leave behind if it were killed
 at that event, so tests can resume the deployment from there.
 """
 
@@ -26,14 +26,14 @@ from bevel_tui.plan.build import build
 from bevel_tui.records.events import AnyEvent, StepFinished
 from bevel_tui.records.steps import HandoffStep, ObjectRef, ObjectValue, ReleaseStep, SecretValue
 from tests.operations.deploy.conftest import (
+    DeployHarness,
     MemoryCharts,
     MemoryCluster,
     MemoryPlan,
-    MemoryReach,
+    MemoryReachability,
     RecordingHelm,
-    World,
     _object,
-    copied,
+    copy_json,
 )
 
 #: what a node's identity looks like; the engine hands on nothing else where one is wanted
@@ -50,7 +50,7 @@ def _values(tree: Any, kind: type) -> list[Any]:
     return [found for child in children for found in _values(child, kind)]
 
 
-def references(network: Network) -> set[str]:
+def make_secret_variables(network: Network) -> set[str]:
     """The environment variables that a plan's secrets are read from."""
     return {
         value.env
@@ -64,7 +64,7 @@ def references(network: Network) -> set[str]:
     }
 
 
-def planned(network: Network) -> MemoryPlan:
+def plan_new_network(network: Network) -> MemoryPlan:
     """The plan of a network that has not been deployed yet."""
     built = build(network)
     return MemoryPlan(built.steps, built.network_name, built.id)
@@ -118,24 +118,24 @@ class PresetCluster(MemoryCluster):
 State = tuple[dict[str, dict[Any, dict[str, Any]]], tuple[int, ...]]
 
 
-class PresetWorld(World):
-    """A `World` for the plan of a whole preset, either empty or restored from a `State`."""
+class PresetHarness(DeployHarness):
+    """A `DeployHarness` for the plan of a whole preset, either empty or restored from a `State`."""
 
     def __init__(self, network: Network, plan: MemoryPlan | None = None, state: State | None = None) -> None:
         self.state = state
-        super().__init__(plan or planned(network), network=network)
+        super().__init__(plan or plan_new_network(network), network=network)
 
     def __post_init__(self) -> None:
         self.helm = RecordingHelm(self)
         self.charts = MemoryCharts()
-        self.reach = MemoryReach()
+        self.reach = MemoryReachability()
         self.names = {cluster.context: cluster.name for cluster in self.network.clusters}
         for context in self.names:
             cluster = self.clusters[context] = PresetCluster(context)
             if self.state is None:
                 self._furnish(cluster)
             else:
-                cluster.objects = copied(self.state[0][context])
+                cluster.objects = copy_json(self.state[0][context])
                 versions = [int(obj["metadata"]["resourceVersion"]) for obj in cluster.objects.values()]
                 cluster.version = max(versions, default=0)
         self._say_what_is_made()
@@ -157,7 +157,7 @@ class PresetWorld(World):
     def kept(self) -> State:
         """The current state of the clusters."""
         return (
-            {context: copied(cluster.objects) for context, cluster in self.clusters.items()},
+            {context: copy_json(cluster.objects) for context, cluster in self.clusters.items()},
             self.moved(),
         )
 
@@ -225,7 +225,7 @@ class PresetWorld(World):
 T = TypeVar("T")
 
 
-def virtual(work: Coroutine[Any, Any, T]) -> T:
+def run_in_loop_time(work: Coroutine[Any, Any, T]) -> T:
     """Run a coroutine in virtual time, and cancel the tasks that it leaves behind.
 
     Nothing is done in threads: virtual time would run ahead of them.
@@ -256,7 +256,7 @@ async def _end_all() -> None:
 
 
 @dataclass
-class Moment:
+class KillPoint:
     """The state that a process leaves behind if it is killed at one event."""
 
     state: State
@@ -267,14 +267,14 @@ class Moment:
 
 
 @dataclass
-class Recording:
+class RecordedDeployment:
     """An uninterrupted deployment, with the clusters' state at each event."""
 
-    moments: list[Moment] = field(default_factory=list)
+    moments: list[KillPoint] = field(default_factory=list)
     events: list[AnyEvent] = field(default_factory=list)
 
     @classmethod
-    def of(cls, world: PresetWorld) -> Recording:
+    def of(cls, harness: PresetHarness) -> RecordedDeployment:
         """Deploy, and keep a state per event; events between which nothing changed share one."""
         recording = cls()
         tell = Emitter.__call__
@@ -284,9 +284,9 @@ class Recording:
         def told(emitter: Emitter, event: AnyEvent) -> None:
             nonlocal seen
             tell(emitter, event)
-            if world.moved() != seen:
-                seen = world.moved()
-                recording.moments.append(Moment(world.kept()))
+            if harness.moved() != seen:
+                seen = harness.moved()
+                recording.moments.append(KillPoint(harness.kept()))
             recording.moments[-1].events.append(len(recording.events))
             recording.events.append(event)
             if isinstance(event, StepFinished) and event.outcome in {"ok", "unchanged"}:
@@ -295,14 +295,14 @@ class Recording:
 
         with pytest.MonkeyPatch.context() as patch:
             patch.setattr(Emitter, "__call__", told)
-            virtual(started(world))
+            run_in_loop_time(rerun_deployment(harness))
         return recording
 
 
-async def started(world: PresetWorld) -> list[AnyEvent]:
+async def rerun_deployment(harness: PresetHarness) -> list[AnyEvent]:
     """Run the deployment again as a new process would, while the clusters resume their pending work."""
-    world.resume()
-    for cluster in world.clusters.values():
+    harness.resume()
+    for cluster in harness.clusters.values():
         for key, obj in cluster.objects.items():
             if key[:3] == LEASE:  # its holder was on a machine that we cannot see into, some time ago
                 obj["spec"] = {
@@ -310,5 +310,5 @@ async def started(world: PresetWorld) -> list[AnyEvent]:
                     "renewTime": "2020-01-01T00:00:00.000000Z",
                     "holderIdentity": "x@away:1:r",
                 }
-    stream = deploy(world.network, world.plan, RunOptions(journal=False), parts=world.parts)
+    stream = deploy(harness.network, harness.plan, RunOptions(journal=False), parts=harness.parts)
     return [event async for event in stream]

@@ -9,13 +9,13 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.records.events import RunFinished
-from tests.platforms.networks import network
+from tests.platforms.networks import build_network
 
 
 def make_network(**fields: Any) -> Network:
     organization = {"name": "one", "cluster": "east", "besu": {"validators": 1, "members": 0}}
     clusters = [{"name": "east", "context": "east", **fields.pop("cluster", {})}]
-    return network({"type": "besu"}, "none", [organization], clusters=clusters, **fields)
+    return build_network({"type": "besu"}, "none", [organization], clusters=clusters, **fields)
 
 
 async def deploy(wanted: Network, kubeconfig: str) -> RunFinished:

@@ -32,14 +32,14 @@ def test_newer_images_are_recognized_by_their_version(image: str, other: str, ne
 
 
 @pytest.mark.parametrize(("in_chart", "damage"), [(True, "ConfigMap settings is missing"), (False, "")])
-async def test_objects_that_the_chart_lacks_are_not_missing(world: Any, in_chart: bool, damage: str) -> None:
+async def test_objects_that_the_chart_lacks_are_not_missing(harness: Any, in_chart: bool, damage: str) -> None:
     name = "settings" if in_chart else "other"
     manifest = f"apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: {name}\n"
     record = json.dumps({"name": "gateway", "namespace": "alpha", "version": 1, "manifest": manifest})
     text = base64.b64encode(base64.b64encode(gzip.compress(record.encode()))).decode()
     labels = {"owner": "helm", "name": "gateway", "status": "deployed", "version": "1"}
     meta = {"name": "sh.helm.release.v1.gateway.v1", "namespace": "alpha", "labels": labels}
-    cluster = world.clusters["east"]
+    cluster = harness.clusters["east"]
     cluster.put({"apiVersion": "v1", "kind": "Secret", "metadata": meta, "data": {"release": text}})
     step = ReleaseStep(
         id="east/gateway",

@@ -3,10 +3,10 @@
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import RecordedState
 from bevel_tui.plan.decide.gate.loss_gate import evaluate
-from tests.network.documents import BESU, network
+from tests.network.documents import BESU, build_network
 
 
 def test_no_consent_allows_an_impossible_change():
-    effects = list_effects(RecordedState.of(network(BESU)), network(BESU, ("platform.bootnodes", True)))
+    effects = list_effects(RecordedState.of(build_network(BESU)), build_network(BESU, ("platform.bootnodes", True)))
     assert [effect.kind for effect in effects if effect.is_guarded] == ["never"]
     assert evaluate(effects, ["genesis"])

@@ -16,7 +16,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.proposal import Command, make_caching_planner
 from tests.laws.sample_networks import ORGANIZATIONS, make_network
-from tests.laws.world import World
+from tests.laws.world import ClusterModel
 
 PRESETS = sorted((Path(__file__).parents[3] / "presets").glob("*.yaml"))
 
@@ -25,10 +25,10 @@ PRESETS = sorted((Path(__file__).parents[3] / "presets").glob("*.yaml"))
 def test_new_network_gets_the_plan_of_its_first_record(preset: Path) -> None:
     """`decide` builds it again only for a platform that keeps facts of its own, such as Besu's founding validators."""
     network = load(str(preset))
-    assert World().propose(network, "read").plan == build(network, RecordedState.of(network))
+    assert ClusterModel().propose(network, "read").plan == build(network, RecordedState.of(network))
 
 
-def count_plans(world: World, network: Network, name: str) -> int:
+def count_plans(model: ClusterModel, network: Network, name: str) -> int:
     """The number of different plans that a decision asks for."""
     planner, plans = make_caching_planner(), set()
 
@@ -37,18 +37,18 @@ def count_plans(world: World, network: Network, name: str) -> int:
         return plan
 
     command = Command(name, planner=plan_and_count)
-    world.evaluate(lambda running: decide(network, running, command), network)
+    model.evaluate(lambda running: decide(network, running, command), network)
     return len(plans)
 
 
 @pytest.mark.parametrize("ledger", ["fabric", "besu"])
 def test_unchanged_network_needs_one_plan_whatever_its_past(ledger: str) -> None:
-    first, second, world = make_network(ledger), make_network(ledger, members=ORGANIZATIONS[:2]), World()
-    assert world.deploy(first).error is None
-    assert count_plans(world, first, "deploy") == count_plans(world, first, "check") == 1
-    assert count_plans(world, second, "check") > 1
-    assert world.deploy(second, allowed=("gamma", "quorum")).error is None
-    assert count_plans(world, second, "deploy") == count_plans(world, second, "check") == 1
+    first, second, model = make_network(ledger), make_network(ledger, members=ORGANIZATIONS[:2]), ClusterModel()
+    assert model.deploy(first).error is None
+    assert count_plans(model, first, "deploy") == count_plans(model, first, "check") == 1
+    assert count_plans(model, second, "check") > 1
+    assert model.deploy(second, allowed=("gamma", "quorum")).error is None
+    assert count_plans(model, second, "deploy") == count_plans(model, second, "check") == 1
 
 
 @pytest.mark.parametrize("preset", PRESETS, ids=lambda path: path.stem)

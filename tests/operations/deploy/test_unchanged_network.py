@@ -10,7 +10,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.operations.deploy.commands import bevel_tui
+from tests.operations.deploy.commands import run_bevel_tui
 
 PRESET = "besu-haproxy"
 #: the program, with a line for each plan that it builds
@@ -33,7 +33,7 @@ main()
 async def test_commands_build_one_plan_and_import_no_installer(tmp_path: Path) -> None:
     specs = [ClusterSpec(cluster.context) for cluster in api.load(PRESET).clusters]
     async with serve(specs, speed=25.0, state_dir=tmp_path / "state") as running:
-        code, output, _ = await bevel_tui(running, "deploy", PRESET)
+        code, output, _ = await run_bevel_tui(running, "deploy", PRESET)
         assert code == 0, output
         for words in (("deploy", PRESET, "--yes"), ("status", PRESET)):
             line = (sys.executable, "-X", "importtime", "-c", COUNTING_PROGRAM, *words)

@@ -21,7 +21,7 @@ from bevel_tui.operations.watch import checks, watch
 from bevel_tui.operations.watch.watch import WatchScope, take_snapshot
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
-from tests.virtual import play
+from tests.virtual import run_in_virtual_time
 
 NETWORK = api.load("besu-one-cluster")
 SPACE = "supplychain-bes"
@@ -100,7 +100,7 @@ def examine(monkeypatch: pytest.MonkeyPatch, health: Any, query_seconds: float) 
 
     monkeypatch.setattr(checks, "query_nodes_once", query_nodes)
     monkeypatch.setattr(checks.NetworkChecks, "run", run_checks)
-    return block_waits, play(measure())
+    return block_waits, run_in_virtual_time(measure())
 
 
 def test_checks_run_once_while_healthy_nodes_respond_slowly(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -13,7 +13,7 @@ from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.steps import ObjectRef
 from tests.diagnosis import broken_networks
-from tests.virtual import play
+from tests.virtual import run_in_virtual_time
 
 
 def result(status: CheckStatus, host: str = "a.example.test") -> CheckResult:
@@ -96,4 +96,4 @@ async def restart_one_of_two_stopped_nodes(tmp_path):
 @pytest.mark.sandbox
 @pytest.mark.timeout(200)
 def test_a_failed_check_expires_after_its_pod_becomes_ready(tmp_path):
-    play(restart_one_of_two_stopped_nodes(tmp_path))
+    run_in_virtual_time(restart_one_of_two_stopped_nodes(tmp_path))

@@ -14,7 +14,7 @@ from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.effects import make_effect
 from bevel_tui.records.steps import ObjectRef
 from tests.laws.world import plan_network
-from tests.network.documents import FABRIC, network
+from tests.network.documents import FABRIC, build_network
 
 
 def test_restarts_that_rows_share_are_left_to_the_effect():
@@ -51,7 +51,7 @@ def list_policy_effects(*edits):
             for obj in manifests(plan_network(preset, None).step("west/carrier-net/ledger-policies"))
             if obj["kind"] == "NetworkPolicy"
         )
-        for preset in (network(FABRIC), network(FABRIC, ("organizations.1.fabric.orderers", 1), *edits))
+        for preset in (build_network(FABRIC), build_network(FABRIC, ("organizations.1.fabric.orderers", 1), *edits))
     )
     ref = ObjectRef("networking.k8s.io/v1", "NetworkPolicy", "ledger-policies", "carrier-net")
     change = ObjectChange(step_id="policies", cluster="west", ref=ref, before=before, after=after)

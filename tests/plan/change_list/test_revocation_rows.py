@@ -4,7 +4,7 @@ import pytest
 
 from bevel_tui import api
 from tests.deployed import with_deployed_copy
-from tests.operations.deploy.absence.outages import TRADE, complete, edit
+from tests.operations.deploy.absence.outages import TRADE, deploy_successfully, edit
 
 USERS = "organizations.0.fabric.users"
 
@@ -16,6 +16,6 @@ async def test_only_a_revocation_shows_revocation_lists(deployed):
         return [row.subject for row in (await api.preview(wanted, deployed.options)).rows]
 
     with_user = edit(deployed.network, (USERS, [{"name": "clerk"}]))
-    await complete(deployed, with_user)
+    await deploy_successfully(deployed, with_user)
     assert await list_subjects(edit(with_user, ("platform.channels.1", {"name": "audit"}))) == ["channel audit"]
     assert "maker: revocation lists" in await list_subjects(deployed.network)

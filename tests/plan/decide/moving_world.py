@@ -1,4 +1,4 @@
-"""A `World` in which clusters are backed up, restored and cleaned up, for tests of the rules about moves."""
+"""A `ClusterModel` in which clusters are backed up, restored and cleaned up, for tests of the rules about moves."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from bevel_tui.platforms.common.chain_files import ChainPosition
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.objects import KubeObject, Workload
-from tests.laws.world import World, plan_network
+from tests.laws.world import ClusterModel, plan_network
 
 CLAIM = "PersistentVolumeClaim"
 _SERIALS = itertools.count(1)
@@ -70,14 +70,14 @@ def _deploy(layout):
             for name, (cluster, nodes) in zip(("mint", "bank"), members, strict=True)
         ],
     }
-    world = MovingWorld()
-    world.network = resolve_defaults(Network.model_validate(document))
-    world.responding = ("east", "old", "new", "third")
-    world.deploy(world.network).enforce()
-    return world
+    model = MoveModel()
+    model.network = resolve_defaults(Network.model_validate(document))
+    model.responding = ("east", "old", "new", "third")
+    model.deploy(model.network).enforce()
+    return model
 
 
-def deployed(layout):
+def deploy_layout(layout):
     """A running network whose cluster west is in context old."""
     return _deploy(layout).copy()
 
@@ -91,7 +91,7 @@ def find_refusal(command, *arguments, **options):
     return None
 
 
-class MovingWorld(World):
+class MoveModel(ClusterModel):
     """The commands raise BevelError if they are refused. Objects are replaced, never edited, because copies share them."""
 
     network: Network
@@ -147,7 +147,7 @@ class MovingWorld(World):
                 self.put(context, volume.claim, uid=f"copy-{next(_SERIALS)}", annotations=annotations, labels=labels)
         return warnings
 
-    def rehearse(self, backups, allowed=()):
+    def run_restore_drill(self, backups, allowed=()):
         """Restore into context new with a kubeconfig that reaches nothing else."""
         responding, self.responding = self.responding, ("new",)
         self.restore_backups(backups, allowed=allowed)

@@ -8,7 +8,7 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.stored_records import founding_ref, inventory_ref, make_history
-from tests.laws.world import World
+from tests.laws.world import ClusterModel
 
 
 @functools.cache
@@ -32,26 +32,26 @@ def make_network(*contexts, dns="manual"):
 
 
 @functools.cache
-def deploy_world(*contexts, **settings):
-    world = World()
-    world.deploy(make_network(*contexts, **settings)).enforce()
-    return world
+def deploy_model(*contexts, **settings):
+    model = ClusterModel()
+    model.deploy(make_network(*contexts, **settings)).enforce()
+    return model
 
 
-def drill(*contexts, **settings):
+def model_restore_drill(*contexts, **settings):
     """The last cluster is restored into context spare."""
-    world = deploy_world(*contexts, **settings).copy()
-    world.restore(make_network(*contexts, **settings), contexts[-1], "spare")
-    return world
+    model = deploy_model(*contexts, **settings).copy()
+    model.restore(make_network(*contexts, **settings), contexts[-1], "spare")
+    return model
 
 
-def move(**settings):
-    world = drill("e", "w", **settings)
-    world.deploy(make_network("e", "spare", **settings)).enforce()
-    return world
+def model_move(**settings):
+    model = model_restore_drill("e", "w", **settings)
+    model.deploy(make_network("e", "spare", **settings)).enforce()
+    return model
 
 
-def read_site(world, context):
-    objects = world.reach(context)
+def read_site(model, context):
+    objects = model.reach(context)
     history = make_history(objects.get(inventory_ref("pay")), objects.get(founding_ref("pay")))
-    return NetworkSite("pay", context, world.identify(context), history)
+    return NetworkSite("pay", context, model.identify(context), history)

@@ -25,8 +25,8 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.watch_cache import build_object
-from tests.laws.world import World
-from tests.network.documents import network
+from tests.laws.world import ClusterModel
+from tests.network.documents import build_network
 
 CHAINCODE = {"name": "bonds", "external": {"image": "example.test/bonds:1"}}
 NODES = {
@@ -55,15 +55,15 @@ def make_preset(ledger, gateway="none", context="site", **settings):
         "clusters": [{"name": "site", "context": context, **domain}],
         "organizations": [{"name": "port", "cluster": "site", ledger: NODES[ledger]}],
     }
-    return network(document)
+    return build_network(document)
 
 
 def make_world(**config_maps):
-    world = World()
+    model = ClusterModel()
     for name, text in config_maps.items():
         ref = ObjectRef("v1", "ConfigMap", name.replace("_", "-"), "kube-system")
-        world.reach("site")[ref] = {"kind": "ConfigMap", "metadata": {"name": ref.name}, "data": {"Corefile": text}}
-    return world
+        model.reach("site")[ref] = {"kind": "ConfigMap", "metadata": {"name": ref.name}, "data": {"Corefile": text}}
+    return model
 
 
 def has_full_names(plan):
@@ -72,8 +72,8 @@ def has_full_names(plan):
     return "cluster.local" in repr([[step.values for step in releases], packages, plan.endpoints])
 
 
-def find_obstacles(world, preset):
-    proposal = world.propose(preset)
+def find_obstacles(model, preset):
+    proposal = model.propose(preset)
     return check_cluster_domain(proposal, "site", select_releases(proposal.plan.steps))
 
 
@@ -101,16 +101,16 @@ def test_a_record_without_the_field_has_full_names(ledger):
 @pytest.mark.parametrize("names", ["short", "full"])
 @pytest.mark.parametrize("state", ["running", "stopped", "restored", "without records"])
 def test_an_existing_network_keeps_its_names(ledger, names, state):
-    world, preset = World(), make_preset(ledger)
-    world.deploy(make_preset(ledger, service_names=names)).enforce()
+    model, preset = ClusterModel(), make_preset(ledger)
+    model.deploy(make_preset(ledger, service_names=names)).enforce()
     if state == "stopped":
-        world.stop(preset)
+        model.stop(preset)
     elif state == "restored":
-        world.restore(preset, "site", "spare")
+        model.restore(preset, "site", "spare")
         preset = make_preset(ledger, context="spare")
     elif state == "without records":
-        world.forget_records("site")
-    assert has_full_names(world.propose(preset).plan) == (names == "full")
+        model.forget_records("site")
+    assert has_full_names(model.propose(preset).plan) == (names == "full")
 
 
 @pytest.mark.parametrize(
@@ -123,9 +123,9 @@ def test_an_existing_network_keeps_its_names(ledger, names, state):
     ],
 )
 def test_names_can_only_change_while_the_ledger_stores_none(ledger, gateway, settings, is_refused):
-    world = World()
-    world.deploy(make_preset(ledger, gateway, service_names="full", **settings)).enforce()
-    proposal = world.propose(make_preset(ledger, gateway, service_names="short", **settings))
+    model = ClusterModel()
+    model.deploy(make_preset(ledger, gateway, service_names="full", **settings)).enforce()
+    proposal = model.propose(make_preset(ledger, gateway, service_names="short", **settings))
     assert [effect.path for effect in proposal.effects if effect.is_guarded] == ["platform.service_names"] * is_refused
 
 
@@ -150,9 +150,9 @@ def test_the_domain_is_read_from_coredns(config_maps, domain):
 
 
 def test_a_forbidden_read_of_the_domain_refuses_nothing():
-    world = make_world(coredns=OTHER_DOMAIN)
-    world.failures["site", "ConfigMap"] = Forbidden(Code.ACCESS_DENIED, "Forbidden.")
-    assert world.evaluate(lambda running: find_other_domain(running, "site"), make_preset("besu")) is None
+    model = make_world(coredns=OTHER_DOMAIN)
+    model.failures["site", "ConfigMap"] = Forbidden(Code.ACCESS_DENIED, "Forbidden.")
+    assert model.evaluate(lambda running: find_other_domain(running, "site"), make_preset("besu")) is None
 
 
 @pytest.mark.parametrize(
@@ -169,16 +169,16 @@ def test_only_ledgers_that_need_the_default_domain_are_refused(ledger, gateway, 
 
 
 def test_the_remedy_offers_short_names_only_where_they_are_possible():
-    world = make_world(coredns=OTHER_DOMAIN)
-    (new,) = find_obstacles(world, make_preset("besu", service_names="full"))
+    model = make_world(coredns=OTHER_DOMAIN)
+    (new,) = find_obstacles(model, make_preset("besu", service_names="full"))
     assert format_obstacle(new) == (
         "the cluster domain is lab.internal, but the addresses of the nodes contain names that end in cluster.local "
         "[POD-RESOLVE]. Set `platform.service_names: short` in the preset."
     )
-    world.deploy(make_preset("besu", service_names="full"))
-    (running,) = find_obstacles(world, make_preset("besu"))
-    world.stop(make_preset("besu"))
-    (stopped,) = find_obstacles(world, make_preset("besu"))
+    model.deploy(make_preset("besu", service_names="full"))
+    (running,) = find_obstacles(model, make_preset("besu"))
+    model.stop(make_preset("besu"))
+    (stopped,) = find_obstacles(model, make_preset("besu"))
     assert (running.is_certain, stopped.is_certain) == (False, True)
     assert stopped.remedy == running.remedy != new.remedy
 

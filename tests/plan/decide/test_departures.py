@@ -14,14 +14,14 @@ from bevel_tui.plan.decide.proposal import Command
 from bevel_tui.plan.observed.observed_state import ObservedCluster
 from bevel_tui.plan.observed.operators import OPERATORS_KEY
 from bevel_tui.plan.observed.stored_records import inventory_ref
-from tests.laws.world import World, plan_network
+from tests.laws.world import ClusterModel, plan_network
 from tests.sequences import networks
 
 LEDGERS = pytest.mark.parametrize("platform", ["besu", "fabric"])
 
 
 def make_network(platform, without=(), edit=lambda document: None):
-    document = networks.preset(platform, 3)
+    document = networks.make_preset(platform, 3)
     document["clusters"] = [one for one in document["clusters"] if one["name"] not in without]
     document["organizations"] = [one for one in document["organizations"] if one["cluster"] not in without]
     edit(document)
@@ -30,24 +30,24 @@ def make_network(platform, without=(), edit=lambda document: None):
 
 @functools.cache
 def deploy_world(platform):
-    world = World()
-    world.deploy(make_network(platform)).enforce()
-    return world
+    model = ClusterModel()
+    model.deploy(make_network(platform)).enforce()
+    return model
 
 
 def store_wrong_owner(platform):
     """What 0.9.0 left after `deploy --as alpha --as beta`."""
-    world = deploy_world(platform).copy()
-    world.deploy(seen_by(make_network(platform), ["alpha", "beta"])).enforce()
-    for objects in world.objects.values():
+    model = deploy_world(platform).copy()
+    model.deploy(seen_by(make_network(platform), ["alpha", "beta"])).enforce()
+    for objects in model.objects.values():
         record = objects[inventory_ref("trade")]
         data = {key: text for key, text in record["data"].items() if key != OPERATORS_KEY}
         objects[inventory_ref("trade")] = {**record, "data": data}
-    objects = world.reach("north")
+    objects = model.reach("north")
     objects[inventory_ref("trade")]["data"] |= {
         "network.yaml": deploy_world(platform).reach("north")[inventory_ref("trade")]["data"]["network.yaml"]
     }
-    return world
+    return model
 
 
 def list_codes(items):
@@ -78,9 +78,9 @@ def test_replacement_in_the_same_edit_says_that_the_network_survives_again():
         document["clusters"][2] = {"name": "south", "context": "north", "domain": "south.example.test"}
         document["organizations"][2] |= {"name": "delta", "cluster": "south"}
 
-    world = deploy_world("besu").copy()
-    world.ways["north"] = "new cluster"
-    proposal = world.propose(make_network("besu", edit=replace_north), forgotten=("north",))
+    model = deploy_world("besu").copy()
+    model.ways["north"] = "new cluster"
+    proposal = model.propose(make_network("besu", edit=replace_north), forgotten=("north",))
     assert proposal.error is None
     assert [effect.reason for effect in proposal.effects if effect.code == "voters-afterwards"] == [
         "afterwards, 6 validators run and the quorum is 4, so the ledger survives the loss of any one cluster"
@@ -103,23 +103,23 @@ def test_destroying_one_organization_warns_that_no_validator_is_spare(purge):
 
 @LEDGERS
 def test_another_operators_organization_needs_consent_to_leave(platform):
-    world = store_wrong_owner(platform)
+    model = store_wrong_owner(platform)
     smaller = make_network(platform, ["north"])
-    assert [(one.effect.code, one.effect.name) for one in world.propose(smaller).refusals] == [
+    assert [(one.effect.code, one.effect.name) for one in model.propose(smaller).refusals] == [
         ("organization-leaves", "gamma")
     ]
-    assert world.propose(smaller, allowed=("gamma",)).error is None
-    assert world.propose(smaller, forgotten=("north",)).error is None
+    assert model.propose(smaller, allowed=("gamma",)).error is None
+    assert model.propose(smaller, forgotten=("north",)).error is None
 
 
 def test_setting_the_owner_is_offered_until_it_has_been_done():
-    world = store_wrong_owner("besu")
+    model = store_wrong_owner("besu")
     network = make_network("besu")
-    assert "owner-uncertain" in list_codes(world.deploy(network).notices)
-    assert "owner-uncertain" in list_codes(world.propose(network).notices)
-    assert "owner-changes" in list_codes(world.deploy(network, sets_owner=True).effects)
-    assert "owner-uncertain" not in list_codes(world.propose(network).notices)
-    assert "owner-changes" not in list_codes(world.propose(network, sets_owner=True).effects)
+    assert "owner-uncertain" in list_codes(model.deploy(network).notices)
+    assert "owner-uncertain" in list_codes(model.propose(network).notices)
+    assert "owner-changes" in list_codes(model.deploy(network, sets_owner=True).effects)
+    assert "owner-uncertain" not in list_codes(model.propose(network).notices)
+    assert "owner-changes" not in list_codes(model.propose(network, sets_owner=True).effects)
 
 
 @LEDGERS
@@ -127,11 +127,11 @@ def test_replacement_cluster_with_another_domain_gets_advice_without_its_old_nod
     def change_domain(document):
         document["clusters"][2] |= {"context": "spare", "domain": "other.example.test"}
 
-    world = deploy_world(platform).copy()
-    world.restore(make_network(platform), "north", "spare")
-    proposal = world.propose(make_network(platform, edit=change_domain))
+    model = deploy_world(platform).copy()
+    model.restore(make_network(platform), "north", "spare")
+    proposal = model.propose(make_network(platform, edit=change_domain))
     assert [effect.code for effect in proposal.effects if effect.kind == "never"] == ["cluster-lost"]
-    assert world.propose(make_network(platform, ["north"]), forgotten=("north",)).error is None
+    assert model.propose(make_network(platform, ["north"]), forgotten=("north",)).error is None
 
 
 @LEDGERS

@@ -7,7 +7,7 @@ import pytest
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import Code
-from tests.laws.world import World
+from tests.laws.world import ClusterModel
 
 NODES = {
     "fabric": {"orderers": 3, "peers": 2},
@@ -32,11 +32,11 @@ def make_preset(ledger, names=("mint", "bank"), **counts):
 
 
 def propose_edit(ledger, *, is_stopped=True, **edits):
-    world = World()
-    world.deploy(make_preset(ledger)).enforce()
+    model = ClusterModel()
+    model.deploy(make_preset(ledger)).enforce()
     if is_stopped:
-        world.stop(make_preset(ledger))
-    return world.propose(make_preset(ledger, **edits))
+        model.stop(make_preset(ledger))
+    return model.propose(make_preset(ledger, **edits))
 
 
 def list_dropped(proposal):

@@ -18,7 +18,7 @@ from bevel_tui.operations.deploy.run.network_records import find_outdated_record
 from bevel_tui.plan.network_facts import build_network_facts
 from bevel_tui.plan.observed.stored_records import founding_ref
 from bevel_tui.records.objects import KubeObject
-from tests.laws.world import World
+from tests.laws.world import ClusterModel
 from tests.sequences import networks
 
 USER = {"users": [{"name": "clerk"}]}
@@ -26,55 +26,55 @@ EDITS = [("fabric", USER), *((name, {small.grows: 2}) for name, small in network
 
 
 def make_network(platform, **nodes):
-    document = networks.preset(platform, 1)
+    document = networks.make_preset(platform, 1)
     document["organizations"][1][networks.PLATFORMS[platform].nodes] |= nodes
     return resolve_defaults(Network.model_validate(document))
 
 
 @functools.cache
 def deploy_world(platform):
-    world = World()
-    world.deploy(make_network(platform)).enforce()
-    return world
+    model = ClusterModel()
+    model.deploy(make_network(platform)).enforce()
+    return model
 
 
 def begin_deployment(platform, network):
     """The clusters after a run that stored its records, and was killed before its first step."""
-    world = deploy_world(platform).copy()
-    proposal = world.propose(network)
+    model = deploy_world(platform).copy()
+    proposal = model.propose(network)
     record = build_initial_record(proposal, proposal.running, is_changing=True)
     for document in find_outdated_records(proposal, record, None)["east"]:
-        world.reach("east")[KubeObject(document).ref] = document
-    return world
+        model.reach("east")[KubeObject(document).ref] = document
+    return model
 
 
 @pytest.mark.parametrize(("platform", "nodes"), EDITS)
 def test_planned_key_blocks_neither_preset_nor_the_backup(platform, nodes):
     edited = make_network(platform, **nodes)
-    world = begin_deployment(platform, edited)
-    assert world.propose(edited).losses == ()
-    assert world.propose(make_network(platform)).losses == ()
-    backup = select_backup(edited.organizations[1], world.propose(edited, "back-up"))
+    model = begin_deployment(platform, edited)
+    assert model.propose(edited).losses == ()
+    assert model.propose(make_network(platform)).losses == ()
+    backup = select_backup(edited.organizations[1], model.propose(edited, "back-up"))
     assert missing_objects(edited, backup) == ()
 
 
 def test_established_key_is_still_lost_during_an_unfinished_deployment():
     edited = make_network("fabric", **USER)
-    world = begin_deployment("fabric", edited)
-    world.forget("east", lambda ref: (ref.namespace, ref.name) == ("beta-net", "peer0-msp"))
-    assert [loss.organization for loss in world.propose(edited).losses] == ["beta"]
-    backup = select_backup(edited.organizations[1], world.propose(edited, "back-up"))
+    model = begin_deployment("fabric", edited)
+    model.forget("east", lambda ref: (ref.namespace, ref.name) == ("beta-net", "peer0-msp"))
+    assert [loss.organization for loss in model.propose(edited).losses] == ["beta"]
+    backup = select_backup(edited.organizations[1], model.propose(edited, "back-up"))
     assert [ref.name for ref in missing_objects(edited, backup)] == ["peer0-msp"]
 
 
 def test_key_of_the_installed_revision_is_lost_although_no_record_lists_it():
     edited = make_network("fabric", **USER)
-    world = begin_deployment("fabric", edited)
-    records = {ref: obj for ref, obj in world.reach("east").items() if ref.namespace == "bevel-tui"}
-    world.deploy(edited).enforce()
-    world.reach("east").update(records)
-    world.forget("east", lambda ref: ref.name == "clerk-msp")
-    assert [loss.organization for loss in world.propose(edited).losses] == ["beta"]
+    model = begin_deployment("fabric", edited)
+    records = {ref: obj for ref, obj in model.reach("east").items() if ref.namespace == "bevel-tui"}
+    model.deploy(edited).enforce()
+    model.reach("east").update(records)
+    model.forget("east", lambda ref: ref.name == "clerk-msp")
+    assert [loss.organization for loss in model.propose(edited).losses] == ["beta"]
 
 
 def test_diagnosis_is_told_which_keys_are_only_planned():

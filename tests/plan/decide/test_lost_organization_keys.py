@@ -17,7 +17,7 @@ from bevel_tui.plan.decide.keys.lost_keys import mark_listed
 from bevel_tui.plan.decide.proposal import Command
 from bevel_tui.records.effects import GENESIS, Effect, Fact
 from bevel_tui.records.steps import ReleaseStep
-from tests.network.documents import INDY, change, network
+from tests.network.documents import INDY, build_network, with_values
 from tests.operations.deploy.conftest import MemoryCluster
 
 
@@ -69,7 +69,7 @@ def test_a_new_ledger_is_offered_last() -> None:
     assert ["--allow-destructive genesis" in remedy.text for remedy in verdict.list_remedies()] == [False, False, True]
 
 
-POOL = change(
+POOL = with_values(
     INDY,
     ("organizations.1.indy.stewards", 2),
     *(
@@ -89,7 +89,8 @@ POOL = change(
 def test_a_lost_steward_returns_under_another_name(lost_names: list[str], way_on: str) -> None:
     losses = [lost(organization=name, name=GENESIS) for name in lost_names]
     remedies = [
-        verdict.remedy for verdict in evaluate(mark_listed(losses, RecordedState.of(network(POOL)), network(POOL)))
+        verdict.remedy
+        for verdict in evaluate(mark_listed(losses, RecordedState.of(build_network(POOL)), build_network(POOL)))
     ]
     assert all(way_on in remedy for remedy in remedies)
     assert all("no other node may fail" in remedy for remedy in remedies) == (len(lost_names) == 1)

@@ -12,7 +12,7 @@ from bevel_tui.plan.observed.operators import (
     read_operators,
     select_own_names,
 )
-from tests.plan.decide.placement_worlds import deploy_world, make_network, read_site
+from tests.plan.decide.placement_worlds import deploy_model, make_network, read_site
 
 BOTH = frozenset({"mint", "bank"})
 TOGETHER = {"mint": BOTH, "bank": BOTH}
@@ -58,10 +58,10 @@ def test_setting_the_owner_takes_over_and_hands_over():
 
 def test_organization_that_is_left_out_is_still_ours():
     network = select("mint")
-    assert deploy_world("e", "w").evaluate(lambda running: find_own_names(network, running), network) == BOTH
+    assert deploy_model("e", "w").evaluate(lambda running: find_own_names(network, running), network) == BOTH
 
 
 def test_inventory_of_an_earlier_version_is_read_from_its_preset():
-    history = read_site(deploy_world("e", "w"), "e").history
+    history = read_site(deploy_model("e", "w"), "e").history
     earlier = replace(history, inventory={key: text for key, text in history.inventory.items() if key != OPERATORS_KEY})
     assert read_operators("pay", [earlier]) == read_operators("pay", [history]) == {"mint": BOTH}

@@ -9,7 +9,7 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ObjectRef
-from tests.laws.world import World
+from tests.laws.world import ClusterModel
 
 
 def make_preset(*counts):
@@ -30,16 +30,16 @@ def make_preset(*counts):
 
 
 def deploy(*presets):
-    world = World()
+    model = ClusterModel()
     for preset in presets:
-        world.deploy(preset).enforce()
-    return world
+        model.deploy(preset).enforce()
+    return model
 
 
 def test_a_stopped_network_must_resume_before_it_gets_orderers():
-    world = deploy(make_preset(2, 0))
-    world.stop(make_preset(2, 0))
-    refused = world.propose(make_preset(2, 1))
+    model = deploy(make_preset(2, 0))
+    model.stop(make_preset(2, 0))
+    refused = model.propose(make_preset(2, 1))
     assert refused.error.code is Code.DESTRUCTIVE
     assert [effect.kind for effect in refused.effects if effect.code == "peers-miss-orderers"] == ["never"]
     assert refused.error.message == "Stopped peers cannot resume in a run that adds orderers. Nothing was changed."
@@ -50,19 +50,19 @@ def test_a_stopped_network_must_resume_before_it_gets_orderers():
     assert refused.error.details == (
         "mint/peer0 and bank/peer0 would start before the orderers change, and keep using only the old ones",
     )
-    world.deploy(make_preset(2, 0)).enforce()
-    assert world.propose(make_preset(2, 1)).error is None
+    model.deploy(make_preset(2, 0)).enforce()
+    assert model.propose(make_preset(2, 1)).error is None
 
 
 def test_an_export_is_refused_once_the_orderers_have_changed():
-    world = deploy(make_preset(2, 0), make_preset(2, 1))
+    model = deploy(make_preset(2, 0), make_preset(2, 1))
     with pytest.raises(BevelError) as refusal:
-        list_differing_releases(world.propose(make_preset(2, 1)))
+        list_differing_releases(model.propose(make_preset(2, 1)))
     assert refusal.value.code is Code.DESTRUCTIVE
 
 
 def test_a_member_can_replace_its_only_orderer_after_losing_its_key():
-    world = deploy(make_preset(2, 0), make_preset(2, 1))
-    del world.reach("east")[ObjectRef("v1", "Secret", "orderer-bank-1-tls", "bank-net")]
-    refused = world.propose(make_preset(2, 1))
+    model = deploy(make_preset(2, 0), make_preset(2, 1))
+    del model.reach("east")[ObjectRef("v1", "Secret", "orderer-bank-1-tls", "bank-net")]
+    refused = model.propose(make_preset(2, 1))
     assert "voter-replaceable" in {loss.code for loss in refused.losses}

@@ -14,7 +14,7 @@ from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.effects.object_change import ObjectChange
 from bevel_tui.plan.decide.effects.step_effects import list_changed_nodes, list_step_effects
 from bevel_tui.plan.step_queries import list_rendered, select_releases
-from tests.laws.world import World
+from tests.laws.world import ClusterModel
 
 IN_TURN = "restart one at a time"
 TOGETHER = "may restart at the same time"
@@ -41,9 +41,9 @@ def make_network(ledger, *organizations, **fields):
 
 
 def propose_change(before, after):
-    world = World()
-    assert world.deploy(before).error is None
-    return world.propose(after)
+    model = ClusterModel()
+    assert model.deploy(before).error is None
+    return model.propose(after)
 
 
 def describe_restarts(proposal):

@@ -10,49 +10,49 @@ from bevel_tui.plan.decide.recovery.second_ledger import needs_deployment
 from bevel_tui.plan.observed import fingerprints, stored_positions, volume_marks
 from bevel_tui.platforms.common.chain_files import ChainPosition
 from bevel_tui.records.labels import RESTORED
-from tests.plan.decide.moving_world import CLAIM, deployed
+from tests.plan.decide.moving_world import CLAIM, deploy_layout
 
 PEER = "east/bank-net/peer0"
 
 
 def recover(layout, *, volumes=True):
     """Cluster west is backed up at block 5, lost at block 9, and restored in context new."""
-    world = deployed(layout)
-    world.height = 5
-    backups = world.back_up(volumes=volumes)
-    world.responding = ("east", "new")
-    world.restore_backups(backups)
-    world.height = 9
-    return world
+    model = deploy_layout(layout)
+    model.height = 5
+    backups = model.back_up(volumes=volumes)
+    model.responding = ("east", "new")
+    model.restore_backups(backups)
+    model.height = 9
+    return model
 
 
-def list_dangers(world, *allowed):
-    return [refusal.effect.code for refusal in world.propose(world.preset("new"), allowed=allowed).refusals]
+def list_dangers(model, *allowed):
+    return [refusal.effect.code for refusal in model.propose(model.preset("new"), allowed=allowed).refusals]
 
 
 def test_no_consent_starts_orderers_behind_a_running_peer():
-    world = recover("all-orderers")
-    assert list_dangers(world, "older-volume", "genesis") == ["peer-ahead"]
-    (check,) = describe_as_checks(world.propose(world.preset("new"), "check"))
+    model = recover("all-orderers")
+    assert list_dangers(model, "older-volume", "genesis") == ["peer-ahead"]
+    (check,) = describe_as_checks(model.propose(model.preset("new"), "check"))
     assert check.code == "ledger-older-volumes"
     assert check.evidence == (
         "mint/orderer1 would continue channel main from block 5, but bank/peer0 in cluster east has block 9.",
     )
-    world.height = 5
-    assert list_dangers(world) == []
+    model.height = 5
+    assert list_dangers(model) == []
 
 
 def test_a_silent_peer_needs_a_consent_that_deletes_nothing():
-    world = recover("all-orderers")
-    world.heights = {PEER: None}
-    assert list_dangers(world) == ["unknown-height"]
-    assert world.deploy_to(allowed=("older-volume",)).removed == ()
+    model = recover("all-orderers")
+    model.heights = {PEER: None}
+    assert list_dangers(model) == ["unknown-height"]
+    assert model.deploy_to(allowed=("older-volume",)).removed == ()
 
 
 def test_a_lost_volume_holds_nothing():
-    world = recover("all-orderers")
-    world.forget("east", lambda ref: ref.kind == CLAIM and "peer0" in ref.name)
-    assert list_dangers(world) == []
+    model = recover("all-orderers")
+    model.forget("east", lambda ref: ref.kind == CLAIM and "peer0" in ref.name)
+    assert list_dangers(model) == []
 
 
 @pytest.mark.parametrize(
@@ -64,79 +64,79 @@ def test_empty_validators_need_consent_only_if_they_cannot_catch_up(layout, dang
 
 
 def test_the_ledger_decides_who_votes():
-    world = recover("only-validator", volumes=False)
-    world.ledger_lists = {"validators": {f"0x{number:040x}": "" for number in range(4)}}
-    assert list_dangers(world) == ["unknown-height"], "as the only validator, it would be an empty quorum"
+    model = recover("only-validator", volumes=False)
+    model.ledger_lists = {"validators": {f"0x{number:040x}": "" for number in range(4)}}
+    assert list_dangers(model) == ["unknown-height"], "as the only validator, it would be an empty quorum"
 
 
 @pytest.mark.parametrize("was_restored", [False, True])
 def test_validators_that_an_earlier_run_started_still_count_after_a_stop(was_restored):
-    world = deployed("all-validators")
-    world.height = 9
-    world.scale("old", 0)
+    model = deploy_layout("all-validators")
+    model.height = 9
+    model.scale("old", 0)
     mark = {fingerprints.ANNOTATION: fingerprints.format_mark("pay", {})}
-    for secret in world.select("old", "Secret"):
-        world.put("old", secret, annotations=mark)
-    for claim in world.select("old", CLAIM) if was_restored else ():
-        world.put("old", claim, annotations={**mark, CATCHING_UP: "true"})
-    world.forget("old", lambda ref: ref.kind == CLAIM and ref.name.endswith(("-3-0", "-4-0")))
-    (verdict,) = check_voter_starts(world.propose(world.network)).verdicts
+    for secret in model.select("old", "Secret"):
+        model.put("old", secret, annotations=mark)
+    for claim in model.select("old", CLAIM) if was_restored else ():
+        model.put("old", claim, annotations={**mark, CATCHING_UP: "true"})
+    model.forget("old", lambda ref: ref.kind == CLAIM and ref.name.endswith(("-3-0", "-4-0")))
+    (verdict,) = check_voter_starts(model.propose(model.network)).verdicts
     assert [voter.volume for voter in verdict.returning] == ["replaced", "replaced", "empty", "empty"]
     assert (verdict.danger, len(verdict.stages)) == (None, 1)
 
 
 @pytest.mark.parametrize(("lost", "is_refused"), [("validator-1", False), ("validator", True)])
 def test_a_repair_does_not_bypass_the_stages(lost, is_refused):
-    world = deployed("all-validators")
-    world.height = 9
-    world.forget("old", lambda ref: ref.kind == CLAIM and lost in ref.name)
-    assert needs_deployment("west/mint-bes/validator-1", world.propose(world.network, "operate")) == is_refused
+    model = deploy_layout("all-validators")
+    model.height = 9
+    model.forget("old", lambda ref: ref.kind == CLAIM and lost in ref.name)
+    assert needs_deployment("west/mint-bes/validator-1", model.propose(model.network, "operate")) == is_refused
 
 
 @pytest.mark.parametrize("layout", ["all-validators", "only-validator"])
 def test_a_replaced_volume_resumes_without_consent_only_if_its_node_could_catch_up(layout):
-    world = deployed(layout)
-    world.height = 9
-    world.stop(world.network)
-    for secret in world.select("old", "Secret"):
-        world.put("old", secret, annotations={fingerprints.ANNOTATION: fingerprints.format_mark("pay", {})})
-    assert world.propose(world.network).error is not None
+    model = deploy_layout(layout)
+    model.height = 9
+    model.stop(model.network)
+    for secret in model.select("old", "Secret"):
+        model.put("old", secret, annotations={fingerprints.ANNOTATION: fingerprints.format_mark("pay", {})})
+    assert model.propose(model.network).error is not None
     opened = volume_marks.format_mark(volume_marks.VolumeMark(frozenset({("tool", "tool:1")})))
-    for claim in world.select("old", CLAIM):
-        world.put("old", claim, annotations={volume_marks.ANNOTATION: opened})
-    error = world.propose(world.network).error
+    for claim in model.select("old", CLAIM):
+        model.put("old", claim, annotations={volume_marks.ANNOTATION: opened})
+    error = model.propose(model.network).error
     assert (error is None) == (layout == "all-validators")
     assert error is None or "-n mint-bes delete pvc data-besu-node-validator-1-0\n" in error.remedy
 
 
 @pytest.mark.parametrize(("ready", "dangers"), [(1, []), (0, ["unknown-height"])])
 def test_a_run_only_waits_for_silent_validators_whose_pods_are_ready(ready, dangers):
-    world = recover("half-of-the-validators")
-    world.height = None
-    for node in world.select("east", "StatefulSet"):
-        world.put("east", {**node, "status": {"readyReplicas": ready}})
-    assert list_dangers(world) == dangers
+    model = recover("half-of-the-validators")
+    model.height = None
+    for node in model.select("east", "StatefulSet"):
+        model.put("east", {**node, "status": {"readyReplicas": ready}})
+    assert list_dangers(model) == dangers
 
 
 def grow(layout, **nodes):
     """Give organization mint more voters, and write blocks."""
-    world = deployed(layout)
-    mint, bank = world.network.organizations
-    name = world.network.platform.type
+    model = deploy_layout(layout)
+    mint, bank = model.network.organizations
+    name = model.network.platform.type
     mint = mint.model_copy(update={name: getattr(mint, name).model_copy(update=nodes)})
-    world.network = world.network.model_copy(update={"organizations": (mint, bank)})
-    world.deploy(world.network).enforce()
-    world.height = 9
-    return world
+    model.network = model.network.model_copy(update={"organizations": (mint, bank)})
+    model.deploy(model.network).enforce()
+    model.height = 9
+    return model
 
 
-def restore_first_orderer(world, position):
-    (node,) = [node for node in world.select("old", "StatefulSet") if node.name.endswith("orderer1")]
-    world.forget("old", lambda ref: ref == node.ref)
-    (claim,) = [claim for claim in world.select("old", CLAIM) if "orderer1" in claim.name]
+def restore_first_orderer(model, position):
+    (node,) = [node for node in model.select("old", "StatefulSet") if node.name.endswith("orderer1")]
+    model.forget("old", lambda ref: ref == node.ref)
+    (claim,) = [claim for claim in model.select("old", CLAIM) if "orderer1" in claim.name]
     time = "2027-03-01T18:00:00Z"
     positions = stored_positions.format_positions({"main": position}, time)
-    world.put("old", claim, annotations={RESTORED: time, stored_positions.ANNOTATION: positions})
+    model.put("old", claim, annotations={RESTORED: time, stored_positions.ANNOTATION: positions})
 
 
 def name_consenters(count):
@@ -149,68 +149,68 @@ def name_consenters(count):
     ids=["before", "after", "stored-by-0.9.0"],
 )
 def test_a_restored_orderer_must_be_from_after_the_change_of_consenters(consenters, dangers):
-    world = grow("all-orderers", orderers=3)
-    restore_first_orderer(world, ChainPosition(6, consenters=consenters))
-    assert [refusal.effect.code for refusal in world.propose(world.network).refusals] == dangers
+    model = grow("all-orderers", orderers=3)
+    restore_first_orderer(model, ChainPosition(6, consenters=consenters))
+    assert [refusal.effect.code for refusal in model.propose(model.network).refusals] == dangers
 
 
 def test_an_outdated_orderer_is_refused_despite_consent_until_its_volume_is_empty():
-    world = grow("all-orderers", orderers=3)
-    restore_first_orderer(world, ChainPosition(6, consenters=name_consenters(1)))
-    error = world.propose(world.network, allowed=("older-volume",)).error
+    model = grow("all-orderers", orderers=3)
+    restore_first_orderer(model, ChainPosition(6, consenters=name_consenters(1)))
+    error = model.propose(model.network, allowed=("older-volume",)).error
     assert "-n mint-net delete pvc data-fabric-orderernode-orderer1-0" in error.remedy
-    world.forget("old", lambda ref: ref.kind == CLAIM and "orderer1" in ref.name)
-    assert world.propose(world.network).error is None
+    model.forget("old", lambda ref: ref.kind == CLAIM and "orderer1" in ref.name)
+    assert model.propose(model.network).error is None
 
 
 def test_a_torn_log_is_refused_despite_consent():
-    world = grow("all-orderers", orderers=3)
+    model = grow("all-orderers", orderers=3)
     position = ChainPosition(6, consenters=name_consenters(3))
-    restore_first_orderer(world, replace(position, tear=("0.wal", 64)))
-    (refusal,) = world.propose(world.network, allowed=("older-volume",)).refusals
+    restore_first_orderer(model, replace(position, tear=("0.wal", 64)))
+    (refusal,) = model.propose(model.network, allowed=("older-volume",)).refusals
     assert refusal.effect.code == "torn-log"
 
 
 @pytest.mark.parametrize(("lost", "dangers"), [("validator-1", ["former-quorum"]), ("validator-2", [])])
 def test_only_the_founder_of_a_grown_chain_needs_consent_for_an_empty_volume(lost, dangers):
-    world = grow("only-validator", validators=4)
-    world.forget("old", lambda ref: ref.kind == CLAIM and lost in ref.name)
-    assert [refusal.effect.code for refusal in world.propose(world.network).refusals] == dangers
+    model = grow("only-validator", validators=4)
+    model.forget("old", lambda ref: ref.kind == CLAIM and lost in ref.name)
+    assert [refusal.effect.code for refusal in model.propose(model.network).refusals] == dangers
 
 
 @pytest.mark.parametrize(("is_later", "dangers"), [(False, ["former-quorum"]), (True, [])])
 def test_the_records_of_a_backup_show_whether_a_founder_has_seen_the_others_join(is_later, dangers):
-    world = grow("only-validator", validators=4)
-    world.height = 5
-    backups = world.back_up()
-    world.responding = ("east", "new")
-    world.restore_backups(backups)
+    model = grow("only-validator", validators=4)
+    model.height = 5
+    backups = model.back_up()
+    model.responding = ("east", "new")
+    model.restore_backups(backups)
     if not is_later:  # the volumes come from another backup than the records
         time = "1969-12-31T18:00:00Z"
-        for claim in world.select("new", CLAIM):
+        for claim in model.select("new", CLAIM):
             positions = stored_positions.format_positions({"": ChainPosition(3)}, time)
-            world.put("new", claim, annotations={RESTORED: time, stored_positions.ANNOTATION: positions})
-    world.height = 9
-    assert list_dangers(world) == dangers
+            model.put("new", claim, annotations={RESTORED: time, stored_positions.ANNOTATION: positions})
+    model.height = 9
+    assert list_dangers(model) == dangers
 
 
 def test_later_validators_of_a_grown_chain_start_one_at_a_time():
-    world = grow("only-validator", validators=6)
-    world.forget("old", lambda ref: ref.kind == CLAIM and ref.name.endswith(("-2-0", "-3-0")))
-    (verdict,) = check_voter_starts(world.propose(world.network)).verdicts
+    model = grow("only-validator", validators=6)
+    model.forget("old", lambda ref: ref.kind == CLAIM and ref.name.endswith(("-2-0", "-3-0")))
+    (verdict,) = check_voter_starts(model.propose(model.network)).verdicts
     assert verdict.danger is None
     assert [voter.node.release for stage in verdict.stages for voter in stage.voters] == ["validator-3"]
 
 
 def test_a_founder_needs_no_consent_once_it_gets_the_chain_of_a_stopped_member():
-    world = grow("only-validator", validators=4)
-    world.forget("old", lambda ref: ref.kind in {CLAIM, "StatefulSet"} and "validator-1" in ref.name)
-    assert "--release member-bank-1 " in world.propose(world.network).error.remedy
-    world.scale("east", 0)
-    (claim,) = world.select("east", CLAIM)
-    token = stored_positions.read_idle_token(claim, world.select("east", "StatefulSet"))
+    model = grow("only-validator", validators=4)
+    model.forget("old", lambda ref: ref.kind in {CLAIM, "StatefulSet"} and "validator-1" in ref.name)
+    assert "--release member-bank-1 " in model.propose(model.network).error.remedy
+    model.scale("east", 0)
+    (claim,) = model.select("east", CLAIM)
+    token = stored_positions.read_idle_token(claim, model.select("east", "StatefulSet"))
     positions = stored_positions.format_positions({"": ChainPosition(8)}, token)
-    world.put("east", claim, annotations={stored_positions.ANNOTATION: positions})
-    proposal = world.propose(world.network)
+    model.put("east", claim, annotations={stored_positions.ANNOTATION: positions})
+    proposal = model.propose(model.network)
     assert proposal.error is None
     assert [transfer.source.name for transfer in check_voter_starts(proposal).transfers] == ["bank/member-bank-1"]

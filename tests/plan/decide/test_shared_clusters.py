@@ -10,7 +10,7 @@ from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.records.errors import Code
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.steps import DnsStep, ObjectRef
-from tests.laws.world import World
+from tests.laws.world import ClusterModel
 
 NODES = {
     "besu": {"validators": 1, "members": 0},
@@ -39,10 +39,10 @@ def with_dns(name, **settings):
 
 
 def deploy_all(*networks):
-    world = World()
+    model = ClusterModel()
     for network in networks:
-        assert world.deploy(network).error is None
-    return world
+        assert model.deploy(network).error is None
+    return model
 
 
 def find_values(proposal, chart="external-dns"):
@@ -62,16 +62,16 @@ def list_codes(proposal):
 
 
 def test_both_networks_plan_the_same_external_dns_for_both_domains():
-    world = deploy_all(with_dns("dev"), with_dns("stage"))
-    values = find_values(world.propose(with_dns("stage")))
+    model = deploy_all(with_dns("dev"), with_dns("stage"))
+    values = find_values(model.propose(with_dns("stage")))
     assert values["domainFilters"] == ["dev.example.test", "stage.example.test"]
-    assert values == find_values(world.propose(with_dns("dev")))
+    assert values == find_values(model.propose(with_dns("dev")))
 
 
 def test_external_dns_is_unchanged_if_its_zone_includes_the_new_domain():
-    world = deploy_all(with_dns("dev", zone="example.test"))
-    before = find_values(world.propose(with_dns("dev", zone="example.test")))
-    assert find_values(world.propose(with_dns("stage"))) == before
+    model = deploy_all(with_dns("dev", zone="example.test"))
+    before = find_values(model.propose(with_dns("dev", zone="example.test")))
+    assert find_values(model.propose(with_dns("stage"))) == before
 
 
 @pytest.mark.parametrize(
@@ -86,32 +86,32 @@ def test_second_network_is_refused_if_external_dns_would_ignore_its_settings(set
 
 
 def test_credentials_can_be_changed_in_one_network_after_the_other():
-    world = deploy_all(with_dns("dev"), with_dns("stage"))
-    assert world.propose(with_dns("stage", credentials="new")).error is not None
-    first = world.deploy(with_dns("dev", credentials="new"))
+    model = deploy_all(with_dns("dev"), with_dns("stage"))
+    assert model.propose(with_dns("stage", credentials="new")).error is not None
+    first = model.deploy(with_dns("dev", credentials="new"))
     assert (first.error, list_codes(first)) == (None, ["external-dns-differs"])
-    unchanged = world.propose(with_dns("stage"))
+    unchanged = model.propose(with_dns("stage"))
     assert (unchanged.error, list_codes(unchanged)) == (None, ["external-dns-differs"])
-    second = world.deploy(with_dns("stage", credentials="new"))
+    second = model.deploy(with_dns("stage", credentials="new"))
     assert (second.error, list_codes(second)) == (None, [])
 
 
 def test_provider_changes_only_after_the_other_network_has_let_go():
-    world = deploy_all(with_dns("dev"), with_dns("stage"))
-    assert world.propose(with_dns("dev", provider="google")).error.code is Code.GATEWAY_SHARED
+    model = deploy_all(with_dns("dev"), with_dns("stage"))
+    assert model.propose(with_dns("dev", provider="google")).error.code is Code.GATEWAY_SHARED
     for network in (
         make_network("stage", dns={"mode": "external-dns"}),
         with_dns("dev", provider="google"),
         with_dns("stage", provider="google"),
     ):
-        assert world.deploy(network).error is None
+        assert model.deploy(network).error is None
 
 
 def test_owner_id_outlives_the_network_that_installed_external_dns():
-    world = deploy_all(with_dns("dev"), with_dns("stage"))
-    world.stop(with_dns("dev"))
+    model = deploy_all(with_dns("dev"), with_dns("stage"))
+    model.stop(with_dns("dev"))
     for _ in range(2):
-        values = find_values(world.deploy(with_dns("stage")))
+        values = find_values(model.deploy(with_dns("stage")))
         assert (values["txtOwnerId"], values["domainFilters"]) == ("dev-east", ["stage.example.test"])
 
 
@@ -121,18 +121,18 @@ def test_stated_owner_replaces_the_installed_owner_id():
 
 def test_external_dns_stays_for_a_network_that_uses_it_without_installing_it():
     first = with_dns("dev", zone="example.test")
-    world = deploy_all(first, make_network("stage", dns={"mode": "external-dns"}))
-    proposal = world.propose(first, "destroy", purge=True)
+    model = deploy_all(first, make_network("stage", dns={"mode": "external-dns"}))
+    proposal = model.propose(first, "destroy", purge=True)
     assert "external-dns" not in list_uninstalled(proposal)
     assert not proposal.permit.allows("delete", "east/external-dns")
 
 
 def test_network_is_refused_if_the_only_external_dns_ignores_its_domain():
-    world = deploy_all(with_dns("dev"))
+    model = deploy_all(with_dns("dev"))
     ref = ObjectRef("apps/v1", "Deployment", "external-dns", "external-dns")
     pod = {"containers": [{"name": "external-dns", "image": "registry.k8s.io/external-dns/external-dns:v0.21.0"}]}
-    world.reach("east")[ref] = {"kind": ref.kind, "metadata": {"name": ref.name}, "spec": {"template": {"spec": pod}}}
-    assert world.propose(make_network("stage", dns={"mode": "external-dns"})).error.code is Code.GATEWAY_SHARED
+    model.reach("east")[ref] = {"kind": ref.kind, "metadata": {"name": ref.name}, "spec": {"template": {"spec": pod}}}
+    assert model.propose(make_network("stage", dns={"mode": "external-dns"})).error.code is Code.GATEWAY_SHARED
 
 
 def make_environment(context, domain=None, **settings):
@@ -146,16 +146,16 @@ def make_environment(context, domain=None, **settings):
     [({}, True), ({"owner": "trade"}, True), ({"owner": "stage"}, False), ({"zone": None}, False)],
 )
 def test_environments_in_a_common_zone_need_their_own_owner_ids(settings, is_refused):
-    world = deploy_all(make_environment("prod"))
-    world.responding = ("prod", "stage")
-    error = world.propose(make_environment("stage", **settings)).error
+    model = deploy_all(make_environment("prod"))
+    model.responding = ("prod", "stage")
+    error = model.propose(make_environment("stage", **settings)).error
     assert (error and error.code) == (Code.GATEWAY_SHARED if is_refused else None)
 
 
 def test_running_environments_with_the_same_owner_id_can_still_be_deployed():
-    world = deploy_all(make_environment("prod"), make_environment("stage"))
-    world.responding = ("prod", "stage")
-    assert world.propose(make_environment("stage")).error is None
+    model = deploy_all(make_environment("prod"), make_environment("stage"))
+    model.responding = ("prod", "stage")
+    assert model.propose(make_environment("stage")).error is None
 
 
 # ---------------------------------------------------------------- gateways, CRDs, roles and monitoring
@@ -166,10 +166,10 @@ PAIRS = [("besu", "fabric", "haproxy"), ("besu", "corda", "ambassador")]
 @pytest.mark.parametrize(("first", "second", "gateway"), PAIRS)
 def test_networks_have_no_object_in_common_outside_their_shared_releases(first, second, gateway):
     fields = {"gateway": gateway, "monitoring": {}}
-    world = deploy_all(make_network("dev", first, **fields))
+    model = deploy_all(make_network("dev", first, **fields))
     proposals = [
-        world.deploy(make_network("stage", second, ports="15100-15140", **fields)),
-        world.propose(make_network("dev", first, **fields)),
+        model.deploy(make_network("stage", second, ports="15100-15140", **fields)),
+        model.propose(make_network("dev", first, **fields)),
     ]
     shared_values = []
     own_objects = []
@@ -186,31 +186,31 @@ def test_networks_have_no_object_in_common_outside_their_shared_releases(first, 
 def test_purging_either_network_leaves_what_the_other_one_needs(leaving):
     dns = {"mode": "external-dns", "external_dns": {"provider": "aws"}}
     networks = {name: make_network(name, gateway="ambassador", dns=dns) for name in ("dev", "stage")}
-    world = deploy_all(*networks.values())
-    proposal = world.propose(networks[leaving], "destroy", purge=True)
+    model = deploy_all(*networks.values())
+    proposal = model.propose(networks[leaving], "destroy", purge=True)
     permitted = {step_id for _, step_id in proposal.permit.grants}
     assert {step.namespace for step in proposal.all_steps if step.id in permitted} - {None, "ambassador"} == {leaving}
     assert list_uninstalled(proposal).isdisjoint({"emissary-ingress", "emissary-crds", "external-dns"})
 
 
 def test_last_network_removes_the_shared_releases():
-    world = deploy_all(with_dns("dev"), with_dns("stage"))
-    world.stop(with_dns("dev"))
-    assert any(ref.namespace == HOME and "stage" in ref.name for ref in world.reach("east"))
-    assert list_uninstalled(world.propose(with_dns("stage"), "destroy")) >= {"haproxy", "external-dns"}
+    model = deploy_all(with_dns("dev"), with_dns("stage"))
+    model.stop(with_dns("dev"))
+    assert any(ref.namespace == HOME and "stage" in ref.name for ref in model.reach("east"))
+    assert list_uninstalled(model.propose(with_dns("stage"), "destroy")) >= {"haproxy", "external-dns"}
 
 
 def test_added_node_takes_no_port_of_the_other_network():
-    world = deploy_all(make_network("dev"), make_network("stage"))
-    proposal = world.propose(make_network("dev", nodes={"validators": 1, "members": 1}))
+    model = deploy_all(make_network("dev"), make_network("stage"))
+    proposal = model.propose(make_network("dev", nodes={"validators": 1, "members": 1}))
     assert sorted(proposal.new_state.ports.values()) == [15010, 15012]
     ports = find_values(proposal, "haproxy-ingress")["controller"]["service"]["extraPorts"]
     assert [entry["port"] for entry in ports] == [15010, 15011, 15012]
 
 
 def test_port_beyond_the_range_is_reported():
-    world = deploy_all(make_network("dev", ports="15010-15010"))
-    assert list_codes(world.propose(make_network("stage", ports="15010-15010"))) == ["gateway-ports-full"]
+    model = deploy_all(make_network("dev", ports="15010-15010"))
+    assert list_codes(model.propose(make_network("stage", ports="15010-15010"))) == ["gateway-ports-full"]
 
 
 def test_gateway_values_that_have_no_effect_are_reported():

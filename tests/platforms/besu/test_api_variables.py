@@ -10,7 +10,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.views.checks import is_closable, list_exposures
 from tests.plan.planned_pods import make_network
-from tests.virtual import play
+from tests.virtual import run_in_virtual_time
 
 
 @pytest.mark.sandbox
@@ -30,6 +30,6 @@ def test_both_checks_report_the_variable_without_suggesting_close(tmp_path):
             options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False)
             return [getattr(event, "result", None) async for event in api.deploy(network, options)]
 
-    exposures = list_exposures(result for result in play(deploy()) if isinstance(result, CheckResult))
+    exposures = list_exposures(result for result in run_in_virtual_time(deploy()) if isinstance(result, CheckResult))
     assert {result.code for result in exposures} == {"exposure-admin-port", "exposure-admin-route"}
     assert not is_closable(exposures)

@@ -16,7 +16,7 @@ from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.option_collisions import find_collisions
 from bevel_tui.platforms.common.versions.version_facts import list_version_notes, read_current
 from tests.charts.rendering import from_bevels_charts
-from tests.laws.world import World
+from tests.laws.world import ClusterModel
 from tests.plan.planned_pods import list_releases, make_document
 from tests.platforms.besu.partners import make_settings
 from tests.tools import binaries
@@ -91,9 +91,9 @@ def test_options_of_the_other_pool_break_the_node(env, broken):
 )
 def test_an_upgrade_announces_the_security_settings_that_it_drops(version, images, dropped):
     env = {PERMISSIONING: "true", "BESU_XP2P_TLS_ENABLED": "true", "BESU_PERMISSIONS_NODES_CONTRACT_ENABLED": "false"}
-    world = World()
-    world.deploy(make_network("24.9.1", env))
-    effects = world.propose(make_network(version, env, images=images)).effects
+    model = ClusterModel()
+    model.deploy(make_network("24.9.1", env))
+    effects = model.propose(make_network(version, env, images=images)).effects
     assert [effect.subject.rpartition(".")[2] for effect in effects if effect.code == "access-widens"] == dropped
 
 

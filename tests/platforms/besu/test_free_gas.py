@@ -12,7 +12,7 @@ from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.ethereum.patch_names import BALANCE_CHECK_VARIABLE, NO_BALANCE_CHECK
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.platforms.networks import besu
-from tests.virtual import play
+from tests.virtual import run_in_virtual_time
 
 
 def list_nodes(version):
@@ -52,5 +52,5 @@ def test_the_first_transaction_needs_the_check_turned_off(variables, exit_code, 
             options = RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False)
             return [event async for event in api.deploy(network, options)]
 
-    finished = play(deploy())[-1]
+    finished = run_in_virtual_time(deploy())[-1]
     assert finished.exit_code == exit_code, finished

@@ -18,24 +18,24 @@ from bevel_tui.platforms.ethereum.enodes import parse_enode
 from bevel_tui.records.chain_head import ChainHead
 from bevel_tui.records.errors import BevelError
 from bevel_tui.ui.wizard.preset_file import PresetFile, write_preset
-from tests.network.documents import change
+from tests.network.documents import with_values
 from tests.platforms.besu.partners import AUDITOR, BANK, KEYS, make_file, make_genesis, make_settings
-from tests.sequences.networks import preset
+from tests.sequences.networks import make_preset
 
 NOW = 1_800_000_000
 TEXT = json.dumps(make_genesis(), indent=2)
 OWN_HOST = "besu-node-member-beta-1-0.besu-node-member-beta-1.beta-bes.svc.cluster.local"
-OWN = preset("besu", 1)
-JOINED = change(OWN, ("platform", make_settings()), ("organizations.0.besu", {"members": 1}))
+OWN = make_preset("besu", 1)
+JOINED = with_values(OWN, ("platform", make_settings()), ("organizations.0.besu", {"members": 1}))
 
 
 def make_network(*changes):
-    return validate_data(change(JOINED, *changes))[0]
+    return validate_data(with_values(JOINED, *changes))[0]
 
 
 def write_files(folder, content: bytes):
     (folder / "genesis.json").write_bytes(content)
-    (folder / "net.yaml").write_text(yaml.safe_dump(change(JOINED, ("platform.genesis", "genesis.json"))))
+    (folder / "net.yaml").write_text(yaml.safe_dump(with_values(JOINED, ("platform.genesis", "genesis.json"))))
     return folder / "net.yaml"
 
 
@@ -119,7 +119,7 @@ def test_an_address_that_besu_cannot_dial_is_refused(address):
     ],
 )
 def test_conflicting_fields_are_refused(path, value, code):
-    assert code in [problem.code for problem in validate_data(change(JOINED, (path, value)))[1]]
+    assert code in [problem.code for problem in validate_data(with_values(JOINED, (path, value)))[1]]
 
 
 @pytest.mark.parametrize(

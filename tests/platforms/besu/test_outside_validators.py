@@ -6,7 +6,7 @@ from bevel_tui.network.ownership import seen_by
 from bevel_tui.operations.deploy.recording.founding_record import build_initial_record
 from bevel_tui.operations.deploy.run.network_records import find_outdated_records
 from bevel_tui.records.objects import KubeObject
-from tests.laws.world import World
+from tests.laws.world import ClusterModel
 from tests.platforms.networks import besu
 
 
@@ -20,18 +20,18 @@ def list_refused(proposal):
     return [refusal.effect.code for refusal in proposal.refusals]
 
 
-def interrupt_deployment(world, network):
-    proposal = world.propose(network)
-    record = world.evaluate(lambda running: build_initial_record(proposal, running, is_changing=True), network)
+def interrupt_deployment(model, network):
+    proposal = model.propose(network)
+    record = model.evaluate(lambda running: build_initial_record(proposal, running, is_changing=True), network)
     for name, documents in find_outdated_records(proposal, record, None).items():
-        world.reach(network.cluster(name).context).update({KubeObject(each).ref: each for each in documents})
+        model.reach(network.cluster(name).context).update({KubeObject(each).ref: each for each in documents})
 
 
 def start_chain(*outsiders):
-    world = World()
-    world.deploy(chain(evm_version="cancun", block_period=6)).enforce()
-    world.ledger_lists = {"validators": dict.fromkeys(("0x1", "0x2", *outsiders), "")}
-    return world
+    model = ClusterModel()
+    model.deploy(chain(evm_version="cancun", block_period=6)).enforce()
+    model.ledger_lists = {"validators": dict.fromkeys(("0x1", "0x2", *outsiders), "")}
+    return model
 
 
 @pytest.mark.parametrize("edit", [{"block_period": 2}, {"empty_block_period": 30}, {"evm_version": "osaka"}])
@@ -44,11 +44,11 @@ def test_an_outside_validator_blocks_a_rule_change(edit):
 
 
 def test_unreadable_validators_block_only_a_new_rule_change():
-    world = start_chain()
-    interrupt_deployment(world, chain(block_period=2))
-    world.ledger_lists = None
-    assert world.propose(chain(block_period=2)).error is None
-    assert list_refused(world.propose(chain(block_period=3))) == ["unknown-validators"]
+    model = start_chain()
+    interrupt_deployment(model, chain(block_period=2))
+    model.ledger_lists = None
+    assert model.propose(chain(block_period=2)).error is None
+    assert list_refused(model.propose(chain(block_period=3))) == ["unknown-validators"]
 
 
 def test_the_gas_limit_needs_no_agreement():
@@ -56,13 +56,13 @@ def test_the_gas_limit_needs_no_agreement():
 
 
 def test_a_rule_change_that_has_begun_finishes_with_a_warning():
-    world = start_chain()
-    interrupt_deployment(world, chain(block_period=2))
-    world.ledger_lists["validators"]["0xb7"] = ""
-    proposal = world.propose(chain(block_period=2))
+    model = start_chain()
+    interrupt_deployment(model, chain(block_period=2))
+    model.ledger_lists["validators"]["0xb7"] = ""
+    proposal = model.propose(chain(block_period=2))
     assert proposal.error is None
     assert ("outside-validators", "warning") in [(effect.code, effect.kind) for effect in proposal.effects]
-    assert list_refused(world.propose(chain(block_period=3))) == ["outside-validators"]
+    assert list_refused(model.propose(chain(block_period=3))) == ["outside-validators"]
 
 
 def test_another_operators_validator_does_not_lead_to_a_new_ledger():

@@ -18,7 +18,7 @@ from bevel_tui.platforms.besu.planner import steps
 from bevel_tui.platforms.common.step_ids import address_step_id, gateway_crds_id
 from bevel_tui.platforms.ethereum.patch_names import DROP_WS_MAPPING
 from bevel_tui.records.steps import ClusterFact, HandoffStep, ObjectRef, ReleaseStep, SecretStep, SecretValue
-from tests.platforms.ethereum.networks import as_open
+from tests.platforms.ethereum.networks import with_open_defaults
 from tests.platforms.networks import CLUSTERS, REGISTRY, VAULT, besu, fabric
 
 FOUNDER = "east/supplychain-bes"
@@ -37,7 +37,7 @@ def make_organizations(count: int, cluster: str = "east", **more: Any) -> list[d
 
 
 def test_settings_for_faster_starts_restart_no_running_node():
-    step = revert_missing_corrections(plan_releases(as_open(besu()))[f"{FOUNDER}/validator-1"], {})
+    step = revert_missing_corrections(plan_releases(with_open_defaults(besu()))[f"{FOUNDER}/validator-1"], {})
     former_values = copy.deepcopy(step.values)
     assert former_values["node"]["besu"].pop("resources") == {"cpuLimit": 1}
     former_patches = list(step.patches)
@@ -48,7 +48,7 @@ def test_settings_for_faster_starts_restart_no_running_node():
 
 
 def test_route_timeout_patch_changes_only_the_mappings_of_a_running_node() -> None:
-    step = plan_releases(as_open(besu()))[f"{FOUNDER}/validator-1"]
+    step = plan_releases(with_open_defaults(besu()))[f"{FOUNDER}/validator-1"]
     former = replace(step, patches=tuple(name for name in step.patches if name != "ethereum-route-timeout"))
     installed = release_digest(former, "chart", {})
     assert expected_digest(step, "chart", {}, installed)[0] != installed
@@ -380,7 +380,9 @@ def test_steps_of_an_unmanaged_organization_are_planned_as_unmanaged() -> None:
 
 
 def test_account_password_is_planned_as_a_secret_reference() -> None:
-    network = as_open(besu("none", platform={"transaction_manager": "tessera", "account_password": {"env": "PW"}}))
+    network = with_open_defaults(
+        besu("none", platform={"transaction_manager": "tessera", "account_password": {"env": "PW"}})
+    )
     releases, password = plan_releases(network), SecretValue(env="PW", word=True)  # the scripts don't quote it
     assert releases[f"{FOUNDER}/genesis"].values["rawGenesisConfig"]["blockchain"]["accountPassword"] == password
     member = releases[f"{FOUNDER}/member-supplychain-1"].values

@@ -14,7 +14,7 @@ from bevel_tui.plan.observed.volume_formats import ANNOTATION, plan_format, read
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.plan.planned_pods import list_releases, make_network
-from tests.virtual import play
+from tests.virtual import run_in_virtual_time
 
 FOREST = {"BESU_DATA_STORAGE_FORMAT": "forest"}
 WORKLOAD = "besu-node-validator-1"
@@ -86,4 +86,4 @@ def test_refused_changes_really_fail_and_can_be_taken_back(tmp_path):
             assert await deploy(colliding, "BESU_NETWORK_ID") == 0
             assert await deploy(colliding) == 0
 
-    play(run())
+    run_in_virtual_time(run())

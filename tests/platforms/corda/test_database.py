@@ -22,7 +22,7 @@ from bevel_tui.platforms.common.certificates.extend_certificate import ExtendedC
 from bevel_tui.platforms.common.certificates.script_job import ScriptJob
 from bevel_tui.platforms.common.renewal import wait_for_certificate_job
 from bevel_tui.platforms.common.renewal.self_signed import certificates_in, with_certificate
-from tests.reachability.realdns import free_port
+from tests.reachability.realdns import find_free_port
 
 _CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "bevel-tui-tests" / "mongodb"
 MONGOD = shutil.which("mongod") or shutil.which("mongod", path=str(_CACHE / "bin"))
@@ -80,7 +80,7 @@ def renewed(folder: Path, secret: dict[str, bytes], *, ends: datetime) -> dict[s
 @contextmanager
 def mongod(folder: Path, secret: dict[str, bytes]) -> Iterator[tuple[int, subprocess.Popen[str]]]:
     """The database as the chart starts it, on loopback."""
-    port, data = free_port(), folder / "db"
+    port, data = find_free_port(), folder / "db"
     data.mkdir()
     for name, value in secret.items():
         (folder / name).write_bytes(base64.b64decode(value))

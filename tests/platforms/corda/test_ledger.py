@@ -17,7 +17,7 @@ from bevel_tui.platforms.corda.names import NODE_CHARTS, legal_name, releases
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.ledger import LedgerQuery, NodeHeight
-from tests.reachability.corda_map_server import Map
+from tests.reachability.corda_map_server import NetworkMapServer
 
 NETWORK = load("corda-two-clusters")
 NAMES = [
@@ -35,10 +35,10 @@ def serial(seconds: float) -> bytes:
 
 
 @pytest.fixture
-async def served() -> AsyncIterator[tuple[Map, Any]]:
-    content = Map()
-    content.documents = [Map.serialized(name) + serial(5) + serial(PUBLISHED) for name in NAMES]
-    content.parameters = b"".join(map(Map.serialized, NAMES))
+async def served() -> AsyncIterator[tuple[NetworkMapServer, Any]]:
+    content = NetworkMapServer()
+    content.documents = [NetworkMapServer.serialized(name) + serial(5) + serial(PUBLISHED) for name in NAMES]
+    content.parameters = b"".join(map(NetworkMapServer.serialized, NAMES))
     runner = web.ServerRunner(web.Server(content.answer))
     await runner.setup()
     await web.TCPSite(runner, "127.0.0.1", 0).start()
@@ -68,7 +68,7 @@ async def test_every_node_tells_its_role_and_publication(served: Any) -> None:
 
 async def test_a_missing_node_and_notary_are_told(served: Any) -> None:
     missing = next(name for name in reversed(NAMES) if "Notary" not in name)
-    served[0].documents = [each for each in served[0].documents if Map.serialized(missing) not in each]
+    served[0].documents = [each for each in served[0].documents if NetworkMapServer.serialized(missing) not in each]
     served[0].parameters = b"corda\1\0\0 nobody"
     with_problem = [node for node in (await read(served[1])).values() if node.problem]
     assert sorted((node.role, node.published) for node in with_problem) == [("", None), ("notary", PUBLISHED)]

@@ -9,7 +9,7 @@ import aiohttp
 from bevel_tui.network.model import Network
 
 
-def as_open(network: Network) -> Network:
+def with_open_defaults(network: Network) -> Network:
     """The network with the defaults of Bevel's charts."""
     organizations = tuple(one.model_copy(update={"exposure": "open"}) for one in network.organizations)
     return network.model_copy(update={"organizations": organizations})

@@ -17,10 +17,10 @@ from bevel_tui import api
 from bevel_tui.plan.build import build
 from bevel_tui.views.deployment.endpoint_commands import call
 from tests.cli.conftest import bevel  # noqa: F401 - a fixture
-from tests.cli.operating import Operator, Run, applied, find_door
-from tests.cli.running_sandbox import kubeconfig, preset  # noqa: F401 - a fixture
-from tests.platforms.ethereum.networks import as_open, call_gateway
-from tests.sandbox.conftest import rehearse  # noqa: F401 - a fixture
+from tests.cli.operating import Operator, Run, find_gateway_address, read_release_actions
+from tests.cli.running_sandbox import kubeconfig, load_preset_document  # noqa: F401 - a fixture
+from tests.platforms.ethereum.networks import call_gateway, with_open_defaults
+from tests.sandbox.conftest import open_plan_runner  # noqa: F401 - a fixture
 
 pytestmark = pytest.mark.sandbox
 
@@ -28,9 +28,9 @@ HOST = "validator-1rpc.east.example.test"
 
 
 @pytest.mark.parametrize("is_open", [True, False], ids=["open", "closed"])
-async def test_only_open_goquorum_nodes_obey_strangers(rehearse: Any, is_open: bool) -> None:  # noqa: F811
-    async with rehearse("quorum-two-clusters") as run:
-        run.plan = build(as_open(run.network)) if is_open else run.plan
+async def test_only_open_goquorum_nodes_obey_strangers(open_plan_runner: Any, is_open: bool) -> None:  # noqa: F811
+    async with open_plan_runner("quorum-two-clusters") as run:
+        run.plan = build(with_open_defaults(run.network)) if is_open else run.plan
         await run.run()
         calls = [("admin_peers",), ("istanbul_propose", f"0x{'ab' * 20}", True), ("eth_sendTransaction", {})]
         assert ["result" in (await call_gateway(run, HOST, *call))[1] for call in calls] == [is_open] * 3
@@ -65,7 +65,7 @@ async def ask_height(door: str, certificate: Path, token: str) -> int:
 
 @pytest.mark.repeated
 def test_an_open_network_is_closed_and_then_narrowed(bevel: Run, kubeconfig: str, tmp_path: Path) -> None:  # noqa: F811
-    operator = Operator(bevel, kubeconfig, tmp_path, preset("besu-two-clusters"))
+    operator = Operator(bevel, kubeconfig, tmp_path, load_preset_document("besu-two-clusters"))
     founder, carrier = operator.document["organizations"]
     founder["besu"] = {"validators": 1, "members": 0}
     founder["exposure"] = carrier["exposure"] = "open"
@@ -78,7 +78,7 @@ def test_an_open_network_is_closed_and_then_narrowed(bevel: Run, kubeconfig: str
 
     closing = operator("close", "--yes", "-o", "jsonl")
     assert closing.returncode == 0, closing.stdout[-3000:] + closing.stderr
-    releases = applied([json.loads(line) for line in closing.stdout.splitlines()])
+    releases = read_release_actions([json.loads(line) for line in closing.stdout.splitlines()])
     assert releases == {"validator-1": "upgrade", "member-carrier-1": "upgrade"}
     code, problems, passed = check(operator)
     assert (code, problems) == (0, set())
@@ -98,7 +98,7 @@ def test_an_open_network_is_closed_and_then_narrowed(bevel: Run, kubeconfig: str
     assert (node["rpc"], node["ws"]) == (f"https://{HOST}", "wss://validator-1ws.east.example.test")
     assert (folder / node["tokenFile"]).read_text() == token
     assert stat.S_IMODE((folder / node["tokenFile"]).stat().st_mode) == 0o600
-    door = asyncio.run(find_door(kubeconfig, 443))
+    door = asyncio.run(find_gateway_address(kubeconfig, 443))
     assert [asyncio.run(ask_height(door, folder / node["caFile"], text)) for text in (token, "other")] == [200, 401]
     endpoint = next(one for one in api.endpoints(api.load(str(operator.path))) if one.url == node["rpc"])
     shown_line = call(endpoint, "besu", {endpoint.url: door})

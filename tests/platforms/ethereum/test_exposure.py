@@ -26,7 +26,7 @@ from bevel_tui.platforms.ethereum.validator_votes import Candidate, plan_vote
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, SecretStep, SecretValue, find_placeholders
 from bevel_tui.sandbox.ledger_certificates import names_of, signed_by
 from bevel_tui.sandbox.server_certificates import server_context
-from tests.platforms.ethereum.networks import as_open
+from tests.platforms.ethereum.networks import with_open_defaults
 from tests.platforms.networks import NO_CA, besu, fabric, quorum
 
 both = pytest.mark.parametrize("make", [besu, quorum])
@@ -47,7 +47,7 @@ def evaluate(network: Network, objects: list[Any]) -> dict[str, str]:
 
 @both
 def test_open_organizations_are_reported(make: Callable[..., Network]) -> None:
-    network = as_open(make(platform=TESSERA, vault=NO_CA))
+    network = with_open_defaults(make(platform=TESSERA, vault=NO_CA))
     found = evaluate(network, list_objects(network))
     assert set(found) == {"exposure-admin-port", "exposure-known-password", "exposure-secrets-token"}
     assert re.search(r"-ws [\w ]+ admin, debug", found["exposure-admin-port"])
@@ -55,7 +55,7 @@ def test_open_organizations_are_reported(make: Callable[..., Network]) -> None:
 
 
 def test_the_presets_password_in_a_config_map_is_reported() -> None:
-    network = as_open(besu("none", platform={**TESSERA, "account_password": {"env": "PW"}}))
+    network = with_open_defaults(besu("none", platform={**TESSERA, "account_password": {"env": "PW"}}))
     assert set(evaluate(network, list_objects(network))) == {"exposure-plain-password", "exposure-secrets-token"}
 
 
@@ -111,7 +111,7 @@ def test_the_presets_password_goes_only_into_secrets(make: Callable[..., Network
 def test_closing_repeats_no_vote() -> None:
     candidate = Candidate("validator-5", False, (ObjectRef("v1", "ConfigMap", "address", "supplychain-bes"), "address"))
     before, after = (
-        plan_vote(n, n.organizations[0], candidate, ["validator-1"], ()) for n in (as_open(besu()), besu())
+        plan_vote(n, n.organizations[0], candidate, ["validator-1"], ()) for n in (with_open_defaults(besu()), besu())
     )
     assert after.values["validators"]["existingValidators"][0].endswith(":8548")
     installed = release_digest(before, "chart", {})
@@ -125,7 +125,7 @@ def test_closing_repeats_no_vote() -> None:
         (fabric(exposure={"rpc": "none"}), "rpc-platform"),
         (besu("none", exposure={"rpc": "token"}), "rpc-gateway"),
         (besu(exposure={"rpc_token": {"env": "TOKEN"}}), "rpc-token-unused"),
-        (as_open(besu(exposure={"rpc": "token"})), "rpc-open"),
+        (with_open_defaults(besu(exposure={"rpc": "token"})), "rpc-open"),
         (besu(exposure={"rpc": "none"}, organizations=ADOPTED), "rpc-adopted"),
     ],
     ids=lambda value: value if isinstance(value, str) else "",

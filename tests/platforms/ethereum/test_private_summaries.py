@@ -5,7 +5,7 @@ import re
 import pytest
 
 from bevel_tui.platforms.ethereum.private_transaction import BesuMethods, QuorumMethods
-from tests.reachability.private_ledger import Ledger, sent
+from tests.reachability.private_ledger import Ledger, send_private_transaction
 
 
 @pytest.mark.parametrize("methods", [QuorumMethods(), BesuMethods()], ids=["quorum", "besu"])
@@ -29,7 +29,7 @@ from tests.reachability.private_ledger import Ledger, sent
     ],
 )
 async def test_the_summary_says_whether_a_third_party_can_read(methods, readers, status, summary, evidence):
-    result = await sent(Ledger(readers=readers), methods)
+    result = await send_private_transaction(Ledger(readers=readers), methods)
     assert result.status == status
     assert re.sub(r"after [\d.]+ s", "after N s", result.summary) == summary
     assert result.evidence[-1] == evidence

@@ -23,11 +23,11 @@ def stored(recorded_state):
     return of_data(to_data(recorded_state), recorded_state.applied)
 
 
-def deployed(wanted, recorded_state=None):
+def record_deployment(wanted, recorded_state=None):
     return stored((recorded_state.after(wanted) if recorded_state else RecordedState.of(wanted)).settle({}, "complete"))
 
 
-def failed(recorded_state, wanted, *, done=(), begun=(), is_old=False):
+def record_failed_deployment(recorded_state, wanted, *, done=(), begun=(), is_old=False):
     """The past after a run that has installed only these of its new releases, each as ``namespace/release``."""
     planned = recorded_state.after(wanted)
     seen = {

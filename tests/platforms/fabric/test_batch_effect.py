@@ -2,11 +2,11 @@
 
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import RecordedState
-from tests.network.documents import FABRIC, network
+from tests.network.documents import FABRIC, build_network
 
 
 def with_batch(**batch):
-    return network(FABRIC, ("platform.channels", [{"name": "trade", "batch": batch}]))
+    return build_network(FABRIC, ("platform.channels", [{"name": "trade", "batch": batch}]))
 
 
 def test_only_changed_batch_settings_are_announced():

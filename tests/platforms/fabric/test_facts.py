@@ -10,7 +10,14 @@ from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import to_data
 from bevel_tui.platforms.common.permanent_facts import Installed
 from bevel_tui.platforms.fabric.history import read_facts
-from tests.platforms.fabric.records import assets, deployed, failed, leaving, releases, stored
+from tests.platforms.fabric.records import (
+    assets,
+    leaving,
+    record_deployment,
+    record_failed_deployment,
+    releases,
+    stored,
+)
 from tests.platforms.networks import fabric
 
 
@@ -29,26 +36,31 @@ def effects(recorded_state, wanted):
 
 @pytest.mark.parametrize("is_old", [False, True])
 def test_a_join_that_never_began_leaves_no_member(is_old):
-    recorded_state = failed(deployed(network("a")), network("a", "b"), is_old=is_old)
+    recorded_state = record_failed_deployment(record_deployment(network("a")), network("a", "b"), is_old=is_old)
     assert effects(recorded_state, network("a")) == []
-    reverted = deployed(network("a"), recorded_state)
+    reverted = record_deployment(network("a"), recorded_state)
     for name in "bc":
         assert effects(reverted, network("a", name)) == [("member-joins", name)]
 
 
 def test_a_join_with_unknown_result_is_undone():
-    recorded_state = failed(
-        deployed(network("a", "b")), network("a", "b", "c"), done=["a-net/main-update-1"], begun=["b-net/main-update-1"]
+    recorded_state = record_failed_deployment(
+        record_deployment(network("a", "b")),
+        network("a", "b", "c"),
+        done=["a-net/main-update-1"],
+        begun=["b-net/main-update-1"],
     )
     assert effects(recorded_state, network("a", "b")) == [("member-leaves", "c")]
     assert effects(recorded_state, network("a", "b", "c")) == [("member-joins", "c")]
 
 
 def test_a_partly_signed_update_keeps_its_number_to_itself():
-    recorded_state = failed(deployed(network("a", "b")), network("a", "b", "c"), done=["a-net/main-update-1"])
+    recorded_state = record_failed_deployment(
+        record_deployment(network("a", "b")), network("a", "b", "c"), done=["a-net/main-update-1"]
+    )
     assert [update.number for update in recorded_state.after(network("a", "b", "c")).ledger.updates] == [1]
     assert effects(recorded_state, network("a", "b")) == []
-    later = deployed(network("a", "b"), recorded_state).after(network("a", "b", "d"))
+    later = record_deployment(network("a", "b"), recorded_state).after(network("a", "b", "d"))
     assert [(update.number, update.organization) for update in later.ledger.updates] == [(2, "d")]
 
 
@@ -56,9 +68,11 @@ def test_operators_agree_on_updates_after_a_failed_join():
     plans = []
     for own in "abc":
         others = set("abcd") - {own}
-        recorded_state = failed(deployed(network(*"abc", others=others)), network(*"abcd", others=others))
+        recorded_state = record_failed_deployment(
+            record_deployment(network(*"abc", others=others)), network(*"abcd", others=others)
+        )
         plans.append(
-            deployed(network(*"abc", others=others), recorded_state)
+            record_deployment(network(*"abc", others=others), recorded_state)
             .after(network(*"abce", others=others | {"e"}))
             .ledger.updates
         )
@@ -66,14 +80,14 @@ def test_operators_agree_on_updates_after_a_failed_join():
 
 
 def test_a_failed_removal_keeps_the_earlier_join():
-    three = deployed(network("a", orderers={"a": 3}), deployed(network("a", orderers={"a": 2})))
-    recorded_state = failed(three, network("a", orderers={"a": 2}))
+    three = record_deployment(network("a", orderers={"a": 3}), record_deployment(network("a", orderers={"a": 2})))
+    recorded_state = record_failed_deployment(three, network("a", orderers={"a": 2}))
     assert releases(three.applied, recorded_state.after(three.applied)) == releases(three.applied, three)
     assert effects(recorded_state, network("a", orderers={"a": 2})) == [("consenter-leaves", "a")]
 
 
 def test_missing_releases_do_not_undo_older_facts():
-    recorded_state = deployed(network("a", "b", chaincodes=assets(1)), deployed(network("a")))
+    recorded_state = record_deployment(network("a", "b", chaincodes=assets(1)), record_deployment(network("a")))
     settled = recorded_state.after(recorded_state.applied).settle(
         dict.fromkeys(releases(recorded_state.applied, recorded_state), Installed("absent"))
     )
@@ -84,19 +98,23 @@ def test_a_channel_without_genesis_gets_its_new_participants():
     def wanted(*participants):
         return network("a", "b", channels=[{"name": "main"}, {"name": "goods", "participants": list(participants)}])
 
-    recorded_state = deployed(network("a", "b"))
-    assert effects(failed(recorded_state, wanted("a", "b")), wanted("a")) == [("channel-created", "goods")]
-    with_block = failed(recorded_state, wanted("a", "b"), done=["genesis-goods"])
+    recorded_state = record_deployment(network("a", "b"))
+    assert effects(record_failed_deployment(recorded_state, wanted("a", "b")), wanted("a")) == [
+        ("channel-created", "goods")
+    ]
+    with_block = record_failed_deployment(recorded_state, wanted("a", "b"), done=["genesis-goods"])
     assert effects(with_block, wanted("a")) == [("channel-created", "goods"), ("member-leaves", "b")]
     assert effects(with_block, network("a", "b")) == []
-    unmanaged = deployed(network("a", "b"), deployed(wanted("a", "b"), recorded_state))
+    unmanaged = record_deployment(network("a", "b"), record_deployment(wanted("a", "b"), recorded_state))
     assert effects(unmanaged, wanted("a")) == [("member-leaves", "b")]
 
 
 @pytest.mark.parametrize("is_old", [False, True])
 def test_an_uncommitted_sequence_can_be_reverted_or_corrected(is_old):
     first = network("a", chaincodes=assets(1))
-    recorded_state = failed(deployed(first), network("a", chaincodes=assets(2)), done=["approve-assets"], is_old=is_old)
+    recorded_state = record_failed_deployment(
+        record_deployment(first), network("a", chaincodes=assets(2)), done=["approve-assets"], is_old=is_old
+    )
     assert effects(recorded_state, first) == []
     assert effects(recorded_state, network("a", chaincodes=assets(2, version="2b"))) == [
         ("definition-committed", "assets")
@@ -105,8 +123,10 @@ def test_an_uncommitted_sequence_can_be_reverted_or_corrected(is_old):
 
 
 def test_a_possibly_committed_sequence_allows_both_ways():
-    recorded_state = failed(
-        deployed(network("a", chaincodes=assets(1))), network("a", chaincodes=assets(2)), begun=["commit-assets"]
+    recorded_state = record_failed_deployment(
+        record_deployment(network("a", chaincodes=assets(1))),
+        network("a", chaincodes=assets(2)),
+        begun=["commit-assets"],
     )
     for sequence in (1, 2, 3):
         assert not any(
@@ -116,7 +136,7 @@ def test_a_possibly_committed_sequence_allows_both_ways():
 
 @pytest.mark.parametrize("change", [{"init": ["Other"]}, {"external": {"address": "server.example.test:9999"}}])
 def test_a_change_that_the_jobs_would_skip_is_refused(change):
-    recorded_state = deployed(network("a", chaincodes=assets(1, init=["Init"])))
+    recorded_state = record_deployment(network("a", chaincodes=assets(1, init=["Init"])))
     wanted = network("a", chaincodes=assets(1, **{"init": ["Init"], **change}))
     assert effects(recorded_state, wanted) == [("definition-refused", "assets")]
 
@@ -128,11 +148,11 @@ def test_servers_wait_for_approvals_and_the_commit_for_servers():
 
 
 def test_removing_a_committed_chaincode_is_announced():
-    assert effects(deployed(network("a", chaincodes=assets(1))), network("a")) == [("calls-fail", "assets")]
+    assert effects(record_deployment(network("a", chaincodes=assets(1))), network("a")) == [("calls-fail", "assets")]
 
 
 def test_an_organization_signs_its_own_removal():
-    recorded_state, wanted = leaving(deployed(network("a", "b", orderers={"a": 1, "b": 2})), "b"), network("a")
+    recorded_state, wanted = leaving(record_deployment(network("a", "b", orderers={"a": 1, "b": 2})), "b"), network("a")
     planned = replace(recorded_state.after(wanted), leaving=recorded_state.leaving)
     assert [(update.orderer, update.signers) for update in planned.ledger.updates] == [
         ("", ("a", "b")),
@@ -150,15 +170,15 @@ def test_an_organization_signs_its_own_removal():
 
 
 def test_a_majority_removes_a_lost_ordering_organization():
-    recorded_state = deployed(network("a", "b", "c", orderers={"a": 1, "b": 1, "c": 1}))
+    recorded_state = record_deployment(network("a", "b", "c", orderers={"a": 1, "b": 1, "c": 1}))
     facts = read_facts(recorded_state.after(network("a", "b", orderers={"a": 1, "b": 1})))
     assert (facts.list_members("main"), facts.list_consenters("main")) == (("a", "b"), ("a/orderer1", "b/orderer-b-1"))
 
 
 def test_a_member_that_cannot_sign_stays_with_a_warning():
-    recorded_state = deployed(network("a", "b"))
+    recorded_state = record_deployment(network("a", "b"))
     assert effects(recorded_state, network("a")) == [("member-stays", "b")]
-    locked = deployed(network("a"), recorded_state)
+    locked = record_deployment(network("a"), recorded_state)
     assert effects(locked, network("a")) == []
     for name in "bc":
         assert {one.name for one in list_effects(locked, network("a", name)) if one.is_guarded} == {"channel/main"}
@@ -169,7 +189,7 @@ def test_a_collection_changes_hands_after_its_holder_has_left():
     def wanted(sequence, *names):
         return network(*names, chaincodes=assets(sequence, collections=[{"name": "own", "organizations": [names[-1]]}]))
 
-    recorded_state, without = deployed(wanted(1, "a", "b", "c")), wanted(2, "a", "b")
+    recorded_state, without = record_deployment(wanted(1, "a", "b", "c")), wanted(2, "a", "b")
     assert {("collection-gained", "b"), ("collection-lost", "c")} <= set(effects(recorded_state, without))
     assert (
         "east/b-net/main-update-1"

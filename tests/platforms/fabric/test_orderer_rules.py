@@ -10,7 +10,7 @@ from bevel_tui.network.change_rules import list_effects
 from bevel_tui.platforms.common.permanent_facts import LedgerLists
 from bevel_tui.platforms.fabric.health.rewinds import list_undone_changes
 from tests.platforms.fabric.partners import make_entry
-from tests.platforms.fabric.records import deployed, leaving
+from tests.platforms.fabric.records import leaving, record_deployment
 from tests.platforms.networks import fabric
 
 ORDERS = {"name": "orders"}
@@ -35,30 +35,32 @@ def find_sentences(recorded_state, wanted, code):
 
 
 def test_spreading_the_orderers_is_not_refused():
-    assert list_refusals(deployed(network(3, 0, 0)), network(1, 1, 1)) == []
+    assert list_refusals(record_deployment(network(3, 0, 0)), network(1, 1, 1)) == []
 
 
 def test_an_organization_that_left_can_return_with_orderers():
-    without_bank = deployed(network(2, 1), leaving(deployed(network(2, 1, 1)), "bank"))
+    without_bank = record_deployment(network(2, 1), leaving(record_deployment(network(2, 1, 1)), "bank"))
     assert list_refusals(without_bank, network(2, 1, 1)) == []
 
 
 def test_a_new_channel_is_announced_to_disclose_its_blocks_to_an_ordering_organization():
-    assert find_sentences(deployed(network(1, 1, 1, channels=[ORDERS])), network(1, 1, 1), "blocks-disclosed") == [
+    assert find_sentences(
+        record_deployment(network(1, 1, 1, channels=[ORDERS])), network(1, 1, 1), "blocks-disclosed"
+    ) == [
         "as an ordering organization, bank receives all blocks of channel audit, although it is not a participant; "
         "this cannot be undone"
     ]
 
 
 def test_orderers_that_leave_the_same_channels_share_a_sentence():
-    assert find_sentences(deployed(network(3, 0, 0)), network(1, 0, 0), "consenter-leaves") == [
+    assert find_sentences(record_deployment(network(3, 0, 0)), network(1, 0, 0), "consenter-leaves") == [
         "maker/orderer2 and maker/orderer3 are removed as consenters of channels orders and audit"
     ]
 
 
 @pytest.mark.parametrize("setting", [{"version": "2.2.2"}, {"state": "existing"}])
 def test_fabric_2_2_and_adopted_networks_get_no_ordering_organization(setting):
-    (refusal,) = list_refusals(deployed(network(3, 0, 0, **setting)), network(3, 2, 0, **setting))
+    (refusal,) = list_refusals(record_deployment(network(3, 0, 0, **setting)), network(3, 2, 0, **setting))
     assert (refusal.path, refusal.name) == ("organizations[1].fabric.orderers", "genesis")
 
 
@@ -67,40 +69,40 @@ def test_fabric_2_2_and_adopted_networks_get_no_ordering_organization(setting):
 )
 def test_capability_v3_0_forbids_another_ordering_organization(capabilities, paths):
     listed = LedgerLists({"audit/settings": {"Capabilities": capabilities, "sequence": "4"}})
-    recorded_state = replace(deployed(network(3, 0, 0)), listed=listed)
+    recorded_state = replace(record_deployment(network(3, 0, 0)), listed=listed)
     assert [effect.path for effect in list_refusals(recorded_state, network(3, 2, 0))] == paths
 
 
 def test_an_organization_that_joined_with_orderers_keeps_one():
-    (refusal,) = list_refusals(deployed(network(3, 2, 0)), network(3, 0, 0))
+    (refusal,) = list_refusals(record_deployment(network(3, 2, 0)), network(3, 0, 0))
     assert (refusal.path, refusal.after) == ("organizations[1].fabric.orderers", "0")
 
 
 def test_an_organization_that_gained_its_orderers_can_give_them_up():
-    spread = deployed(network(1, 1, 1), deployed(network(3, 0, 0)))
+    spread = record_deployment(network(1, 1, 1), record_deployment(network(3, 0, 0)))
     assert list_refusals(spread, network(3, 0, 0)) == []
 
 
 def test_an_organization_that_joined_with_only_peers_keeps_one():
-    spread = deployed(network(1, 1, 1), deployed(network(3, 0, 0)))
+    spread = record_deployment(network(1, 1, 1), record_deployment(network(3, 0, 0)))
     (refusal,) = list_refusals(spread, network(1, 1, 1, peers=(1, 1, 0)))
     assert (refusal.path, refusal.after) == ("organizations[2].fabric.peers", "0")
 
 
 def test_a_removal_that_stops_a_dropped_channel_is_refused():
-    dropped = deployed(network(3, 0, 0, channels=[ORDERS]), deployed(network(3, 0, 0)))
+    dropped = record_deployment(network(3, 0, 0, channels=[ORDERS]), record_deployment(network(3, 0, 0)))
     (refusal,) = list_refusals(dropped, network(1, 1, 1, channels=[ORDERS]))
     assert (refusal.code, refusal.name) == ("too-few-consenters", "channel/audit")
     assert list_refusals(dropped, network(1, 1, 1)) == []
 
 
 def test_a_dropped_channel_counts_the_orderers_that_were_removed_earlier():
-    dropped = deployed(network(3, 0, 0, channels=[ORDERS]), deployed(network(3, 0, 0)))
+    dropped = record_deployment(network(3, 0, 0, channels=[ORDERS]), record_deployment(network(3, 0, 0)))
     two = network(2, 0, 0, channels=[ORDERS])
     assert [(one.code, one.kind) for one in list_effects(dropped, two) if one.subject == "audit"] == [
         ("consenters-unchanged", "warning")
     ]
-    (refusal,) = list_refusals(deployed(two, dropped), network(1, 0, 0, channels=[ORDERS]))
+    (refusal,) = list_refusals(record_deployment(two, dropped), network(1, 0, 0, channels=[ORDERS]))
     assert refusal.subject == "audit"
 
 
@@ -115,5 +117,5 @@ def test_a_partner_is_told_about_changed_orderers():
     partner = {"channels": [{"name": "orders", "participants": ["maker", "carrier", "bank"]}]}
     before, after = (network(*counts, **partner, external_organizations=[make_entry()]) for counts in ((3, 0), (3, 2)))
     for wanted, subjects in ((before, []), (after, ["bank"])):
-        effects = list_effects(deployed(before), wanted)
+        effects = list_effects(record_deployment(before), wanted)
         assert [effect.subject for effect in effects if effect.code == "partner-needs-orderers"] == subjects

@@ -12,7 +12,7 @@ from bevel_tui.platforms.fabric.channel_members import SEQUENCE, name_definition
 from bevel_tui.platforms.fabric.configuration.definition_settings import list_preset_settings
 from bevel_tui.platforms.fabric.definitions.committed import Definition
 from tests.platforms.fabric.chaincode_network import IMAGE, make_network
-from tests.platforms.fabric.records import deployed, releases, stored
+from tests.platforms.fabric.records import record_deployment, releases, stored
 
 POLICY = "OR('carrierMSP.peer')"
 SOURCE = {"source": "assets", "registry": "example.test", "version": "h000000001"}
@@ -44,31 +44,31 @@ def plan_commit(recorded_state, wanted):
     ],
 )
 def test_the_commit_follows_the_ledger(ledger, edit, expected):
-    recorded_state = observe(deployed(make_network(**IMAGE)), *ledger)
+    recorded_state = observe(record_deployment(make_network(**IMAGE)), *ledger)
     assert plan_commit(recorded_state, make_network(**IMAGE, **edit)) == expected
 
 
 @pytest.mark.parametrize("fields", [IMAGE, SOURCE])
 def test_each_revert_runs_the_jobs_once(fields):
     network = make_network(**fields)
-    recorded_state = deployed(network)
+    recorded_state = record_deployment(network)
     for sequence in (2, 4):
         changed = observe(recorded_state, sequence, fields.get("version", "1"))
         assert plan_commit(changed, network) == (True, ["setting-reverted"])
-        recorded_state = deployed(network, changed)
+        recorded_state = record_deployment(network, changed)
         assert plan_commit(recorded_state, network) == (False, [])
 
 
 def test_a_peer_that_is_behind_causes_no_revert():
     upgraded = make_network(**IMAGE, version="2")
-    recorded_state = deployed(upgraded, deployed(make_network(**IMAGE)))
+    recorded_state = record_deployment(upgraded, record_deployment(make_network(**IMAGE)))
     assert plan_commit(observe(recorded_state, 1, "1", None), upgraded) == (False, [])
 
 
 @pytest.mark.parametrize(("ledger", "expected"), [((7,), (True, ["setting-reverted"])), ((9, None), (False, []))])
 def test_a_revert_that_failed_before_its_commit_is_not_recorded(ledger, expected):
     network = make_network(**SOURCE)
-    complete = deployed(network)
+    complete = record_deployment(network)
     seen = {name: Installed("done", step.values) for name, step in releases(network, complete).items()}
     begun = observe(complete, 7, SOURCE["version"]).after(network).as_begun(complete)
     interrupted = stored(begun.settle(seen))
@@ -78,4 +78,4 @@ def test_a_revert_that_failed_before_its_commit_is_not_recorded(ledger, expected
 
 def test_a_network_with_other_operators_only_gets_a_warning():
     network = make_network(**IMAGE, is_shared=True)
-    assert plan_commit(observe(deployed(network), 2), network) == (False, ["setting-differs"])
+    assert plan_commit(observe(record_deployment(network), 2), network) == (False, ["setting-differs"])

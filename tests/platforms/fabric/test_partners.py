@@ -19,7 +19,7 @@ from bevel_tui.platforms.fabric.settings import Fabric
 from bevel_tui.protobuf import encode
 from bevel_tui.records.errors import BevelError
 from tests.platforms.fabric.partners import make_certificate, make_definition
-from tests.platforms.fabric.records import assets, deployed, failed, leaving, releases
+from tests.platforms.fabric.records import assets, leaving, record_deployment, record_failed_deployment, releases
 from tests.platforms.networks import fabric
 
 JOINT_POLICY = "AND('aMSP.peer','BankMSP.peer')"
@@ -137,7 +137,7 @@ def test_an_invalid_preset_is_refused(members, fields, code):
 
 
 def test_an_admission_only_adds_its_own_releases():
-    state = with_ledger(deployed(network("a b")), "a b")
+    state = with_ledger(record_deployment(network("a b")), "a b")
     wanted = network("a b bank")
     before = releases(state.applied, state)
     changed = [step.release for name, step in releases(wanted, state.after(wanted)).items() if before.get(name) != step]
@@ -147,7 +147,7 @@ def test_an_admission_only_adds_its_own_releases():
 
 
 def test_the_ledger_decides_whether_we_keep_the_majority():
-    state = deployed(network("a b"))
+    state = record_deployment(network("a b"))
     wanted = network("a b bank")
     assert list_refusals(state, wanted) == [("majority-unknown", "channel/main")]
     assert list_refusals(with_ledger(state, "a b Stranger"), wanted) == [("partner-majority", "")]
@@ -157,21 +157,21 @@ def test_the_ledger_decides_whether_we_keep_the_majority():
 
 
 def test_the_majority_must_hold_between_two_updates():
-    state = with_ledger(leaving(deployed(network("a b bank")), "b"), "a b Bank")
+    state = with_ledger(leaving(record_deployment(network("a b bank")), "b"), "a b Bank")
     assert ("partner-majority", "") in list_refusals(state, network("a c bank"))
     assert list_refusals(state, network("a")) == [("partner-leaves", "bank")]
 
 
 def test_a_fourth_member_stops_a_chaincode_that_two_run():
     chaincodes = assets(1, organizations=["a", "b"])
-    state = deployed(network("a b c", chaincodes=chaincodes))
+    state = record_deployment(network("a b c", chaincodes=chaincodes))
     wanted = network("a b c bank", chaincodes=chaincodes)
     assert list_refusals(with_ledger(state, "a b c"), wanted) == [("too-few-endorsers", "endorsers/assets")]
     assert list_refusals(with_ledger(state, "a b c", policies={"Endorsement": "ANY Endorsement"}), wanted) == []
 
 
 def test_a_partner_that_was_added_by_hand_must_have_the_same_roots():
-    state = with_ledger(deployed(network("a b")), "a b Bank")
+    state = with_ledger(record_deployment(network("a b")), "a b Bank")
     assert list_refusals(state, network("a b bank")) == []
     assert list_refusals(state, network("a b bank", definition=make_definition(root="other"))) == [
         ("partner-roots-differ", "")
@@ -180,7 +180,7 @@ def test_a_partner_that_was_added_by_hand_must_have_the_same_roots():
 
 def test_another_channel_needs_a_current_file_which_the_first_one_ignores():
     current = make_definition(root="new")
-    unread = deployed(network("a b bank"))
+    unread = record_deployment(network("a b bank"))
     state = with_ledger(unread, "a b Bank", bank=current)
     for known in (state, unread):
         assert list_refusals(known, network("a b bank", side="a b bank")) == [
@@ -196,7 +196,9 @@ def test_another_channel_needs_a_current_file_which_the_first_one_ignores():
 
 def test_a_failed_admission_is_repeated_or_replaced_with_a_corrected_file():
     wanted = network("a b bank")
-    state = failed(deployed(network("a b")), wanted, done=["a-net/main-update-1"], begun=["b-net/main-update-1"])
+    state = record_failed_deployment(
+        record_deployment(network("a b")), wanted, done=["a-net/main-update-1"], begun=["b-net/main-update-1"]
+    )
     assert not list_updates(state, wanted)["b", "main-update-1"]["spent"]
     corrected = network("a b bank", definition=make_definition(root="new"))
     assert list(list_updates(state, corrected)) == [("a", "main-update-2"), ("b", "main-update-2")]
@@ -204,7 +206,7 @@ def test_a_failed_admission_is_repeated_or_replaced_with_a_corrected_file():
 
 def test_a_partner_cannot_leave_while_something_names_it():
     refused = [("partner-still-named", "")]
-    state = deployed(network("a b bank", chaincodes=assets(1, endorsement=JOINT_POLICY)))
+    state = record_deployment(network("a b bank", chaincodes=assets(1, endorsement=JOINT_POLICY)))
     assert list_refusals(state, network("a b")) == refused
     wanted = network("a b", chaincodes=assets(2))
     assert list_refusals(state, wanted) == [("partner-leaves", "bank")]
@@ -214,11 +216,11 @@ def test_a_partner_cannot_leave_while_something_names_it():
 
 def test_a_name_keeps_its_msp_id():
     wanted = network("a b bank", definition=make_definition("OtherMSP"))
-    assert list_refusals(deployed(network("a b bank")), wanted) == [("partner-identity", "")]
+    assert list_refusals(record_deployment(network("a b bank")), wanted) == [("partner-identity", "")]
 
 
 def test_all_members_sign_if_the_channel_requires_it():
-    state = with_ledger(deployed(network("a b c")), "a b c", policies={"Admins": "ALL Admins"})
+    state = with_ledger(record_deployment(network("a b c")), "a b c", policies={"Admins": "ALL Admins"})
     assert [signer for signer, _ in list_updates(state, network("a b c d"))] == ["a", "b", "c"]
 
 
@@ -229,38 +231,38 @@ def test_a_service_only_relies_on_a_partner_if_it_must(policy, is_needed):
 
 
 def test_a_member_that_was_admitted_by_hand_counts_when_ours_leaves():
-    state = with_ledger(leaving(deployed(network("a b")), "b"), "a b Stranger")
+    state = with_ledger(leaving(record_deployment(network("a b")), "b"), "a b Stranger")
     assert list_refusals(state, network("a")) == [("partner-majority", "majority/main")]
 
 
 def test_a_channel_that_leaves_the_preset_still_needs_our_keys():
-    state = leaving(deployed(network("a b", side="a b")), "b")
+    state = leaving(record_deployment(network("a b", side="a b")), "b")
     assert list_refusals(state, network("a")) == []
-    state = with_ledger(leaving(deployed(network("a b bank", side="a b bank")), "b"), "a b Bank")
+    state = with_ledger(leaving(record_deployment(network("a b bank", side="a b bank")), "b"), "a b Bank")
     assert ("partner-majority", "majority/side") in list_refusals(state, network("a"))
 
 
 def test_a_policy_that_names_a_certificate_is_not_taken_for_the_default():
     identity = encode((1, 2), (2, encode((1, "BankMSP"), (2, "certificate"))))
     policy = read_channel_policy(encode((1, 1), (2, encode((3, identity)))))
-    state = with_ledger(deployed(network("a b bank")), "a b Bank", policies={"Admins": policy})
+    state = with_ledger(record_deployment(network("a b bank")), "a b Bank", policies={"Admins": policy})
     assert list_refusals(state, network("a b")) == [("partner-still-named", "")]
-    state = with_ledger(deployed(network("a b")), "a b", policies={"Admins": policy, "Endorsement": policy})
+    state = with_ledger(record_deployment(network("a b")), "a b", policies={"Admins": policy, "Endorsement": policy})
     assert list_refusals(state, network("a b bank")) == [("partner-majority", "")]
     assert "policy-unknown" in [one.code for one in list_effects(state, network("a b", chaincodes=assets(1)))]
 
 
 def test_other_roots_on_the_ledger_are_reported_without_a_change():
-    state = with_ledger(deployed(network("a b bank")), "a b Bank", bank=make_definition(root="new"))
+    state = with_ledger(record_deployment(network("a b bank")), "a b Bank", bank=make_definition(root="new"))
     assert [effect.code for effect in list_effects(state, state.applied)] == ["partner-differs"]
 
 
 def test_expired_roots_only_prevent_an_admission():
     wanted = network("a b bank")
     expiry = parse(make_definition()).find_expiry().timestamp()
-    admitting = deployed(network("a b")).after(wanted)
+    admitting = record_deployment(network("a b")).after(wanted)
     with pytest.raises(BevelError, match="expired on 2099-01-01"):
         refuse_expired_partners(admitting, expiry + 1)
     refuse_expired_partners(admitting, expiry - 1)
     refuse_expired_partners(with_ledger(admitting, "a b Bank"), expiry + 1)
-    refuse_expired_partners(deployed(wanted).after(wanted), expiry + 1)
+    refuse_expired_partners(record_deployment(wanted).after(wanted), expiry + 1)

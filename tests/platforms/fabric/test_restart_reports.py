@@ -12,7 +12,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.plan.build import build
 from bevel_tui.plan.ownership import awaited_steps, owed_steps
-from tests.platforms.fabric.records import deployed, failed
+from tests.platforms.fabric.records import record_deployment, record_failed_deployment
 
 NAMES = ("supplychain", "carrier", "manufacturer")
 
@@ -40,10 +40,10 @@ def test_an_operator_that_has_finished_still_confirms_what_the_others_await(layo
     for operator in NAMES[: len(last)]:
         recorded_state = None
         for counts in earlier:
-            recorded_state = deployed(network(operator, counts), recorded_state)
+            recorded_state = record_deployment(network(operator, counts), recorded_state)
         wanted = network(operator, last)
         awaited[operator] = awaited_steps(build(wanted, recorded_state.after(wanted)).steps).keys()
-        owed[operator] = owed_steps(_build_plan(wanted, deployed(wanted, recorded_state)).steps).keys()
+        owed[operator] = owed_steps(_build_plan(wanted, record_deployment(wanted, recorded_state)).steps).keys()
     for sender, receiver in permutations(owed, 2):
         assert {step for step in awaited[receiver] if f"/{sender}-net/" in step} <= owed[sender]
     assert not [step for steps in awaited.values() for step in steps if step.endswith("/peer0")]
@@ -51,7 +51,7 @@ def test_an_operator_that_has_finished_still_confirms_what_the_others_await(layo
 
 def test_a_resumed_run_still_restarts_its_peers_after_the_other_operators_updates():
     wanted = network("manufacturer", (1, 1, 1))
-    running = deployed(network("manufacturer", (3, 0, 0)))
-    states = (running.after(wanted), failed(running, wanted).after(wanted))
+    running = record_deployment(network("manufacturer", (3, 0, 0)))
+    states = (running.after(wanted), record_failed_deployment(running, wanted).after(wanted))
     first, resumed = (build(wanted, state).steps for state in states)
     assert awaited_steps(resumed).keys() == awaited_steps(first).keys()

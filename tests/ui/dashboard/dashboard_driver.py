@@ -14,22 +14,26 @@ from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.lines import Lines
 from tests.stories import T0
-from tests.ui.dashboard.recorded import Played
-from tests.ui.snapshot import running, settle
+from tests.ui.dashboard.recorded import FakeWatch
+from tests.ui.snapshot import run_app, settle
 
 
 @asynccontextmanager
-async def dashboard(
-    played: Played, size: tuple[int, int] = (120, 40), *, readonly: bool = False, retried: list[str] | None = None
+async def open_dashboard(
+    fake_watch: FakeWatch,
+    size: tuple[int, int] = (120, 40),
+    *,
+    readonly: bool = False,
+    retried: list[str] | None = None,
 ) -> AsyncIterator[tuple[Pilot[Any], SnapshotSource]]:
-    source = SnapshotSource(played, readonly=readonly, clock=lambda: T0)
+    source = SnapshotSource(fake_watch, readonly=readonly, clock=lambda: T0)
     screen = DashboardScreen(source, retry=retried.append if retried is not None else None)
-    async with running(BevelApp(screen, clock=lambda: T0), size) as pilot:
-        await drawn(pilot, source, 1)
+    async with run_app(BevelApp(screen, clock=lambda: T0), size) as pilot:
+        await wait_until_drawn(pilot, source, 1)
         yield pilot, source
 
 
-async def drawn(pilot: Pilot[Any], source: SnapshotSource, revision: int) -> None:
+async def wait_until_drawn(pilot: Pilot[Any], source: SnapshotSource, revision: int) -> None:
     """Until the screen shows that many snapshots and actions."""
     while source.revision < revision and source.problem is None:
         assert pilot.app._exception is None
@@ -40,6 +44,6 @@ async def drawn(pilot: Pilot[Any], source: SnapshotSource, revision: int) -> Non
     await settle(pilot)
 
 
-def text(screen: Screen[Any], tab: str) -> str:
+def read_tab_text(screen: Screen[Any], tab: str) -> str:
     """What a tab of an object says."""
     return "\n".join("".join(span for span, _ in line) for line in screen.query_one(f"#{tab}", Lines)._shown)

@@ -41,7 +41,7 @@ ENTRIES = [
 ]
 
 
-async def play(network: Any, query: Any, **_options: Any) -> Any:
+async def stream_entries(network: Any, query: Any, **_options: Any) -> Any:
     for entry in ENTRIES:
         yield entry
     await asyncio.Event().wait()

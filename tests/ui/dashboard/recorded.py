@@ -56,7 +56,7 @@ def _with(snapshot: Snapshot, name: str, **changes: Any) -> Snapshot:
     return replace(snapshot, clusters=clusters)
 
 
-def image_gone(snapshot: Snapshot | None = None) -> Snapshot:
+def with_missing_image(snapshot: Snapshot | None = None) -> Snapshot:
     """A pod whose image does not exist, with containerd's message as the kubelet reports it."""
     snapshot = snapshot or healthy()
     east = snapshot.cluster("east")
@@ -129,7 +129,7 @@ def argocd() -> Snapshot:
     return _with(snapshot, "east", objects={**east.objects, "StatefulSet": tuple(sets)}, releases=releases)
 
 
-def job_failed(snapshot: Snapshot | None = None) -> Snapshot:
+def with_failed_job(snapshot: Snapshot | None = None) -> Snapshot:
     """A Job has failed for good, and Kubernetes has deleted its pod."""
     snapshot = snapshot or healthy()
     east = snapshot.cluster("east")
@@ -167,12 +167,12 @@ def stopped() -> Snapshot:
     return emptied("east", "west", records=("bevel-tui-besu-two-clusters.founding",))
 
 
-def unasked() -> Snapshot:
+def before_first_query() -> Snapshot:
     """The snapshot of a watch that has not queried the nodes yet."""
     return replace(healthy(), checks=(), ledgers=(), answers=())
 
 
-def cluster_dead(snapshot: Snapshot | None = None) -> Snapshot:
+def with_unreachable_cluster(snapshot: Snapshot | None = None) -> Snapshot:
     """A cluster whose API server refuses connections."""
     access = Access(
         state="unreachable", message="connection refused by 127.0.0.1:6443", server="https://127.0.0.1:6443"
@@ -180,7 +180,7 @@ def cluster_dead(snapshot: Snapshot | None = None) -> Snapshot:
     return _with(snapshot or healthy(), "west", access=access)
 
 
-def checked(snapshot: Snapshot | None = None) -> Snapshot:
+def with_failed_checks(snapshot: Snapshot | None = None) -> Snapshot:
     """A snapshot with failed checks, both from this machine and from inside a cluster."""
     snapshot = snapshot or healthy()
     wrong = CheckResult(
@@ -212,7 +212,7 @@ def checked(snapshot: Snapshot | None = None) -> Snapshot:
     return replace(snapshot, checks=(*snapshot.checks, wrong, *inside))
 
 
-class Played:
+class FakeWatch:
     """A fake watch for `Source`, which yields each snapshot that is passed to `push`."""
 
     def __init__(self, *snapshots: Snapshot, refuse: BevelError | None = None) -> None:
@@ -228,7 +228,7 @@ class Played:
         self.readings: list[ChainReading] = []
         self.lines = ("starting", "\x1b[31mred?\x1b[0m", "ready")
 
-    async def __aenter__(self) -> Played:
+    async def __aenter__(self) -> FakeWatch:
         if self.refuse is not None:
             raise self.refuse
         return self

@@ -27,8 +27,8 @@ from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from tests.interop.adoption.fabric_playbooks import node, playbooks
 from tests.stories import T0
-from tests.ui.dashboard.recorded import Played, checked, healthy
-from tests.ui.snapshot import SIZES, running, settle
+from tests.ui.dashboard.recorded import FakeWatch, healthy, with_failed_checks
+from tests.ui.snapshot import SIZES, run_app, settle
 
 Compare = Callable[[Pilot[Any], str], None]
 ALL_SIZES = pytest.mark.parametrize("size", SIZES, ids=lambda size: f"{size[0]}x{size[1]}")
@@ -59,7 +59,7 @@ class Clusters:
 
     def watch(self, network: Network) -> DashboardScreen:
         self.watched.append(network)
-        return DashboardScreen(SnapshotSource(Played(healthy()), clock=lambda: T0), tools=self.tools)
+        return DashboardScreen(SnapshotSource(FakeWatch(healthy()), clock=lambda: T0), tools=self.tools)
 
     async def connect(self, network: Network, folder: Path) -> Sequence[str]:
         self.connected.append((network.name, folder))
@@ -67,7 +67,7 @@ class Clusters:
 
     async def test_paths(self, network: Network) -> Sequence[CheckResult]:
         self.tested.append(network.name)
-        return [check for check in checked().checks if check.vantage != "here"]
+        return [check for check in with_failed_checks().checks if check.vantage != "here"]
 
     @property
     def tools(self) -> CliCallbacks:
@@ -76,8 +76,8 @@ class Clusters:
 
 @asynccontextmanager
 async def dashboard(clusters: Clusters, size: tuple[int, int] = (120, 40)) -> AsyncIterator[Pilot[Any]]:
-    source = SnapshotSource(Played(healthy()), clock=lambda: T0)
-    async with running(BevelApp(DashboardScreen(source, tools=clusters.tools), clock=lambda: T0), size) as pilot:
+    source = SnapshotSource(FakeWatch(healthy()), clock=lambda: T0)
+    async with run_app(BevelApp(DashboardScreen(source, tools=clusters.tools), clock=lambda: T0), size) as pilot:
         while source.revision < 1:
             await pilot.pause(0.02)
         pilot.app.screen.redraw()  # type: ignore[attr-defined]
@@ -156,7 +156,7 @@ async def test_a_refusal_is_told_and_can_be_repeated() -> None:
 async def test_networks_with_an_inventory_are_left_out() -> None:
     clusters = Clusters()
     known = {(place.cluster, place.namespace) for place in found()[0].places}
-    async with running(BevelApp(AdoptionScreen(clusters.tools, known), clock=lambda: T0), (80, 24)) as pilot:
+    async with run_app(BevelApp(AdoptionScreen(clusters.tools, known), clock=lambda: T0), (80, 24)) as pilot:
         told = pilot.app.screen.query_one("#told", Static)
         while "No other networks were found" not in str(told.content):
             await pilot.pause(0.02)

@@ -39,38 +39,38 @@ from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.views.findings.finding_groups import group_by_cause
 from bevel_tui.views.findings.problems import draw_problem, from_finding
 from tests.stories import T0
-from tests.ui.contrast import legible
-from tests.ui.dashboard.dashboard_driver import dashboard, drawn, text
+from tests.ui.contrast import assert_legible
+from tests.ui.dashboard.dashboard_driver import open_dashboard, read_tab_text, wait_until_drawn
 from tests.ui.dashboard.recorded import (
     POD,
-    Played,
+    FakeWatch,
     argocd,
-    checked,
-    cluster_dead,
+    before_first_query,
     emptied,
     healthy,
-    image_gone,
     partitioned,
     scaled_to_zero,
-    unasked,
     unfinished,
+    with_failed_checks,
+    with_missing_image,
+    with_unreachable_cluster,
 )
-from tests.ui.snapshot import SIZES, picture, read_log, running, settle
+from tests.ui.snapshot import SIZES, read_log, read_screen, run_app, settle
 
 Compare = Callable[[Pilot[Any], str], None]
 
 
 STATES: dict[str, Callable[[], Snapshot]] = {
     "healthy": healthy,
-    "image-gone": image_gone,
-    "cluster-dead": cluster_dead,
-    "checks-failed": checked,
+    "image-gone": with_missing_image,
+    "cluster-dead": with_unreachable_cluster,
+    "checks-failed": with_failed_checks,
 }
 
 
 async def wait_for_log(pilot: Pilot[Any]) -> None:
     for pane in pilot.app.screen.query(LogPane):
-        while pane.region and "ready" not in text(pilot.app.screen, pane.id):
+        while pane.region and "ready" not in read_tab_text(pilot.app.screen, pane.id):
             await pilot.pause(0.05)
     await settle(pilot)
 
@@ -78,14 +78,14 @@ async def wait_for_log(pilot: Pilot[Any]) -> None:
 @pytest.mark.parametrize("size", SIZES, ids=lambda size: f"{size[0]}x{size[1]}")
 @pytest.mark.parametrize("name", STATES)
 async def test_the_first_screen(name: str, size: tuple[int, int], snapshot: Compare) -> None:
-    async with dashboard(Played(STATES[name]()), size) as (pilot, _):
+    async with open_dashboard(FakeWatch(STATES[name]()), size) as (pilot, _):
         await wait_for_log(pilot)
         snapshot(pilot, f"dashboard-{name}")
 
 
 @pytest.mark.parametrize("size", SIZES, ids=lambda size: f"{size[0]}x{size[1]}")
 async def test_from_a_finding_to_its_object_and_its_logs(size: tuple[int, int], snapshot: Compare) -> None:
-    async with dashboard(Played(image_gone()), size) as (pilot, _):
+    async with open_dashboard(FakeWatch(with_missing_image()), size) as (pilot, _):
         await pilot.press("1", "enter")
         await settle(pilot)
         assert isinstance(pilot.app.screen, FindingScreen)
@@ -94,10 +94,10 @@ async def test_from_a_finding_to_its_object_and_its_logs(size: tuple[int, int], 
         await settle(pilot)
         screen = pilot.app.screen
         assert isinstance(screen, ObjectScreen)
-        assert "managedFields" not in text(screen, "yaml")
+        assert "managedFields" not in read_tab_text(screen, "yaml")
         await pilot.press("e")
         await settle(pilot)
-        assert "Failed to pull image" in text(screen, "events")
+        assert "Failed to pull image" in read_tab_text(screen, "events")
         await pilot.press("l")
         await settle(pilot)
         assert [line[9:] for line in read_log(screen.query_one("#log", Log))] == ["starting", "red?", "ready"]
@@ -112,7 +112,7 @@ async def test_from_a_finding_to_its_object_and_its_logs(size: tuple[int, int], 
 
 @pytest.mark.parametrize("size", SIZES, ids=lambda size: f"{size[0]}x{size[1]}")
 async def test_inside_of_an_organization(size: tuple[int, int], snapshot: Compare) -> None:
-    async with dashboard(Played(image_gone()), size) as (pilot, _):
+    async with open_dashboard(FakeWatch(with_missing_image()), size) as (pilot, _):
         await pilot.press("shift+tab", "down", "enter")
         await settle(pilot)
         assert isinstance(pilot.app.screen, OrganizationScreen)
@@ -120,14 +120,14 @@ async def test_inside_of_an_organization(size: tuple[int, int], snapshot: Compar
 
 
 async def test_a_partition_shows_its_cause_and_both_clusters(snapshot: Compare) -> None:
-    async with dashboard(Played(partitioned())) as (pilot, _):
+    async with open_dashboard(FakeWatch(partitioned())) as (pilot, _):
         assert pilot.app.screen.query_one(IncidentTab).selected.link.finding.code == "NET-PARTITION"
         await wait_for_log(pilot)
         snapshot(pilot, "dashboard-partition")
 
 
 async def test_enter_opens_a_check(snapshot: Compare) -> None:
-    async with dashboard(Played(checked())) as (pilot, _):
+    async with open_dashboard(FakeWatch(with_failed_checks())) as (pilot, _):
         await pilot.press("2", "enter")
         await settle(pilot)
         assert isinstance(pilot.app.screen, CheckScreen)
@@ -135,7 +135,7 @@ async def test_enter_opens_a_check(snapshot: Compare) -> None:
 
 
 async def test_the_tab_of_checks_selects_the_first_failure() -> None:
-    async with dashboard(Played(checked())) as (pilot, _):
+    async with open_dashboard(FakeWatch(with_failed_checks())) as (pilot, _):
         await pilot.press("2")
         await settle(pilot)
         panel = pilot.app.focused
@@ -146,9 +146,9 @@ async def test_the_tab_of_checks_selects_the_first_failure() -> None:
 
 
 async def test_a_click_on_a_tab_shows_it() -> None:
-    async with dashboard(Played(checked())) as (pilot, _):
+    async with open_dashboard(FakeWatch(with_failed_checks())) as (pilot, _):
         panel = pilot.app.screen.query_one("#below")
-        title = picture(pilot.app).splitlines()[panel.region.y]
+        title = read_screen(pilot.app).splitlines()[panel.region.y]
         await pilot.click(panel, offset=(title.index("Changes"), 0))
         await settle(pilot)
         assert pilot.app.screen.query_one(ContentSwitcher).current == "timeline"
@@ -156,11 +156,11 @@ async def test_a_click_on_a_tab_shows_it() -> None:
 
 @pytest.mark.repeated
 async def test_every_screen_can_be_read_in_every_theme() -> None:
-    played = Played(healthy())
-    async with dashboard(played) as (pilot, source):
-        await legible(pilot)
-        played.queue.put_nowait(image_gone(checked()))
-        await drawn(pilot, source, 2)
+    fake_watch = FakeWatch(healthy())
+    async with open_dashboard(fake_watch) as (pilot, source):
+        await assert_legible(pilot)
+        fake_watch.queue.put_nowait(with_missing_image(with_failed_checks()))
+        await wait_until_drawn(pilot, source, 2)
         for keys, kind in (
             ("1", DashboardScreen),
             ("2", WatchedReachability),
@@ -178,39 +178,39 @@ async def test_every_screen_can_be_read_in_every_theme() -> None:
                 await pilot.press(key)
                 await settle(pilot)
             assert isinstance(pilot.app.screen, kind), keys
-            await legible(pilot)
+            await assert_legible(pilot)
         await pilot.press("escape", "escape")
         await settle(pilot)
         await pilot.press("5", "down", "enter")
         await settle(pilot)
         assert isinstance(pilot.app.screen, OrganizationScreen)
-        await legible(pilot)
+        await assert_legible(pilot)
 
 
 async def test_changes_update_the_timeline_and_keep_the_cursor(snapshot: Compare) -> None:
-    played = Played(healthy())
-    async with dashboard(played) as (pilot, source):
+    fake_watch = FakeWatch(healthy())
+    async with open_dashboard(fake_watch) as (pilot, source):
         pilot.app.screen.query_one(NetworkMap).focus()
         await pilot.press("down", "down", "down", "down")
-        played.queue.put_nowait(image_gone())
-        await drawn(pilot, source, 2)
+        fake_watch.queue.put_nowait(with_missing_image())
+        await wait_until_drawn(pilot, source, 2)
         assert pilot.app.screen.query_one(NetworkMap).selected[:2] == ("west", "carrier")
         tab = pilot.app.screen.query_one(IncidentTab)
         assert tab.selected.link.finding.code == "POD-IMG-NOTFOUND"
-        played.queue.put_nowait(healthy())
-        await drawn(pilot, source, 3)
+        fake_watch.queue.put_nowait(healthy())
+        await wait_until_drawn(pilot, source, 3)
         assert tab.selected is None
         assert source.list_history()[0].text == "The incident is resolved: the network is healthy."
 
 
 async def test_a_finding_that_is_over_says_so() -> None:
-    played = Played(image_gone())
-    async with dashboard(played) as (pilot, source):
+    fake_watch = FakeWatch(with_missing_image())
+    async with open_dashboard(fake_watch) as (pilot, source):
         await pilot.press("1", "enter")
         await settle(pilot)
-        played.queue.put_nowait(healthy())
-        await drawn(pilot, source, 2)
-        assert "✓ resolved" in picture(pilot.app)
+        fake_watch.queue.put_nowait(healthy())
+        await wait_until_drawn(pilot, source, 2)
+        assert "✓ resolved" in read_screen(pilot.app)
 
 
 async def test_an_action_is_asked_with_its_command_before_it_happens(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -222,13 +222,13 @@ async def test_an_action_is_asked_with_its_command_before_it_happens(monkeypatch
         return ActionDone(ok=True, message="It was deleted.")
 
     monkeypatch.setattr(api, "act", act)
-    async with dashboard(Played(image_gone())) as (pilot, source):
+    async with open_dashboard(FakeWatch(with_missing_image())) as (pilot, source):
         await pilot.press("1", "enter")
         await settle(pilot)
         await pilot.press("a", "1")
         await settle(pilot)
         assert isinstance(pilot.app.screen, Dialog)
-        shown = picture(pilot.app)
+        shown = read_screen(pilot.app)
         assert f"Restart pod supplychain/{POD}?" in shown
         assert "kubectl --context bevel-east -n supplychain-bes delete pod" in shown
         await pilot.press("n")
@@ -253,16 +253,16 @@ async def test_one_confirmation_repairs_all_nodes_of_a_row(size, monkeypatch, sn
         return ActionDone(ok=True, message="Done.")
 
     monkeypatch.setattr(api, "act", act)
-    async with dashboard(Played(scaled_to_zero("validator-1", "validator-2")), size) as (pilot, source):
+    async with open_dashboard(FakeWatch(scaled_to_zero("validator-1", "validator-2")), size) as (pilot, source):
         snapshot(pilot, "dashboard-scaled")
         await pilot.press("a", "d")
-        await drawn(pilot, source, 3)
+        await wait_until_drawn(pilot, source, 3)
         assert done == [("put-back", "validator-1"), ("put-back", "validator-2")]
 
 
 async def test_a_release_is_retried_on_a_screen_of_its_own() -> None:
     retried: list[str] = []
-    async with dashboard(Played(image_gone()), retried=retried) as (pilot, source):
+    async with open_dashboard(FakeWatch(with_missing_image()), retried=retried) as (pilot, source):
         await pilot.press("1", "enter")
         await settle(pilot)
         assert source.snapshot is not None
@@ -286,7 +286,7 @@ async def test_more_time_works_only_for_runs_of_this_process(readonly: bool) -> 
         async def close(self) -> None:
             pass
 
-    async with dashboard(Played(image_gone()), readonly=readonly) as (pilot, _):
+    async with open_dashboard(FakeWatch(with_missing_image()), readonly=readonly) as (pilot, _):
         screen = pilot.app.screen
         assert isinstance(screen, DashboardScreen)
         command = next(c for c in screen.commands() if c.title == "Extend a run's time limit")
@@ -294,7 +294,7 @@ async def test_more_time_works_only_for_runs_of_this_process(readonly: bool) -> 
         await settle(pilot)
         assert isinstance(pilot.app.screen, Dialog) is not readonly
         if not readonly:
-            shown = picture(pilot.app)
+            shown = read_screen(pilot.app)
             assert "press x there" in shown
             assert "--timeout" in shown
             await pilot.press("escape")
@@ -303,7 +303,7 @@ async def test_more_time_works_only_for_runs_of_this_process(readonly: bool) -> 
         command.run()
         await settle(pilot)
         if not readonly:
-            assert "deployment of besu-two-clusters" in picture(pilot.app)
+            assert "deployment of besu-two-clusters" in read_screen(pilot.app)
             await pilot.press("escape")
             await settle(pilot)
             assert given == []
@@ -315,13 +315,13 @@ async def test_more_time_works_only_for_runs_of_this_process(readonly: bool) -> 
 
 
 async def test_a_restart_is_not_advertised_for_a_missing_image() -> None:
-    async with dashboard(Played(image_gone()), (80, 24)) as (pilot, _):
-        assert "Restart" not in text(pilot.app.screen, "story")
-        assert "Fix" in text(pilot.app.screen, "story")
+    async with open_dashboard(FakeWatch(with_missing_image()), (80, 24)) as (pilot, _):
+        assert "Restart" not in read_tab_text(pilot.app.screen, "story")
+        assert "Fix" in read_tab_text(pilot.app.screen, "story")
 
 
 async def test_read_only_offers_nothing() -> None:
-    async with dashboard(Played(image_gone()), readonly=True) as (pilot, source):
+    async with open_dashboard(FakeWatch(with_missing_image()), readonly=True) as (pilot, source):
         await pilot.press("1", "enter")
         await settle(pilot)
         await pilot.press("a")
@@ -333,7 +333,7 @@ async def test_read_only_offers_nothing() -> None:
 
 
 async def test_releases_of_argo_cd_are_named_and_not_changed() -> None:
-    async with dashboard(Played(argocd())) as (pilot, source):
+    async with open_dashboard(FakeWatch(argocd())) as (pilot, source):
         place = source.overview.clusters[0].organizations[0].place
         pilot.app.push_screen(OrganizationScreen(source, place))
         await settle(pilot)
@@ -344,83 +344,83 @@ async def test_releases_of_argo_cd_are_named_and_not_changed() -> None:
         await pilot.press("a")
         await settle(pilot)
         assert isinstance(pilot.app.screen, Dialog)
-        shown = picture(pilot.app)
+        shown = read_screen(pilot.app)
         assert "argocd app sync founder" in shown
         assert "Repair" not in shown and "Do it" not in shown
 
 
 async def test_checks_are_asked_again() -> None:
-    played = Played(healthy())
-    async with dashboard(played) as (pilot, _):
+    fake_watch = FakeWatch(healthy())
+    async with open_dashboard(fake_watch) as (pilot, _):
         await pilot.press("r")
         await pilot.pause()
-        assert played.probed == [None]
+        assert fake_watch.probed == [None]
 
 
 async def test_what_keeps_it_from_beginning_is_said(snapshot: Compare) -> None:
     error = BevelError(Code.CONTEXT_UNKNOWN, "There is no context 'nowhere' in the kubeconfig.")
-    async with dashboard(Played(refuse=error), (80, 24)) as (pilot, _):
+    async with open_dashboard(FakeWatch(refuse=error), (80, 24)) as (pilot, _):
         snapshot(pilot, "dashboard-refused")
-        assert error.remedy in " ".join(text(pilot.app.screen, "story").split())
+        assert error.remedy in " ".join(read_tab_text(pilot.app.screen, "story").split())
 
 
 async def test_an_object_that_cannot_be_read() -> None:
-    async with dashboard(Played(healthy())) as (pilot, source):
+    async with open_dashboard(FakeWatch(healthy())) as (pilot, source):
         pilot.app.push_screen(ObjectScreen(source, ScreenSubject("east", "ConfigMap", "supplychain-bes", "gone")))
         await settle(pilot)
         screen = pilot.app.screen
-        assert text(screen, "yaml") == "ConfigMap gone cannot be read: forbidden"
+        assert read_tab_text(screen, "yaml") == "ConfigMap gone cannot be read: forbidden"
         await pilot.press("l")
         assert screen.query_one(ContentSwitcher).current == "yaml"
 
 
 async def test_a_wide_terminal_follows_the_selected_nodes_log() -> None:
-    played = Played(healthy())
-    async with dashboard(played, (140, 40)) as (pilot, _):
-        played.lines = ("2026-11-27 05:00:01.442+00:00 | main | INFO  | Besu | Imported a block",)
+    fake_watch = FakeWatch(healthy())
+    async with open_dashboard(fake_watch, (140, 40)) as (pilot, _):
+        fake_watch.lines = ("2026-11-27 05:00:01.442+00:00 | main | INFO  | Besu | Imported a block",)
         await pilot.press("j")
-        while "Imported a block" not in picture(pilot.app) or "validator-2" not in played.followed[-1][0]:
+        while "Imported a block" not in read_screen(pilot.app) or "validator-2" not in fake_watch.followed[-1][0]:
             await pilot.pause(0.05)
-        assert played.followed[-1] == ("besu-node-validator-2-0", "validator-2-besu")
+        assert fake_watch.followed[-1] == ("besu-node-validator-2-0", "validator-2-besu")
 
 
 async def test_the_log_pane_hides_stack_frames_so_that_their_error_stays_visible() -> None:
-    played = Played(healthy())
+    fake_watch = FakeWatch(healthy())
     frames = [f"\tat org.hyperledger.besu.Runner.start(Runner.java:{number})" for number in range(40)]
-    played.lines = ("ERROR Disk is full", *frames, "Stopping")
-    async with dashboard(played) as (pilot, _):
-        while "Stopping" not in text(pilot.app.screen, "node-log"):
+    fake_watch.lines = ("ERROR Disk is full", *frames, "Stopping")
+    async with open_dashboard(fake_watch) as (pilot, _):
+        while "Stopping" not in read_tab_text(pilot.app.screen, "node-log"):
             await pilot.pause(0.05)
-        _title, *lines = text(pilot.app.screen, "node-log").splitlines()
+        _title, *lines = read_tab_text(pilot.app.screen, "node-log").splitlines()
         assert [line.partition(" ")[2] for line in lines] == ["✗ ERROR Disk is full", "Stopping"]
 
 
 async def test_a_healthy_node_can_be_restarted_and_copied() -> None:
-    async with dashboard(Played(healthy()), (80, 24)) as (pilot, _):
+    async with open_dashboard(FakeWatch(healthy()), (80, 24)) as (pilot, _):
         await pilot.press("y", "enter")
         await settle(pilot)
         assert pilot.app.clipboard.startswith("validator-1")
         await pilot.press("a")
         await settle(pilot)
-        assert "Restart the pod: supplychain/besu-node-validator-1-0" in picture(pilot.app)
+        assert "Restart the pod: supplychain/besu-node-validator-1-0" in read_screen(pilot.app)
 
 
 async def test_the_badge_and_the_menu_follow_the_state() -> None:
-    played, unused = Played(unasked()), None
-    source = SnapshotSource(played, clock=lambda: T0)
+    fake_watch, unused = FakeWatch(before_first_query()), None
+    source = SnapshotSource(fake_watch, clock=lambda: T0)
     tools = CliCallbacks(find=unused, watch=unused, test_paths=unused, connect=unused, setup=Setup())
-    async with running(BevelApp(DashboardScreen(source, tools=tools), clock=lambda: T0), (80, 24)) as pilot:
-        await drawn(pilot, source, 1)
-        assert "ASKING" in picture(pilot.app)
-        played.queue.put_nowait(unfinished())
-        await drawn(pilot, source, 2)
+    async with run_app(BevelApp(DashboardScreen(source, tools=tools), clock=lambda: T0), (80, 24)) as pilot:
+        await wait_until_drawn(pilot, source, 1)
+        assert "ASKING" in read_screen(pilot.app)
+        fake_watch.queue.put_nowait(unfinished())
+        await wait_until_drawn(pilot, source, 2)
         await pilot.press("m")
         await settle(pilot)
         assert "Resume" in str(pilot.app.focused.label)
         await pilot.press("escape")
-        played.queue.put_nowait(emptied("east", "west"))
-        await drawn(pilot, source, 3)
-        shown = picture(pilot.app)
+        fake_watch.queue.put_nowait(emptied("east", "west"))
+        await wait_until_drawn(pilot, source, 3)
+        shown = read_screen(pilot.app)
         assert "NOT DEPLOYED" in shown and "validator" not in shown and "Manage" not in shown
 
 
@@ -434,7 +434,7 @@ async def test_the_badge_and_the_menu_follow_the_state() -> None:
 )
 async def test_repair_begins_what_the_remedy_names(code, command, verb) -> None:
     begun = []
-    async with dashboard(Played(healthy())) as (pilot, source):
+    async with open_dashboard(FakeWatch(healthy())) as (pilot, source):
         source.manage = lambda *action: begun.append(action)
         place = {"cluster": "east", "namespace": "a-net", "kind": "Secret", "name": "tls"}
         offer_actions(pilot.app.screen, source, Finding(code=code, cause="", remedy="", command=command, **place))
@@ -443,7 +443,7 @@ async def test_repair_begins_what_the_remedy_names(code, command, verb) -> None:
 
 async def test_missing_release_is_repaired_by_a_deployment() -> None:
     retried: list[str] = []
-    async with dashboard(Played(healthy())) as (pilot, source):
+    async with open_dashboard(FakeWatch(healthy())) as (pilot, source):
         place = {"cluster": "east", "namespace": "supplychain-bes", "kind": "Release", "name": "not-installed"}
         finding = Finding(code="HELM-MISSING", cause="", remedy="", command="bevel-tui deploy net", **place)
         source.retry = retried.append
@@ -455,10 +455,10 @@ async def test_missing_release_is_repaired_by_a_deployment() -> None:
 
 
 @pytest.mark.parametrize(
-    ("state", "keys"), [(healthy, ("j", "j", "k", "l")), (image_gone, ("3", "down", "down", "enter"))]
+    ("state", "keys"), [(healthy, ("j", "j", "k", "l")), (with_missing_image, ("3", "down", "down", "enter"))]
 )
 async def test_cursor_on_a_node_opens_its_workload(state, keys) -> None:
-    async with dashboard(Played(state())) as (pilot, _):
+    async with open_dashboard(FakeWatch(state())) as (pilot, _):
         await pilot.press(*keys)
         await settle(pilot)
         assert isinstance(pilot.app.screen, ObjectScreen)
@@ -468,28 +468,30 @@ async def test_cursor_on_a_node_opens_its_workload(state, keys) -> None:
 
 
 async def test_cursor_returns_to_the_nodes_after_a_recovery() -> None:
-    played = Played(healthy())
-    async with dashboard(played) as (pilot, source):
-        for revision, (state, focused) in enumerate([(image_gone, "#story"), (healthy, "#node-table")], start=2):
-            played.queue.put_nowait(state())
-            await drawn(pilot, source, revision)
+    fake_watch = FakeWatch(healthy())
+    async with open_dashboard(fake_watch) as (pilot, source):
+        for revision, (state, focused) in enumerate(
+            [(with_missing_image, "#story"), (healthy, "#node-table")], start=2
+        ):
+            fake_watch.queue.put_nowait(state())
+            await wait_until_drawn(pilot, source, revision)
             assert pilot.app.focused is pilot.app.screen.query_one(focused)
 
 
 async def test_cursor_stays_on_its_node_when_columns_appear() -> None:
-    played = Played(unasked())
-    async with dashboard(played, (80, 24)) as (pilot, source):
+    fake_watch = FakeWatch(before_first_query())
+    async with open_dashboard(fake_watch, (80, 24)) as (pilot, source):
         await pilot.press("j", "j")
-        played.queue.put_nowait(healthy())
-        await drawn(pilot, source, 2)
+        fake_watch.queue.put_nowait(healthy())
+        await wait_until_drawn(pilot, source, 2)
         assert pilot.app.screen.query_one(NodesTab).selected.name == "validator-3"
 
 
 async def test_all_tabs_stay_visible_after_a_resize() -> None:
-    async with dashboard(Played(checked())) as (pilot, _):
+    async with open_dashboard(FakeWatch(with_failed_checks())) as (pilot, _):
         await pilot.resize_terminal(80, 24)
         await settle(pilot)
-        assert "4 Changes" in picture(pilot.app)
+        assert "4 Changes" in read_screen(pilot.app)
 
 
 def test_lost_organization_is_not_headed_by_a_release() -> None:
@@ -501,7 +503,7 @@ def test_lost_organization_is_not_headed_by_a_release() -> None:
 
 
 async def test_a_failed_node_comes_first_with_its_cause() -> None:
-    async with dashboard(Played(image_gone()), (80, 24)) as (pilot, _):
+    async with open_dashboard(FakeWatch(with_missing_image()), (80, 24)) as (pilot, _):
         await pilot.press("3")
         await settle(pilot)
         node = pilot.app.screen.query_one(NodesTab).selected
@@ -535,9 +537,9 @@ def test_log_lines_are_marked_by_their_level(line, colour) -> None:
 
 def test_only_new_results_reset_the_age_of_the_checks() -> None:
     now = T0
-    source = SnapshotSource(Played(), clock=lambda: now)
+    source = SnapshotSource(FakeWatch(), clock=lambda: now)
     ages = []
-    for state in (healthy, image_gone, checked):
+    for state in (healthy, with_missing_image, with_failed_checks):
         now += 30
         source._store_snapshot(state(), Diagnosis())
         ages.append(source.age_of_checks)

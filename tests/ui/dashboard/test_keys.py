@@ -26,9 +26,17 @@ from bevel_tui.ui.help_screen import HelpScreen
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.views.snapshots.objects import ScreenSubject
-from tests.ui.dashboard.dashboard_driver import dashboard, drawn, text
-from tests.ui.dashboard.recorded import JOB, POD, Played, checked, healthy, image_gone, job_failed
-from tests.ui.snapshot import picture, read_log, running, settle
+from tests.ui.dashboard.dashboard_driver import open_dashboard, read_tab_text, wait_until_drawn
+from tests.ui.dashboard.recorded import (
+    JOB,
+    POD,
+    FakeWatch,
+    healthy,
+    with_failed_checks,
+    with_failed_job,
+    with_missing_image,
+)
+from tests.ui.snapshot import read_log, read_screen, run_app, settle
 
 
 async def press(pilot: Pilot, *keys: str) -> None:
@@ -48,7 +56,7 @@ async def wait_for_first_result(pilot: Pilot, query: str) -> None:
         ):
             return
         await pilot.pause(0.05)
-    raise AssertionError(f"no result for {query!r}:\n{picture(pilot.app)}")
+    raise AssertionError(f"no result for {query!r}:\n{read_screen(pilot.app)}")
 
 
 async def go_to(pilot: Pilot, query: str) -> None:
@@ -62,7 +70,7 @@ async def go_to(pilot: Pilot, query: str) -> None:
 
 
 async def test_slash_filters_tables():
-    async with dashboard(Played(checked())) as (pilot, _):
+    async with open_dashboard(FakeWatch(with_failed_checks())) as (pilot, _):
         await press(pilot, "3")
         shown = pilot.app.screen.query_one("#node-table", DataTable)
         before = shown.row_count
@@ -76,27 +84,27 @@ async def test_slash_filters_tables():
 
 
 async def test_slash_filters_trees_and_opens_rows_with_matches():
-    async with dashboard(Played(image_gone())) as (pilot, _):
+    async with open_dashboard(FakeWatch(with_missing_image())) as (pilot, _):
         await press(pilot, "shift+tab", "down", "enter", "slash", *"validator-3-0", "enter")
         tree = pilot.app.screen.query_one("#releases", Tree)
         assert [str(node.data.name) for node in tree.root.children] == ["validator-3"]
-        assert "besu-node-validator-3-0" in picture(pilot.app)
-        assert "validator-2" not in picture(pilot.app)
+        assert "besu-node-validator-3-0" in read_screen(pilot.app)
+        assert "validator-2" not in read_screen(pilot.app)
         await press(pilot, "escape", "escape")
         assert isinstance(pilot.app.screen, DashboardScreen)
 
 
 async def test_words_in_a_field_stay_words():
-    async with dashboard(Played(healthy())) as (pilot, _):
+    async with open_dashboard(FakeWatch(healthy())) as (pilot, _):
         await press(pilot, "slash", "slash", "question_mark", "colon")
         assert pilot.app.screen.query_one(FilterLine).query_one(Input).value == "/?:"
 
 
 async def test_question_mark_lists_the_keys_of_this_screen():
-    async with dashboard(Played(healthy())) as (pilot, _):
+    async with open_dashboard(FakeWatch(healthy())) as (pilot, _):
         await press(pilot, "question_mark")
         assert isinstance(pilot.app.screen, HelpScreen)
-        shown = picture(pilot.app)
+        shown = read_screen(pilot.app)
         assert "Run the reachability checks again" in shown and "Filter the list" in shown
         assert "Scroll Left" not in shown
 
@@ -111,14 +119,14 @@ async def test_question_mark_lists_the_keys_of_this_screen():
     ],
 )
 async def test_colon_goes_to_organizations_objects_and_findings(query, kind):
-    async with dashboard(Played(image_gone())) as (pilot, _):
+    async with open_dashboard(FakeWatch(with_missing_image())) as (pilot, _):
         await go_to(pilot, query)
         assert isinstance(pilot.app.screen, kind)
 
 
 @pytest.mark.parametrize("query", ["pods", "po"])
 async def test_colon_lists_the_objects_of_a_kind(query, snapshot):
-    async with dashboard(Played(image_gone()), (80, 24)) as (pilot, _):
+    async with open_dashboard(FakeWatch(with_missing_image()), (80, 24)) as (pilot, _):
         await go_to(pilot, query)
         snapshot(pilot, "dashboard-pods")
         await press(pilot, "slash", *"supplychain-1-0", "enter", "enter")
@@ -126,7 +134,7 @@ async def test_colon_lists_the_objects_of_a_kind(query, snapshot):
 
 
 async def test_colon_goes_to_pages_and_quits():
-    async with dashboard(Played(checked())) as (pilot, _):
+    async with open_dashboard(FakeWatch(with_failed_checks())) as (pilot, _):
         await go_to(pilot, "changes")
         assert pilot.app.screen.query_one(ContentSwitcher).current == "timeline"
         await go_to(pilot, f"pod {POD}")
@@ -138,7 +146,7 @@ async def test_colon_goes_to_pages_and_quits():
 
 @pytest.mark.parametrize(("key", "tab"), [("Y", "yaml"), ("d", "events"), ("l", "log")])
 async def test_row_key_opens_the_yaml_events_or_log_tab(key, tab):
-    async with dashboard(Played(image_gone())) as (pilot, _):
+    async with open_dashboard(FakeWatch(with_missing_image())) as (pilot, _):
         await press(pilot, "1", key)
         assert isinstance(pilot.app.screen, ObjectScreen)
         assert pilot.app.screen.query_one(ContentSwitcher).current == tab
@@ -146,7 +154,7 @@ async def test_row_key_opens_the_yaml_events_or_log_tab(key, tab):
 
 @pytest.mark.parametrize("key", ["Y", "d", "l"])
 async def test_row_key_on_a_release_opens_its_workload(key):
-    async with dashboard(Played(image_gone())) as (pilot, _):
+    async with open_dashboard(FakeWatch(with_missing_image())) as (pilot, _):
         await press(pilot, "colon", "escape")  # the keys must still work after the command palette was closed
         await press(pilot, "5", "down", "enter", key)  # the first row is a release
         assert isinstance(pilot.app.screen, ObjectScreen)
@@ -154,21 +162,21 @@ async def test_row_key_on_a_release_opens_its_workload(key):
 
 
 async def test_a_host_name_has_logs_a_copy_and_an_action():
-    played = Played(healthy())
-    async with dashboard(played, (80, 24)) as (pilot, _):
+    fake_watch = FakeWatch(healthy())
+    async with open_dashboard(fake_watch, (80, 24)) as (pilot, _):
         await press(pilot, "2", "enter", "down")
         host = pilot.app.focused.selected.host
         await press(pilot, "y", "enter", "l")
         assert pilot.app.clipboard == host and pilot.app.screen.subject.name.endswith(host.partition(".")[0])
         await press(pilot, "escape", "a", "d")
-        assert played.probed == ["besu-two-clusters"]
+        assert fake_watch.probed == ["besu-two-clusters"]
 
 
 async def test_each_change_opens_its_subject_and_has_actions(snapshot):
-    played = Played(healthy())
-    async with dashboard(played, (80, 24)) as (pilot, source):
-        played.queue.put_nowait(image_gone())
-        await drawn(pilot, source, 2)
+    fake_watch = FakeWatch(healthy())
+    async with open_dashboard(fake_watch, (80, 24)) as (pilot, source):
+        fake_watch.queue.put_nowait(with_missing_image())
+        await wait_until_drawn(pilot, source, 2)
         await press(pilot, "4")
         snapshot(pilot, "dashboard-changes")
         for screen in (ObjectScreen, FindingScreen):
@@ -182,9 +190,9 @@ async def test_each_change_opens_its_subject_and_has_actions(snapshot):
 
 
 async def test_logs_are_filtered_and_show_full_lines_on_demand():
-    played = Played(image_gone())
-    played.stamped = True
-    async with dashboard(played) as (pilot, _):
+    fake_watch = FakeWatch(with_missing_image())
+    fake_watch.stamped = True
+    async with open_dashboard(fake_watch) as (pilot, _):
         await press(pilot, "1", "l")
         log = pilot.app.screen.query_one("#log", Log)
         assert [line[9:] for line in read_log(log)] == ["starting", "red?", "ready"]
@@ -195,7 +203,7 @@ async def test_logs_are_filtered_and_show_full_lines_on_demand():
 
 
 async def test_one_container_is_chosen():
-    async with dashboard(Played(healthy())) as (pilot, source):
+    async with open_dashboard(FakeWatch(healthy())) as (pilot, source):
         workload = ScreenSubject("east", "StatefulSet", "supplychain-bes", POD[:-2])
         pilot.app.push_screen(ObjectScreen(source, workload, tab="logs"))
         await settle(pilot)
@@ -230,15 +238,15 @@ async def test_the_log_of_a_failed_job_survives_its_pod():
     journal.write_text(
         FindingRaised(time=datetime(2026, 11, 28, tzinfo=UTC).timestamp(), finding=recorded).model_dump_json() + "\n"
     )
-    async with dashboard(Played(job_failed())) as (pilot, _):
+    async with open_dashboard(FakeWatch(with_failed_job())) as (pilot, _):
         await press(pilot, "1")
-        assert "--frobnicate" in picture(pilot.app)
+        assert "--frobnicate" in read_screen(pilot.app)
         await press(pilot, "l")
         screen = pilot.app.screen
         assert isinstance(screen, ObjectScreen)
         assert any("--frobnicate" in line for line in screen.query_one("#log", Log).lines)
         await press(pilot, "d")
-        assert "BackoffLimitExceeded" in text(screen, "events")
+        assert "BackoffLimitExceeded" in read_tab_text(screen, "events")
 
 
 async def test_the_copied_prompt_has_the_finding_and_no_secret(monkeypatch):
@@ -246,7 +254,7 @@ async def test_the_copied_prompt_has_the_finding_and_no_secret(monkeypatch):
         return ("hyperledger/besu:23.10.99",)
 
     monkeypatch.setattr(network_screen, "read_secret_values", read_secret_values)
-    async with dashboard(Played(image_gone())) as (pilot, _):
+    async with open_dashboard(FakeWatch(with_missing_image())) as (pilot, _):
         await press(pilot, "ctrl+p", *"prompt")
         await wait_for_first_result(pilot, "prompt")
         await press(pilot, "enter", "enter")
@@ -259,10 +267,10 @@ async def test_a_keymap_gives_a_rare_action_a_key(monkeypatch):
         return ()
 
     monkeypatch.setattr(network_screen, "read_secret_values", read_secret_values)
-    source = SnapshotSource(Played(image_gone()), clock=float)
+    source = SnapshotSource(FakeWatch(with_missing_image()), clock=float)
     keymap = {"network.destroy": "D", "dashboard.prompt": "A"}
-    async with running(BevelApp(DashboardScreen(source), keymap=keymap), (80, 24)) as pilot:
-        await drawn(pilot, source, 1)
+    async with run_app(BevelApp(DashboardScreen(source), keymap=keymap), (80, 24)) as pilot:
+        await wait_until_drawn(pilot, source, 1)
         await press(pilot, "A")
         assert isinstance(pilot.app.screen, CopyDialog)
 
@@ -273,9 +281,9 @@ async def test_a_dns_finding_offers_its_records_in_the_providers_formats(monkeyp
         return [DomainState(cluster="west", domain="west.example.test", mode="manual", records=(record,))]
 
     monkeypatch.setattr(api, "domains", read_domains)
-    async with dashboard(Played(checked()), (80, 24)) as (pilot, _):
+    async with open_dashboard(FakeWatch(with_failed_checks()), (80, 24)) as (pilot, _):
         assert pilot.app.screen.selected_finding().code == "DNS-WRONG"
         await press(pilot, "y")
-        assert "DNS records: route53" in picture(pilot.app)
+        assert "DNS records: route53" in read_screen(pilot.app)
         await press(pilot, "down", "enter")
         assert pilot.app.clipboard == "*.west.example.test. 300 IN A 127.101.2.1"

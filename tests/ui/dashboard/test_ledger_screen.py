@@ -18,15 +18,15 @@ from bevel_tui.ui.dashboard.ledger_screen import EntryScreen, LedgerScreen
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.table import Table
 from tests.stories import T0
-from tests.ui.dashboard.ledger_entries import TRANSFER, play
-from tests.ui.snapshot import SIZES, picture, running, settle
+from tests.ui.dashboard.ledger_entries import TRANSFER, stream_entries
+from tests.ui.snapshot import SIZES, read_screen, run_app, settle
 
 Compare = Callable[[Pilot[Any], str], None]
 
 
 @pytest.fixture(autouse=True)
 def _use_recorded_ledger(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(ledger_screen, "follow_ledger", play)
+    monkeypatch.setattr(ledger_screen, "follow_ledger", stream_entries)
 
 
 async def deny_access(network: Any, query: Any, **_options: Any) -> Any:
@@ -47,13 +47,13 @@ async def open_screen(pilot: Pilot[Any]) -> LedgerScreen:
 @pytest.mark.parametrize("size", SIZES, ids=lambda size: f"{size[0]}x{size[1]}")
 async def test_ledger_shows_nodes_activity_and_blocks(size: tuple[int, int], snapshot: Compare) -> None:
     screen = LedgerScreen(load("besu-haproxy"))
-    async with running(BevelApp(screen, clock=lambda: T0), size) as pilot:
+    async with run_app(BevelApp(screen, clock=lambda: T0), size) as pilot:
         await open_screen(pilot)
         snapshot(pilot, "ledger")
 
 
 async def test_transaction_can_be_found_opened_and_copied(snapshot: Compare) -> None:
-    async with running(BevelApp(LedgerScreen(load("besu-haproxy")), clock=lambda: T0), (80, 24)) as pilot:
+    async with run_app(BevelApp(LedgerScreen(load("besu-haproxy")), clock=lambda: T0), (80, 24)) as pilot:
         screen = await open_screen(pilot)
         await pilot.press("slash", *"reverted", "enter")
         await settle(pilot)
@@ -61,7 +61,7 @@ async def test_transaction_can_be_found_opened_and_copied(snapshot: Compare) -> 
         await pilot.press("down", "enter")
         await settle(pilot)
         assert isinstance(pilot.app.screen, EntryScreen)
-        assert TRANSFER.id in picture(pilot.app)
+        assert TRANSFER.id in read_screen(pilot.app)
         snapshot(pilot, "ledger-transaction")
         await pilot.press("y")
         await settle(pilot)
@@ -74,9 +74,9 @@ async def test_transaction_can_be_found_opened_and_copied(snapshot: Compare) -> 
 async def test_unreadable_ledger_shows_the_error_and_its_remedy(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ledger_screen, "follow_ledger", deny_access)
     app = BevelApp(LedgerScreen(load("besu-haproxy")), clock=lambda: T0)
-    async with running(app, (120, 40)) as pilot:
+    async with run_app(app, (120, 40)) as pilot:
         await open_screen(pilot)
-        assert "pods are not allowed. Allow them." in picture(pilot.app)
+        assert "pods are not allowed. Allow them." in read_screen(pilot.app)
 
 
 async def test_ledger_of_simulated_clusters_is_marked() -> None:
@@ -84,13 +84,13 @@ async def test_ledger_of_simulated_clusters_is_marked() -> None:
         return True
 
     screen = LedgerScreen(load("besu-haproxy"), find_simulated=find_simulated)
-    async with running(BevelApp(screen, clock=lambda: T0), (80, 24)) as pilot:
+    async with run_app(BevelApp(screen, clock=lambda: T0), (80, 24)) as pilot:
         await open_screen(pilot)
-        assert "simulated" in picture(pilot.app).splitlines()[0]
+        assert "simulated" in read_screen(pilot.app).splitlines()[0]
 
 
 async def test_empty_blocks_are_folded_until_z_is_pressed() -> None:
-    async with running(BevelApp(LedgerScreen(load("besu-haproxy")), clock=lambda: T0), (80, 24)) as pilot:
+    async with run_app(BevelApp(LedgerScreen(load("besu-haproxy")), clock=lambda: T0), (80, 24)) as pilot:
         table = (await open_screen(pilot)).query_one("#ledger-blocks", Table)
         assert table.row_count == 11 + 20
         await pilot.press("z")
@@ -104,7 +104,7 @@ async def test_search_for_an_unlisted_hash_queries_the_nodes(monkeypatch: pytest
         return unlisted if name == unlisted.id else None
 
     monkeypatch.setattr(ledger_screen, "open_ledger_entry", open_entry)
-    async with running(BevelApp(LedgerScreen(load("besu-haproxy")), clock=lambda: T0), (80, 24)) as pilot:
+    async with run_app(BevelApp(LedgerScreen(load("besu-haproxy")), clock=lambda: T0), (80, 24)) as pilot:
         await open_screen(pilot)
         await pilot.press("slash")
         await settle(pilot)
@@ -114,4 +114,4 @@ async def test_search_for_an_unlisted_hash_queries_the_nodes(monkeypatch: pytest
         while not isinstance(pilot.app.screen, EntryScreen):
             await settle(pilot)
         await settle(pilot)
-        assert unlisted.id in picture(pilot.app)
+        assert unlisted.id in read_screen(pilot.app)

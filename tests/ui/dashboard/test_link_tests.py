@@ -3,29 +3,29 @@ from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from tests.stories import T0
-from tests.ui.dashboard.dashboard_driver import drawn
+from tests.ui.dashboard.dashboard_driver import wait_until_drawn
 from tests.ui.dashboard.recorded import (
-    Played,
-    checked,
+    FakeWatch,
+    with_failed_checks,
 )
-from tests.ui.snapshot import picture, running, settle
+from tests.ui.snapshot import read_screen, run_app, settle
 
 
 async def test_a_link_test_shows_the_clusters_results_with_their_age() -> None:
     now = T0
-    source = SnapshotSource(Played(checked()), clock=lambda: now)
+    source = SnapshotSource(FakeWatch(with_failed_checks()), clock=lambda: now)
     path = CheckResult(
         id="cluster-path", cluster="west", vantage="east", target="east -> west", status="ok", summary=""
     )
-    async with running(BevelApp(DashboardScreen(source), clock=lambda: T0), (80, 24)) as pilot:
-        await drawn(pilot, source, 1)
+    async with run_app(BevelApp(DashboardScreen(source), clock=lambda: T0), (80, 24)) as pilot:
+        await wait_until_drawn(pilot, source, 1)
         source.add_checks([path])
-        await drawn(pilot, source, 2)
+        await wait_until_drawn(pilot, source, 2)
         await pilot.press("2")
         await settle(pilot)
-        assert "Checked from  this machine  east " in picture(pilot.app)
+        assert "Checked from  this machine  east " in read_screen(pilot.app)
         now += 40
         for key in ("2", "escape"):
             await pilot.press(key)
-            await drawn(pilot, source, 2)
-            assert "checked 40 s ago, links tested 40 s ago" in picture(pilot.app)
+            await wait_until_drawn(pilot, source, 2)
+            assert "checked 40 s ago, links tested 40 s ago" in read_screen(pilot.app)

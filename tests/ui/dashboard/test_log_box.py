@@ -6,7 +6,7 @@ import pytest
 from textual.app import App
 
 from bevel_tui.ui.dashboard.log_box import LogBox
-from tests.ui.snapshot import read_log, running, settle
+from tests.ui.snapshot import read_log, run_app, settle
 
 NODE, SIDECAR = ("peer0-0", "peer"), ("peer0-0", "couchdb")
 
@@ -17,7 +17,7 @@ async def log_box(*sources):
         def compose(self):
             yield LogBox(id="log")
 
-    async with running(Viewer(), (60, 10)) as pilot:
+    async with run_app(Viewer(), (60, 10)) as pilot:
         box = pilot.app.query_one(LogBox)
         box.sources = sources
         yield pilot, box

@@ -14,8 +14,8 @@ from bevel_tui.records.objects import Pod
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.views.dashboard import changes
-from tests.ui.dashboard.recorded import Played, healthy, scaled_to_zero
-from tests.ui.snapshot import running
+from tests.ui.dashboard.recorded import FakeWatch, healthy, scaled_to_zero
+from tests.ui.snapshot import run_app
 
 HOUR = 3600.0
 
@@ -43,7 +43,7 @@ def test_days_of_outages_and_recoveries_do_not_grow_the_dashboards_data(monkeypa
     well, down = healthy(), scaled_to_zero("validator-1", "validator-2")
     well_diagnosis, down_diagnosis = api.diagnose(well), api.diagnose(down)
     now = well.taken
-    source = SnapshotSource(Played(), clock=lambda: now)
+    source = SnapshotSource(FakeWatch(), clock=lambda: now)
     sizes = []
     for hour in range(4 * 24):
         now = well.taken + hour * HOUR
@@ -77,7 +77,7 @@ async def test_a_table_does_not_keep_what_it_rendered_for_earlier_values():
         def compose(self):
             yield Table("CPU", id="table")
 
-    async with running(TableApp(), (40, 10)) as pilot:
+    async with run_app(TableApp(), (40, 10)) as pilot:
         table = pilot.app.query_one(Table)
         sizes = []
         for value in range(100, 200):

@@ -10,13 +10,13 @@ from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from tests.stories import T0
-from tests.ui.dashboard.dashboard_driver import dashboard, drawn
-from tests.ui.dashboard.recorded import Played, checked, cluster_dead, healthy, stopped
-from tests.ui.snapshot import picture, running, settle, wait_for_text
+from tests.ui.dashboard.dashboard_driver import open_dashboard, wait_until_drawn
+from tests.ui.dashboard.recorded import FakeWatch, healthy, stopped, with_failed_checks, with_unreachable_cluster
+from tests.ui.snapshot import read_screen, run_app, settle, wait_for_text
 
 
 async def click_last(pilot, text):
-    lines = picture(pilot.app).splitlines()
+    lines = read_screen(pilot.app).splitlines()
     row = max(number for number, line in enumerate(lines) if text in line)
     await pilot.click(offset=(lines[row].index(text), row))
     await settle(pilot)
@@ -24,9 +24,12 @@ async def click_last(pilot, text):
 
 async def test_the_map_reaches_every_cluster_and_organization_of_ten_clusters():
     snapshot = healthy()
-    dead = next(cluster for cluster in cluster_dead().clusters if cluster.access.state != "ok")
+    dead = next(cluster for cluster in with_unreachable_cluster().clusters if cluster.access.state != "ok")
     others = (replace(dead, cluster=f"region-{n}", context=f"admin-{n}") for n in range(8))
-    async with dashboard(Played(replace(snapshot, clusters=(*snapshot.clusters, *others))), (80, 24)) as (pilot, _):
+    async with open_dashboard(FakeWatch(replace(snapshot, clusters=(*snapshot.clusters, *others))), (80, 24)) as (
+        pilot,
+        _,
+    ):
         await pilot.press("5")
         await wait_for_text(pilot, "bevel-east", "3/3 Kubernetes nodes", "127.101.1.1", "7/7", "DNS 30/30", "5 peers")
         await pilot.press("right", "down", "enter")
@@ -37,16 +40,16 @@ async def test_the_map_reaches_every_cluster_and_organization_of_ten_clusters():
 
 
 async def test_a_stopped_network_gets_a_map_on_request():
-    async with dashboard(Played(stopped()), (80, 24)) as (pilot, _):
+    async with open_dashboard(FakeWatch(stopped()), (80, 24)) as (pilot, _):
         await pilot.press("5")
         await wait_for_text(pilot, "bevel-east", "(gateway)")
         await pilot.press("escape")
         await settle(pilot)
-        assert "(gateway)" not in picture(pilot.app)
+        assert "(gateway)" not in read_screen(pilot.app)
 
 
 async def test_the_mouse_reaches_the_map_and_the_hostnames():
-    async with dashboard(Played(checked()), (80, 24)) as (pilot, _):
+    async with open_dashboard(FakeWatch(with_failed_checks()), (80, 24)) as (pilot, _):
         await click_last(pilot, "5 Map")
         await click_last(pilot, "west ─")
         await click_last(pilot, "(gateway)")
@@ -62,9 +65,9 @@ async def test_the_mouse_reaches_the_map_and_the_hostnames():
 
 
 async def test_labels_and_keys_follow_the_keymap():
-    source = SnapshotSource(Played(healthy()), clock=lambda: T0)
+    source = SnapshotSource(FakeWatch(healthy()), clock=lambda: T0)
     keymap = {"dashboard.matrix": "3", "dashboard.tab-checks": "f2", "dashboard.places": "v", "dashboard.timeline": "9"}
-    async with running(BevelApp(DashboardScreen(source), keymap=keymap), (80, 24)) as pilot:
+    async with run_app(BevelApp(DashboardScreen(source), keymap=keymap), (80, 24)) as pilot:
         await wait_for_text(pilot, "f2 Reachability   Nodes   9 Changes", "v Map")
         for key in ("3", "f2", "u"):
             await pilot.press(key)
@@ -75,13 +78,13 @@ async def test_labels_and_keys_follow_the_keymap():
 
 async def test_the_link_test_is_shown_on_both_screens_until_it_ends():
     results = asyncio.get_running_loop().create_future()
-    played = Played(healthy())
+    fake_watch = FakeWatch(healthy())
     network = api.load("besu-two-clusters")
-    played.networks = lambda: (network,)
-    source = SnapshotSource(played, clock=lambda: T0)
+    fake_watch.networks = lambda: (network,)
+    source = SnapshotSource(fake_watch, clock=lambda: T0)
     tools = CliCallbacks(find=None, watch=None, connect=None, test_paths=lambda _: results)
-    async with running(BevelApp(DashboardScreen(source, tools=tools)), (80, 24)) as pilot:
-        await drawn(pilot, source, 1)
+    async with run_app(BevelApp(DashboardScreen(source, tools=tools)), (80, 24)) as pilot:
+        await wait_until_drawn(pilot, source, 1)
         await pilot.press("ctrl+t", "y")
         await wait_for_text(pilot, "Testing the links…", "Checked from")
         await pilot.press("escape")
@@ -89,4 +92,4 @@ async def test_the_link_test_is_shown_on_both_screens_until_it_ends():
         link = CheckResult(id="cluster-path", cluster="west", vantage="east", target="west", status="ok", summary="")
         results.set_result([link])
         await wait_for_text(pilot, "links tested just now")
-        assert "Testing" not in picture(pilot.app)
+        assert "Testing" not in read_screen(pilot.app)

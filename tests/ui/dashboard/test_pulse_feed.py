@@ -18,7 +18,7 @@ from bevel_tui.tasks import run_tasks
 from bevel_tui.ui.dashboard.pulse_feed import PulseFeed
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.views.dashboard.pulse_history import PulseHistory
-from tests.deployed import Deployed, with_deployed_copy
+from tests.deployed import DeployedNetwork, with_deployed_copy
 
 
 async def wait_for_state(is_reached: Callable[[], object]) -> None:
@@ -28,7 +28,7 @@ async def wait_for_state(is_reached: Callable[[], object]) -> None:
 
 
 @asynccontextmanager
-async def follow_pulse(deployed: Deployed, *, probe: float | None = 30.0) -> AsyncIterator[PulseFeed]:
+async def follow_pulse(deployed: DeployedNetwork, *, probe: float | None = 30.0) -> AsyncIterator[PulseFeed]:
     kubeconfig = deployed.options.kubeconfig
     watch = api.watch([deployed.network], kubeconfig=kubeconfig, probe=probe)
     source = SnapshotSource(watch, kubeconfig=kubeconfig, is_probing=probe is not None, clock=time.time)
@@ -43,7 +43,7 @@ def get_history(feed: PulseFeed) -> PulseHistory:
     return next(map(feed.get_history, feed.chains), PulseHistory())
 
 
-def count_api_requests(deployed: Deployed) -> Counter[tuple[str, str]]:
+def count_api_requests(deployed: DeployedNetwork) -> Counter[tuple[str, str]]:
     counts: Counter[tuple[str, str]] = Counter()
     for cluster in deployed.sandbox.clusters.values():
         for (user, verb, resource), count in cluster.counts.requests.items():
@@ -51,7 +51,7 @@ def count_api_requests(deployed: Deployed) -> Counter[tuple[str, str]]:
     return counts
 
 
-async def sample_five_intervals(deployed: Deployed) -> tuple[PulseHistory, Counter[tuple[str, str]]]:
+async def sample_five_intervals(deployed: DeployedNetwork) -> tuple[PulseHistory, Counter[tuple[str, str]]]:
     """Return the history, and the requests that only the pulse has sent."""
     async with api.watch([deployed.network], kubeconfig=deployed.options.kubeconfig) as watch:
         feed = PulseFeed(time.time)
@@ -65,7 +65,7 @@ async def sample_five_intervals(deployed: Deployed) -> tuple[PulseHistory, Count
     return get_history(feed), requests
 
 
-async def compare_idle_and_busy(deployed: Deployed) -> None:
+async def compare_idle_and_busy(deployed: DeployedNetwork) -> None:
     idle, idle_requests = await sample_five_intervals(deployed)
     await start_client(deployed.network, deployed.options.kubeconfig)
     busy, busy_requests = await sample_five_intervals(deployed)
@@ -75,7 +75,7 @@ async def compare_idle_and_busy(deployed: Deployed) -> None:
     assert idle_requests == {("get", "pods/portforward"): 6, ("list", "pods"): len(deployed.network.organizations)}
 
 
-def forbid_paths(deployed: Deployed, *parts: str) -> None:
+def forbid_paths(deployed: DeployedNetwork, *parts: str) -> None:
     def refuse(request: web.BaseRequest) -> None:
         if any(part in request.path for part in parts):
             raise ApiRefusal(403, "forbidden")
@@ -85,12 +85,12 @@ def forbid_paths(deployed: Deployed, *parts: str) -> None:
 
 
 @with_deployed_copy("besu-laptop")
-async def test_besu_pulse_only_reads_and_its_requests_do_not_grow_with_traffic(deployed: Deployed) -> None:
+async def test_besu_pulse_only_reads_and_its_requests_do_not_grow_with_traffic(deployed: DeployedNetwork) -> None:
     await compare_idle_and_busy(deployed)
 
 
 @with_deployed_copy("besu-laptop")
-async def test_without_probing_only_usage_is_read(deployed: Deployed) -> None:
+async def test_without_probing_only_usage_is_read(deployed: DeployedNetwork) -> None:
     before = count_api_requests(deployed)
     async with follow_pulse(deployed, probe=None) as feed:
         await wait_for_state(lambda: feed.usage_revision)
@@ -101,13 +101,13 @@ async def test_without_probing_only_usage_is_read(deployed: Deployed) -> None:
 
 @pytest.mark.repeated
 @with_deployed_copy("fabric-chaincode")
-async def test_fabric_pulse_only_reads_and_its_requests_do_not_grow_with_traffic(deployed: Deployed) -> None:
+async def test_fabric_pulse_only_reads_and_its_requests_do_not_grow_with_traffic(deployed: DeployedNetwork) -> None:
     await compare_idle_and_busy(deployed)
 
 
 @pytest.mark.repeated
 @with_deployed_copy("besu-haproxy")
-async def test_another_node_takes_over_from_one_that_cannot_be_read(deployed: Deployed) -> None:
+async def test_another_node_takes_over_from_one_that_cannot_be_read(deployed: DeployedNetwork) -> None:
     async with follow_pulse(deployed) as feed:
         await wait_for_state(lambda: get_history(feed).intervals)
         first = get_history(feed).latest
@@ -120,7 +120,7 @@ async def test_another_node_takes_over_from_one_that_cannot_be_read(deployed: De
 
 @pytest.mark.repeated
 @with_deployed_copy("besu-haproxy")
-async def test_without_permissions_blocks_come_from_the_checks(deployed: Deployed) -> None:
+async def test_without_permissions_blocks_come_from_the_checks(deployed: DeployedNetwork) -> None:
     forbid_paths(deployed, "/portforward", "metrics.k8s.io")
     async with follow_pulse(deployed) as feed:
         await wait_for_state(lambda: get_history(feed).intervals)
@@ -134,7 +134,7 @@ async def test_without_permissions_blocks_come_from_the_checks(deployed: Deploye
 @pytest.mark.parametrize("preset", ["quorum-one-cluster", "substrate-one-cluster"])
 def test_other_ledgers_show_blocks(preset: str) -> None:
     @with_deployed_copy(preset)
-    async def check_blocks(deployed: Deployed) -> None:
+    async def check_blocks(deployed: DeployedNetwork) -> None:
         async with follow_pulse(deployed) as feed:
             await wait_for_state(lambda: any(interval.blocks for interval in get_history(feed).intervals))
         assert get_history(feed).latest.transactions is None

@@ -17,31 +17,33 @@ from bevel_tui.views.dashboard.pulse_chains import list_chains
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.snapshots.overview import overview
 from tests.stories import T0
-from tests.ui.dashboard.dashboard_driver import dashboard
-from tests.ui.dashboard.recorded import POD, Played, healthy, partitioned
-from tests.ui.snapshot import picture, wait_for_text
+from tests.ui.dashboard.dashboard_driver import open_dashboard
+from tests.ui.dashboard.recorded import POD, FakeWatch, healthy, partitioned
+from tests.ui.snapshot import read_screen, wait_for_text
 
 
 async def test_traffic_and_usage_are_shown_on_a_small_terminal() -> None:
-    played = Played(healthy())
+    fake_watch = FakeWatch(healthy())
     chain = ChainKey("besu-two-clusters")
-    played.readings = [ChainReading(chain, T0 - 2, "node", 120, 0), ChainReading(chain, T0, "node", 121, 7)]
+    fake_watch.readings = [ChainReading(chain, T0 - 2, "node", 120, 0), ChainReading(chain, T0, "node", 121, 7)]
     usages = [{"usage": {"cpu": "150000000n", "memory": "524288Ki"}}, {"usage": {"cpu": "25m", "memory": "1Gi"}}]
-    played.pod_metrics = [{"metadata": {"name": POD}, "containers": usages}]
-    async with dashboard(played, (80, 24)) as (pilot, _):
+    fake_watch.pod_metrics = [{"metadata": {"name": POD}, "containers": usages}]
+    async with open_dashboard(fake_watch, (80, 24)) as (pilot, _):
         for text in ("3.5 tx/s", "block 121, just now", "Memory"):
             await wait_for_text(pilot, text)
-        (line,) = [line for line in picture(pilot.app).splitlines() if "✓ supplychain/member-supplychain-1" in line]
+        (line,) = [line for line in read_screen(pilot.app).splitlines() if "✓ supplychain/member-supplychain-1" in line]
         assert {"0", "175m", "1536Mi"} <= set(line.split())
 
 
 async def test_all_vitals_of_a_fabric_node_fit_in_80_columns() -> None:
-    played = Played(partitioned())
-    played.pod_metrics = [{"metadata": {"name": "fabric-peernode-peer0-0"}, "containers": [{"usage": {"cpu": "0"}}]}]
-    async with dashboard(played, (80, 24)) as (pilot, _):
+    fake_watch = FakeWatch(partitioned())
+    fake_watch.pod_metrics = [
+        {"metadata": {"name": "fabric-peernode-peer0-0"}, "containers": [{"usage": {"cpu": "0"}}]}
+    ]
+    async with open_dashboard(fake_watch, (80, 24)) as (pilot, _):
         await pilot.press("3")
         await wait_for_text(pilot, "Memory")
-        (titles,) = [line for line in picture(pilot.app).splitlines() if "Memory" in line]
+        (titles,) = [line for line in read_screen(pilot.app).splitlines() if "Memory" in line]
         assert {"Restarts", "CPU", "Memory", "Cert"} <= set(titles.split())
 
 

@@ -1,6 +1,5 @@
 """A repair that deploys does what its dialog showed, even if the network's faults change while the dialog is open."""
 
-
 import pytest
 
 from bevel_tui import api
@@ -14,9 +13,9 @@ from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.action_dialog import offer_actions
 from bevel_tui.ui.deployment import run_screen
 from bevel_tui.ui.wizard.session import Setup
-from tests.ui.dashboard.dashboard_driver import drawn
-from tests.ui.dashboard.recorded import Played, image_gone, scaled_to_zero
-from tests.ui.snapshot import picture, running, settle, wait_for_text
+from tests.ui.dashboard.dashboard_driver import wait_until_drawn
+from tests.ui.dashboard.recorded import FakeWatch, scaled_to_zero, with_missing_image
+from tests.ui.snapshot import read_screen, run_app, settle, wait_for_text
 
 NETWORK = "besu-two-clusters"
 MISSING_RELEASE = Finding(
@@ -53,7 +52,7 @@ def deployments(monkeypatch):
 
 
 def break_network(causes):
-    return image_gone() if causes == 1 else image_gone(scaled_to_zero("validator-1"))
+    return with_missing_image() if causes == 1 else with_missing_image(scaled_to_zero("validator-1"))
 
 
 @pytest.mark.parametrize(
@@ -64,15 +63,15 @@ def break_network(causes):
 async def test_repair_skips_its_checks_only_if_its_dialog_said_so(
     previewed_causes, later_causes, skips_checks, deployments
 ):
-    played = Played(break_network(previewed_causes))
-    screen = build_screen(played, probe=None, setup=Setup())
-    async with running(BevelApp(screen), (120, 40)) as pilot:
-        await drawn(pilot, screen.source, 1)
+    fake_watch = FakeWatch(break_network(previewed_causes))
+    screen = build_screen(fake_watch, probe=None, setup=Setup())
+    async with run_app(BevelApp(screen), (120, 40)) as pilot:
+        await wait_until_drawn(pilot, screen.source, 1)
         offer_actions(screen, screen.source, MISSING_RELEASE)
         await wait_for_text(pilot, "Do it")
-        dialog = picture(pilot.app)
-        played.queue.put_nowait(break_network(later_causes))
-        await drawn(pilot, screen.source, 2)
+        dialog = read_screen(pilot.app)
+        fake_watch.queue.put_nowait(break_network(later_causes))
+        await wait_until_drawn(pilot, screen.source, 2)
         assert len(screen.source.situations[NETWORK].causes) == later_causes
         await pilot.press("d")  # unlike y, it is accepted as soon as the dialog opens
         await settle(pilot)
@@ -86,9 +85,9 @@ async def test_repair_of_one_of_several_causes_skips_its_checks_even_if_the_prev
         raise BevelError(Code.CLUSTER_UNREACHABLE, "No response.")
 
     monkeypatch.setattr(api, "preview", fail_preview)
-    screen = build_screen(Played(break_network(causes=2)), probe=None, setup=Setup())
-    async with running(BevelApp(screen), (120, 40)) as pilot:
-        await drawn(pilot, screen.source, 1)
+    screen = build_screen(FakeWatch(break_network(causes=2)), probe=None, setup=Setup())
+    async with run_app(BevelApp(screen), (120, 40)) as pilot:
+        await wait_until_drawn(pilot, screen.source, 1)
         offer_actions(screen, screen.source, MISSING_RELEASE)
         await wait_for_text(pilot, "Cannot preview the changes: No response.")
         await pilot.press("d")

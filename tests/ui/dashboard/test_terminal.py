@@ -14,7 +14,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.assembly import SandboxRuntime
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.ui.terminal import terminal
+from tests.ui.terminal import run_in_tmux
 
 pytestmark = [
     pytest.mark.sandbox,
@@ -37,7 +37,7 @@ async def test_a_broken_network_is_mended_from_the_dashboard(tmp_path: Path) -> 
         loop = asyncio.get_running_loop()
 
         def mend() -> None:
-            with terminal(tmp_path, "dashboard", "--kubeconfig", kubeconfig, size=(100, 30)) as person:
+            with run_in_tmux(tmp_path, "dashboard", "--kubeconfig", kubeconfig, size=(100, 30)) as person:
                 person.wait("Job besu-genesis-init failed", "simulated", "besu-one-cluster")
                 person.keys("1", "Enter")
                 person.wait("About JOB-BACKOFF", "BackoffLimitExceeded")  # not the preview: the screen
@@ -74,7 +74,7 @@ async def test_a_repair_that_deploys_does_not_wait_for_another_fault(tmp_path):
         await client.patch(mistyped, {"spec": {"selector": {"app.kubernetes.io/part-of": "typo"}}})
 
         def repair():
-            with terminal(tmp_path, "dashboard", "--kubeconfig", kubeconfig, size=(120, 40)) as person:
+            with run_in_tmux(tmp_path, "dashboard", "--kubeconfig", kubeconfig, size=(120, 40)) as person:
                 person.wait("2 causes", "typo", "The ledger still accepts")
                 if "Repair the release" not in person.screen():
                     person.keys("Down", "Down")

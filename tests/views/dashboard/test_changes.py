@@ -24,8 +24,17 @@ from bevel_tui.views.dashboard.state_lines import draw_states
 from bevel_tui.views.network_state import NetworkState
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.situation.model import Outage, Situation
-from tests.diagnosis.ledger_snapshots import BESU, HEALTHY, NOW, TWO, besu_pages, describe, each, take
-from tests.ui.dashboard.recorded import POD, healthy, image_gone, scaled_to_zero, stopped, unasked
+from tests.diagnosis.ledger_snapshots import (
+    BESU,
+    HEALTHY,
+    NOW,
+    TWO_CLUSTER_FABRIC,
+    besu_pages,
+    describe_network,
+    per_cluster,
+    take_snapshot,
+)
+from tests.ui.dashboard.recorded import POD, before_first_query, healthy, scaled_to_zero, stopped, with_missing_image
 
 START = healthy().taken
 
@@ -92,7 +101,7 @@ def test_an_observed_outage_has_a_start_and_an_end():
 
 
 def test_an_outage_that_began_unobserved_has_a_minimum_length():
-    watch = WatchedHistory(unasked(), lose_quorum(), lose_quorum())
+    watch = WatchedHistory(before_first_query(), lose_quorum(), lose_quorum())
     assert read_badge(watch.situations, watch.now) == "✗ DOWN for at least 10 s"
     watch = WatchedHistory(healthy())
     watch.now += 3600  # the laptop was asleep
@@ -125,10 +134,10 @@ def test_readings_without_a_time_do_not_date_an_outage():
 
 
 def test_unknown_neither_opens_nor_resolves_an_outage():
-    watch = WatchedHistory(healthy(), unasked())
+    watch = WatchedHistory(healthy(), before_first_query())
     assert (watch.situation.state.name, watch.situation.onset, watch.situation.outages) == ("unknown", None, ())
     assert not watch.situation.has_incident
-    watch = WatchedHistory(healthy(), lose_quorum(), unasked())
+    watch = WatchedHistory(healthy(), lose_quorum(), before_first_query())
     assert watch.situation.outages == (Outage(START + 10, START + 10),)
     assert [entry.state for entry in watch.history.entries if not entry.about.cluster] == ["failed", "unknown"]
 
@@ -164,7 +173,7 @@ def test_a_healthy_network_cannot_have_a_cause():
 
 
 def test_our_own_run_is_one_entry_and_what_it_leaves_broken_is_news():
-    broken = image_gone()
+    broken = with_missing_image()
     east = broken.clusters[0]
     lease = make_lease(east.now)
     releases = tuple(replace(one, status="pending-upgrade", modified=east.now - 1000) for one in east.releases)
@@ -175,7 +184,7 @@ def test_our_own_run_is_one_entry_and_what_it_leaves_broken_is_news():
 
 
 def test_a_pod_that_our_repair_replaces_only_changes_the_state():
-    entries = WatchedHistory(healthy()).play(image_gone(), repairing=("east", "supplychain-bes"))
+    entries = WatchedHistory(healthy()).play(with_missing_image(), repairing=("east", "supplychain-bes"))
     assert [state for state, _ in entries] == ["warning"]
 
 
@@ -210,10 +219,10 @@ def test_an_outage_stays_down_while_a_repair_holds_the_lease():
 
 
 def test_a_stopped_chain_needs_a_new_block_to_end_its_outage():
-    pages = besu_pages(each(5, 5), each(3, 3))
-    ready = take(describe(*BESU), pages)
+    pages = besu_pages(per_cluster(5, 5), per_cluster(3, 3))
+    ready = take_snapshot(describe_network(*BESU), pages)
     validators = [f"bank/validator-{number}" for number in (1, 2)]
-    watch = WatchedHistory(take(describe(*BESU), pages, hung=validators), ready)
+    watch = WatchedHistory(take_snapshot(describe_network(*BESU), pages, hung=validators), ready)
     assert watch.situation.state.name == "unknown" and watch.situation.open_outage
     watch.play(replace(ready, ledgers=tuple(replace(one, height=24) for one in ready.ledgers)))
     assert watch.situation.open_outage is None
@@ -222,7 +231,9 @@ def test_a_stopped_chain_needs_a_new_block_to_end_its_outage():
 def replace_orderers(*, is_ready, answering=()):
     """A Fabric network in which two orderers have new pods, of which only those in `answering` were queried."""
     silent = {"orderer2", "orderer3"} - set(answering)
-    snapshot = take(describe(*TWO), lambda node: "" if node.release in silent else HEALTHY(node))
+    snapshot = take_snapshot(
+        describe_network(*TWO_CLUSTER_FABRIC), lambda node: "" if node.release in silent else HEALTHY(node)
+    )
     objects = copy.deepcopy(dict(snapshot.clusters[0].objects))
     for pod in objects["Pod"]:
         if pod["metadata"]["name"].endswith(("orderer2-0", "orderer3-0")):
@@ -234,7 +245,7 @@ def replace_orderers(*, is_ready, answering=()):
 def test_starting_nodes_are_a_recovery_until_they_respond_or_take_too_long():
     watch = WatchedHistory()
     watch.now = NOW - 20
-    watch.play(take(describe(*TWO), HEALTHY, hung=["maker/orderer2", "maker/orderer3"]))
+    watch.play(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY, hung=["maker/orderer2", "maker/orderer3"]))
     watch.play(replace_orderers(is_ready=False))
     (chain,) = watch.situation.causes
     assert chain.links[0].sentence == "Recovering: maker/orderer2 and maker/orderer3 are starting."
@@ -254,7 +265,7 @@ def test_a_refusal_that_a_run_has_outdated_keeps_the_incident_open():
     outdated = CheckResult(
         id=REFUSAL_CHECK, cluster="east", target=name, status="skipped", summary="", facts={"network": name}
     )
-    watch = WatchedHistory(image_gone(), replace(healthy(), checks=(*healthy().checks, outdated)))
+    watch = WatchedHistory(with_missing_image(), replace(healthy(), checks=(*healthy().checks, outdated)))
     assert watch.situation.state.name == "degraded"
     assert watch.play(healthy()) == [("ok", "The incident is resolved: the network is healthy.")]
 
@@ -314,7 +325,7 @@ def test_an_open_dashboard_names_the_cause_of_a_fault_that_shows_at_a_restart(na
 def test_a_symptom_is_a_cause_if_nothing_was_repaired():
     watch = WatchedHistory()
     watch.now = NOW - 20
-    watch.play(take(describe(*TWO), HEALTHY))
+    watch.play(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY))
     restarting = replace_orderers(is_ready=False)
     watch.play(restarting)
     watch.play(restarting, Diagnosis(findings=(report_log(claim="no-leader"),)))

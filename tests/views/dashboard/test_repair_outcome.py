@@ -14,7 +14,7 @@ from bevel_tui.views.dashboard.repair_outcome import (
 )
 from bevel_tui.views.network_state import evaluate_networks
 from bevel_tui.views.snapshots.objects import ScreenSubject
-from tests.ui.dashboard.recorded import healthy, scaled_to_zero, unasked
+from tests.ui.dashboard.recorded import before_first_query, healthy, scaled_to_zero
 
 
 def evaluate(snapshot, seconds, *, also_stopped=(), error=""):
@@ -51,7 +51,7 @@ def test_the_outcome_stays_unknown_without_responses():
     east, west = healthy().clusters
     silent = replace(east, access=replace(east.access, state="unreachable"))
     assert evaluate(replace(healthy(), clusters=(silent, west)), RECOVERY_SECONDS).state == "waiting"
-    assert evaluate(unasked(), RECOVERY_SECONDS).state == "waiting"
+    assert evaluate(before_first_query(), RECOVERY_SECONDS).state == "waiting"
 
 
 @pytest.mark.parametrize(("name", "expected"), [("besu-node-validator-1", "failed"), ("other", "waiting")])

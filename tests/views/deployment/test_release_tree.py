@@ -9,7 +9,7 @@ from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.views.deployment.release_tree import ReleaseRow, releases
 from bevel_tui.views.snapshots.overview import OverviewPlace, places
-from tests.ui.dashboard.recorded import POD, healthy, image_gone
+from tests.ui.dashboard.recorded import POD, healthy, with_missing_image
 
 
 def inside(snapshot: Snapshot, diagnosis: Diagnosis | None = None) -> dict[str | None, ReleaseRow]:
@@ -42,7 +42,7 @@ def test_tree_lists_only_releases_and_objects_of_the_plan() -> None:
 
 
 def test_a_pod_that_fails_makes_its_release_fail() -> None:
-    found = inside(image_gone())
+    found = inside(with_missing_image())
     assert found["member-supplychain-1"].health.state == "failed"
     assert sum(row.health.state == "failed" for row in found.values()) == 1
 

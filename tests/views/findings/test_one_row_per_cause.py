@@ -13,9 +13,9 @@ from bevel_tui.views.deployment.run_problems import draw_action_items, list_run_
 from bevel_tui.views.findings.finding_groups import describe_cause, describe_locations, group_by_cause
 from bevel_tui.views.local_findings import add_node_names
 from bevel_tui.views.state import RunView
-from tests.stories import Story
+from tests.stories import SampleRuns
 from tests.ui.dashboard.recorded import scaled_to_zero
-from tests.ui.runs import recording, until
+from tests.ui.runs import load_recording, take_events_until
 
 
 def test_scaled_nodes_have_one_sentence_and_one_command():
@@ -41,7 +41,7 @@ def test_namesakes_are_told_apart_and_other_causes_keep_their_rows():
 
 @pytest.mark.parametrize(("severity", "frames"), [("warning", 1), ("error", 2)])
 def test_slow_nodes_of_a_deployment_share_a_frame(severity, frames):
-    view = RunView.of(until(recording("besu-haproxy"), "run-started"))
+    view = RunView.of(take_events_until(load_recording("besu-haproxy"), "run-started"))
     nodes = [step for step in view.steps.values() if step.is_node]
     for number, step in enumerate(nodes):
         name, reason = f"besu-node-{step.label}-0", "refused" if number else "timed out"
@@ -59,7 +59,9 @@ def test_a_wrong_record_is_called_wrong():
         change = DnsChange(zone=event.domain, name=wanted.name, wanted=(wanted,), present=(present,))
         return event.model_copy(update={"records": (wanted,), "changes": (change,)})
 
-    view = RunView.of(misdirect(event) if isinstance(event, DnsWaiting) else event for event in Story().healthy_start)
+    view = RunView.of(
+        misdirect(event) if isinstance(event, DnsWaiting) else event for event in SampleRuns().healthy_start
+    )
     view.simulated = ()
     title, record, *_ = map(strip_styles, draw_action_items(view, Canvas(100)))
     assert "! Wrong address in 1 DNS record ─" in title

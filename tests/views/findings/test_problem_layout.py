@@ -6,7 +6,7 @@ from bevel_tui.views.findings.problems import draw_problem
 from bevel_tui.views.hosts.host_rows import list_rows_by_origin
 from bevel_tui.views.hosts.host_table import draw_table
 from bevel_tui.views.state import RunView
-from tests.ui.runs import recording
+from tests.ui.runs import load_recording
 
 
 def join(line):
@@ -21,7 +21,7 @@ def test_a_problem_is_cause_affects_fix_and_command():
 
 
 def test_the_host_table_has_no_unused_column():
-    rows_by_origin = list_rows_by_origin(RunView.of(recording("besu-haproxy")).checks)
+    rows_by_origin = list_rows_by_origin(RunView.of(load_recording("besu-haproxy")).checks)
     titles = {origin: join(draw_table(rows, Canvas(80))[0].line).split() for origin, rows in rows_by_origin.items()}
     assert titles["here"] == ["Host", "DNS", "TCP", "Route", "Result", "Time"]
     assert titles["east"] == ["Host", "DNS", "TCP", "Result"]

@@ -29,7 +29,7 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.trace import Hop, HopAttempt, PathTrace
 from bevel_tui.views.report import facts, markdown, page, saved_runs
 from bevel_tui.views.state import RunView
-from tests.ui.runs import recording
+from tests.ui.runs import load_recording
 
 EVIL = "<script>alert(1)</script>\x1b]0;owned\x07 | `x` [a](http://evil)\nnext </svg>"
 
@@ -133,8 +133,8 @@ def test_a_run_that_broke_off_has_a_report() -> None:
 
 
 @pytest.mark.parametrize("name", ["healthy_start", "failing", "failed", "done"])
-def test_stories(story, name: str) -> None:
-    report = facts.of(RunView.of(getattr(story, name)))
+def test_stories(sample_runs, name: str) -> None:
+    report = facts.of(RunView.of(getattr(sample_runs, name)))
     text, html = markdown.render(report), page.render(report)
     for check in report["checks"]:
         assert check["id"] in text
@@ -285,7 +285,7 @@ def test_every_report_says_whether_the_ledger_works() -> None:
 
 def test_the_critical_path_is_not_longer_than_the_run() -> None:
     """Validators that start together are on one path, but their durations do not add up."""
-    view = RunView.of(recording("besu-haproxy"))
+    view = RunView.of(load_recording("besu-haproxy"))
     assert view.finished is not None
     report = facts.of(view)
     assert len(report["critical_path"]) > 5

@@ -18,10 +18,16 @@ from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.deployment.run_drawing import describe_reachability, describe_run
 from bevel_tui.views.drawing import AFFECTED, CONNECTED, draw
 from bevel_tui.views.state import RunView
-from tests.diagnosis.record import comparable
+from tests.diagnosis.record import normalize_snapshot
 from tests.remedies.cases import CASES
-from tests.ui.dashboard.recorded import cluster_dead, healthy, scaled_to_zero, unasked, unfinished
-from tests.ui.runs import recording
+from tests.ui.dashboard.recorded import (
+    before_first_query,
+    healthy,
+    scaled_to_zero,
+    unfinished,
+    with_unreachable_cluster,
+)
+from tests.ui.runs import load_recording
 from tests.views.situation.marks import draw_snapshot, list_marks
 
 DIAGNOSIS = Path(__file__).parents[2] / "diagnosis"
@@ -52,7 +58,7 @@ def test_real_faults_are_red_where_they_were_made(name, marks):
 
 @cache
 def read_healthy():
-    return comparable(replace(healthy(), ledgers=()))
+    return normalize_snapshot(replace(healthy(), ledgers=()))
 
 
 def strike_west(fault):
@@ -158,7 +164,7 @@ def test_a_wrong_name_is_shown_on_a_small_terminal_and_removes_the_tick_of_its_l
 
 def test_only_a_tested_gateway_has_a_tick():
     assert [box.gateway_state for box in draw_snapshot(healthy()).clusters] == ["ok", "ok"]
-    assert [box.gateway_state for box in draw_snapshot(unasked()).clusters] == ["planned", "planned"]
+    assert [box.gateway_state for box in draw_snapshot(before_first_query()).clusters] == ["planned", "planned"]
 
 
 def test_an_unfinished_deployment_has_no_fault():
@@ -166,7 +172,7 @@ def test_an_unfinished_deployment_has_no_fault():
 
 
 def test_an_unreachable_cluster_is_red():
-    assert list_marks(draw_snapshot(cluster_dead())) == ["west"]
+    assert list_marks(draw_snapshot(with_unreachable_cluster())) == ["west"]
 
 
 @pytest.mark.parametrize(
@@ -180,6 +186,6 @@ def test_the_checks_of_a_run_mark_the_first_broken_link(check_id, category, mark
             return event
         return event.model_copy(update={"result": check.model_copy(update={"status": "failed", "category": category})})
 
-    view = RunView.of(map(break_check, recording("besu-haproxy")))
+    view = RunView.of(map(break_check, load_recording("besu-haproxy")))
     assert list_marks(describe_reachability(view, view.checks)) == [mark]
     assert next(phase.title for phase in describe_run(view).clusters[1].phases if phase.state == "failed") == topic

@@ -23,10 +23,10 @@ from bevel_tui.views.report import facts
 from bevel_tui.views.situation.evaluate import name_scopes
 from bevel_tui.views.snapshots.overview import overview
 from bevel_tui.views.state import RunView
-from tests.diagnosis.ledger_snapshots import HEALTHY, TWO, describe, take
-from tests.diagnosis.snapshot_parts import NOW, cluster, meta
+from tests.diagnosis.ledger_snapshots import HEALTHY, TWO_CLUSTER_FABRIC, describe_network, take_snapshot
+from tests.diagnosis.snapshot_parts import NOW, cluster, make_metadata
 from tests.ui.dashboard.recorded import scaled_to_zero
-from tests.ui.runs import recording, until
+from tests.ui.runs import load_recording, take_events_until
 
 ERROR = "Error: odd response"
 
@@ -34,14 +34,14 @@ ERROR = "Error: odd response"
 def diagnose_failed_job(log_line):
     container = {"name": "main", "state": {"terminated": {"exitCode": 1}}}
     pod = {
-        "metadata": meta(
+        "metadata": make_metadata(
             "update-job-abcde", ownerReferences=[{"kind": "Job", "name": "update-job", "controller": True}]
         ),
         "spec": {"containers": [{"name": "main"}]},
         "status": {"phase": "Failed", "containerStatuses": [container]},
     }
     failed = {"type": "Failed", "status": "True", "reason": "BackoffLimitExceeded"}
-    job = {"metadata": meta("update-job"), "spec": {}, "status": {"conditions": [failed]}}
+    job = {"metadata": make_metadata("update-job"), "spec": {}, "status": {"conditions": [failed]}}
     east = replace(cluster(Pod=[pod], Job=[job]), logs={"org/update-job-abcde/main": (log_line,)})
     step = SnapshotStep("east/org/update", "release", "east", "org", "maker", "update", renders=("Job/org/update-job",))
     snapshot = Snapshot(NOW, (east,), (NetworkFacts("net", clusters={"east": "east"}, steps=(step,)),))
@@ -57,7 +57,7 @@ def test_the_repeated_error_of_a_job_is_evidence():
     problem = from_finding(finding)
     assert (problem.cause, problem.evidence) == ("Job certs failed 3 times with the same error.", (ERROR,))
     assert finding.cause == f"Job certs failed 3 times with the same error: {ERROR}"
-    view = RunView.of(until(recording("besu-haproxy"), "run-started"))
+    view = RunView.of(take_events_until(load_recording("besu-haproxy"), "run-started"))
     step = next(step for step in view.steps.values() if step.is_node)
     step.state = "running"
     step.findings.append(finding)
@@ -93,8 +93,8 @@ def test_status_and_diagnose_warn_once_no_voter_can_be_spared(stopped, count):
 
 
 def test_an_unqueried_node_is_named_if_the_others_have_responded():
-    network = describe(*TWO)
-    snapshot = take(network, HEALTHY)
+    network = describe_network(*TWO_CLUSTER_FABRIC)
+    snapshot = take_snapshot(network, HEALTHY)
     answers = tuple(one for one in snapshot.answers if (one.organization, one.node) != ("carrier", "peer0"))
     ledgers = tuple(one for one in snapshot.ledgers if (one.organization, one.node) != ("carrier", "peer0"))
     health = evaluate_health(replace(snapshot, answers=answers, ledgers=ledgers), network)

@@ -27,8 +27,16 @@ from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.situation.chains import list_cluster_chains
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.snapshots.overview import overview
-from tests.diagnosis.fixture_files import FILES, read
-from tests.diagnosis.ledger_snapshots import BESU, HEALTHY, TWO, besu_pages, describe, each, take
+from tests.diagnosis.fixture_files import FILES, read_fixture
+from tests.diagnosis.ledger_snapshots import (
+    BESU,
+    HEALTHY,
+    TWO_CLUSTER_FABRIC,
+    besu_pages,
+    describe_network,
+    per_cluster,
+    take_snapshot,
+)
 from tests.ui.dashboard.recorded import healthy
 
 STORED = sorted(Path(__file__).parents[2].rglob("*.json.gz"))
@@ -119,27 +127,27 @@ def test_views_agree_on_real_faults(path):
 
 @pytest.mark.parametrize("path", sample(FILES, 12))
 def test_views_agree_on_the_fixtures_of_all_codes(path):
-    check_agreement(from_tree(read(path)["snapshot"]))
+    check_agreement(from_tree(read_fixture(path)["snapshot"]))
 
 
 @pytest.mark.parametrize("ledger", ["quorum", "corda", "corda-enterprise", "indy", "substrate"])
 def test_views_agree_on_the_other_ledgers(ledger):
     network = api.load(f"{ledger}-two-clusters")
     facts = build_network_facts(network, dump(network))
-    snapshot = take(facts, lambda node: "")
+    snapshot = take_snapshot(facts, lambda node: "")
     assert check_agreement(snapshot).state.name != "down"
     empty = tuple(replace(one, objects={**one.objects, "Pod": ()}) for one in snapshot.clusters)
     situation = check_agreement(replace(snapshot, clusters=empty))
     assert situation.state.name == "down" and any(meter.is_short for meter in situation.quorums)
     lost = str(read_shape(facts.document).nodes[0])
     assert lost in [
-        node.name for node in check_agreement(take(facts, lambda node: "", lost=[lost])).nodes if node.is_cause
+        node.name for node in check_agreement(take_snapshot(facts, lambda node: "", lost=[lost])).nodes if node.is_cause
     ]
 
 
 def test_the_side_of_a_partition_that_has_the_quorum_keeps_working():
-    network = describe("besu", ("bank", "east", 2, 0), ("fund", "west", 2, 0), ("shop", "north", 2, 0))
-    situation = check_agreement(take(network, besu_pages(each(3, 3, 1), each(2, 2, 200))))
+    network = describe_network("besu", ("bank", "east", 2, 0), ("fund", "west", 2, 0), ("shop", "north", 2, 0))
+    situation = check_agreement(take_snapshot(network, besu_pages(per_cluster(3, 3, 1), per_cluster(2, 2, 200))))
     marks = {(node.step.cluster, node.mark) for node in situation.nodes}
     assert marks == {("east", "ok"), ("west", "ok"), ("north", "affected")}
     assert situation.places == {("cluster", "north", ""): "failed"}
@@ -182,8 +190,12 @@ def test_a_deleted_key_is_one_cause_and_fails_no_other_repair():
 
 
 def test_an_outage_does_not_mark_another_network_in_the_same_clusters():
-    fabric = take(replace(describe(*TWO), name="orders"), HEALTHY, hung=["carrier/peer0"])
-    besu = take(replace(describe(*BESU), name="coin"), besu_pages(each(5, 5), each(3, 3)))
+    fabric = take_snapshot(
+        replace(describe_network(*TWO_CLUSTER_FABRIC), name="orders"), HEALTHY, hung=["carrier/peer0"]
+    )
+    besu = take_snapshot(
+        replace(describe_network(*BESU), name="coin"), besu_pages(per_cluster(5, 5), per_cluster(3, 3))
+    )
     clusters = tuple(
         replace(one, objects={kind: (*own, *other.objects[kind]) for kind, own in one.objects.items()})
         for one, other in zip(fabric.clusters, besu.clusters, strict=True)
@@ -199,7 +211,7 @@ def test_an_outage_does_not_mark_another_network_in_the_same_clusters():
 
 
 def test_a_channels_setting_is_the_cause_and_marks_no_node_as_failed():
-    snapshot = take(describe(*TWO), HEALTHY)
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY)
     timeout = SettingChange("Orderer/BatchTimeout", "batch timeout", "500ms", "500m", ("order",))
     configuration = LedgerConfiguration(
         next(figures.channel for figures in snapshot.ledgers),

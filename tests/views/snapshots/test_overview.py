@@ -12,7 +12,7 @@ from bevel_tui.records.snapshot import ClusterSnapshot, LedgerMetrics, Snapshot
 from bevel_tui.views.deployment import release_tree
 from bevel_tui.views.snapshots.object_health import ObjectHealth
 from bevel_tui.views.snapshots.overview import Overview, belongs, overview, places, summarize_metrics, worst
-from tests.ui.dashboard.recorded import checked, cluster_dead, healthy, image_gone
+from tests.ui.dashboard.recorded import healthy, with_failed_checks, with_missing_image, with_unreachable_cluster
 
 
 def seen(snapshot: Snapshot) -> Overview:
@@ -54,7 +54,7 @@ def test_an_organization_shows_the_block_of_its_node_that_is_furthest_behind(
 
 
 def test_failing_pod_affects_only_its_organization_and_cluster() -> None:
-    known = seen(image_gone())
+    known = seen(with_missing_image())
     east, west = known.clusters
     assert [row.state for row in east.organizations] == ["failed", "ok"]
     assert (east.state, west.state, known.state) == ("failed", "ok", "failed")
@@ -63,7 +63,7 @@ def test_failing_pod_affects_only_its_organization_and_cluster() -> None:
 
 
 def test_what_cannot_be_read_is_unknown_never_well() -> None:
-    known = seen(cluster_dead())
+    known = seen(with_unreachable_cluster())
     dead = next(row for row in known.clusters if row.state == "failed")
     assert dead.note
     assert {row.state for row in dead.organizations} == {"unknown"}
@@ -118,7 +118,7 @@ def test_unstarted_releases_are_absent_and_partial_ones_are_pending() -> None:
 
 
 def test_checks_are_counted_by_what_they_ask() -> None:
-    known = seen(checked())
+    known = seen(with_failed_checks())
     west = next(row for row in known.clusters if row.cluster == "west")
     assert west.dns[0] == west.dns[1] - 1
     assert west.matrix == (1, 2)

@@ -7,7 +7,7 @@ from pathlib import Path
 from tests.tools import conda, gobuild
 
 VERSION = "1.5.2"
-HOW = "run `python -m tests.interop.export.helmfile.binary` once (needs micromamba) to enable it"
+INSTALL_HINT = "run `python -m tests.interop.export.helmfile.binary` once (needs micromamba) to enable it"
 
 
 def find() -> Path | None:
@@ -17,7 +17,7 @@ def find() -> Path | None:
 
 
 def _locate_program() -> Path:
-    return gobuild.cached(f"helmfile-{VERSION}", "bin/helmfile")
+    return gobuild.locate_in_cache(f"helmfile-{VERSION}", "bin/helmfile")
 
 
 if __name__ == "__main__":

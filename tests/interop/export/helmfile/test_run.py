@@ -64,7 +64,7 @@ def clusters(tmp_path: Path) -> Iterator[Path]:
 def test_helmfile_brings_it_about(clusters: Path, tmp_path: Path) -> None:
     program = binary.find()
     if program is None:
-        pytest.skip(f"helmfile is not installed: {binary.HOW}")
+        pytest.skip(f"helmfile is not installed: {binary.INSTALL_HINT}")
     if shutil.which("jq") is None:
         pytest.skip("jq is not installed, which the handoffs' scripts need")
     try:
@@ -163,7 +163,7 @@ def test_helmfile_renders_bevels_charts(preset: str, tmp_path: Path) -> None:
     """Their dependencies are in charts/; at the relative paths that the charts name is nothing."""
     program, root = binary.find(), os.environ.get("BEVEL_CHARTS")
     if program is None or not root:
-        pytest.skip("BEVEL_CHARTS is not set" if not root else f"helmfile is not installed: {binary.HOW}")
+        pytest.skip("BEVEL_CHARTS is not set" if not root else f"helmfile is not installed: {binary.INSTALL_HINT}")
     wanted = assume_running(load(preset))  # like `export`; Bevel does not contain the current gateway chart
     trees = asyncio.run(private_charts(wanted, RunOptions(charts=root, gateway_charts=root)))
     work = ExportPlan(wanted, build(wanted))

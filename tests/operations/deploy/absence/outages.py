@@ -16,14 +16,14 @@ from bevel_tui.network.ownership import seen_by
 from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy.plan_diff import preview_deployment
 from bevel_tui.sandbox.faults.outage import cut_off_cluster
-from tests.network.documents import network
+from tests.network.documents import build_network
 
 #: the README's layout, with a chaincode
 TRADE = str(Path(__file__).with_name("trade.yaml"))
 
 
 @asynccontextmanager
-async def outage(deployed, cluster):
+async def simulate_outage(deployed, cluster):
     """Drop all traffic to and from a cluster, and give the other nodes time to notice both its loss and its return."""
     sandbox = deployed.sandbox
     heal = await cut_off_cluster(sandbox.runtime.world, sandbox.clusters, deployed.network.cluster(cluster).context)
@@ -36,7 +36,7 @@ async def outage(deployed, cluster):
 
 
 def edit(original, *changes):
-    return network(yaml.safe_load(dump(original)), *changes)
+    return build_network(yaml.safe_load(dump(original)), *changes)
 
 
 async def deploy(deployed, wanted, *selected, **options):
@@ -44,7 +44,7 @@ async def deploy(deployed, wanted, *selected, **options):
     return [event async for event in api.deploy(seen_by(wanted, selected), replace(deployed.options, **options))]
 
 
-async def complete(deployed, wanted, *selected, **options):
+async def deploy_successfully(deployed, wanted, *selected, **options):
     """Deploy, and return the steps that changed something and the organizations that have pending changes."""
     events = await deploy(deployed, wanted, *selected, **options)
     assert events[-1].exit_code == 0, (events[-1].error, events[-1].remedy)
@@ -53,7 +53,7 @@ async def complete(deployed, wanted, *selected, **options):
     return {event.step for event in finished if event.outcome == "ok"}, pending
 
 
-async def refuse(deployed, wanted, *selected, **options):
+async def expect_refusal(deployed, wanted, *selected, **options):
     """Return the last event of a deployment that must end before its first step."""
     events = await deploy(deployed, wanted, *selected, **options)
     assert events[-1].exit_code != 0

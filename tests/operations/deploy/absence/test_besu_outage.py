@@ -3,7 +3,7 @@
 import pytest
 
 from tests.deployed import with_deployed_copy
-from tests.operations.deploy.absence.outages import complete, edit, outage, preview, refuse
+from tests.operations.deploy.absence.outages import deploy_successfully, edit, expect_refusal, preview, simulate_outage
 
 pytestmark = [pytest.mark.timeout(300), pytest.mark.repeated]
 
@@ -25,8 +25,8 @@ MEMBER = ("organizations.1.besu.members", 2)
 )
 @with_deployed_copy(BESU)
 async def test_a_change_that_needs_the_absent_organization_is_refused(deployed, changes, reason):
-    async with outage(deployed, "north"):
-        refusal = await refuse(deployed, edit(deployed.network, *changes), allow_destructive=("ledger-pause",))
+    async with simulate_outage(deployed, "north"):
+        refusal = await expect_refusal(deployed, edit(deployed.network, *changes), allow_destructive=("ledger-pause",))
     assert refusal.exit_code == 3
     assert f"manufacturer is needed because {reason}" in refusal.error
 
@@ -34,9 +34,9 @@ async def test_a_change_that_needs_the_absent_organization_is_refused(deployed, 
 @with_deployed_copy(BESU)
 async def test_restarts_without_a_spare_validator_need_consent(deployed):
     wanted = edit(deployed.network, LABELS)
-    async with outage(deployed, "north"):
-        assert (await refuse(deployed, wanted)).exit_code == 2
-        changed, _ = await complete(deployed, wanted, allow_destructive=("ledger-pause",))
+    async with simulate_outage(deployed, "north"):
+        assert (await expect_refusal(deployed, wanted)).exit_code == 2
+        changed, _ = await deploy_successfully(deployed, wanted, allow_destructive=("ledger-pause",))
     assert {"east/supplychain-bes/validator-1", "west/carrier-bes/validator-carrier-2"} <= changed
 
 
@@ -44,29 +44,29 @@ async def test_restarts_without_a_spare_validator_need_consent(deployed):
 async def test_the_newest_record_wins_when_the_clusters_are_away_in_turn(deployed):
     first = edit(deployed.network, ("organizations.1.besu.validators", 3))
     second = edit(first, MEMBER)
-    async with outage(deployed, "north"):
-        await complete(deployed, first)
-    async with outage(deployed, "east"):
-        changed, _ = await complete(deployed, second)
+    async with simulate_outage(deployed, "north"):
+        await deploy_successfully(deployed, first)
+    async with simulate_outage(deployed, "east"):
+        changed, _ = await deploy_successfully(deployed, second)
     assert "west/carrier-bes/validator-carrier-3" not in changed
     assert "north/manufacturer-bes/admit-validators" in changed
-    changed, pending = await complete(deployed, second)
+    changed, pending = await deploy_successfully(deployed, second)
     assert all(step.startswith("east/") for step in changed) and not pending
 
 
 @with_deployed_copy(BESU)
 async def test_the_previous_preset_drops_the_pending_changes(deployed):
-    async with outage(deployed, "north"):
-        await complete(deployed, edit(deployed.network, MEMBER, ("organizations.2.besu.members", 2)))
-    changed, pending = await complete(deployed, deployed.network, allow_destructive=("member-carrier-2",))
+    async with simulate_outage(deployed, "north"):
+        await deploy_successfully(deployed, edit(deployed.network, MEMBER, ("organizations.2.besu.members", 2)))
+    changed, pending = await deploy_successfully(deployed, deployed.network, allow_destructive=("member-carrier-2",))
     assert not pending and not [step for step in changed if "north/" in step]
     assert not (await preview(deployed, deployed.network)).changes
 
 
 @with_deployed_copy(BESU)
 async def test_a_minority_of_the_clusters_cannot_change_the_network(deployed):
-    async with outage(deployed, "north"), outage(deployed, "east"):
-        refusal = await refuse(deployed, edit(deployed.network, MEMBER))
+    async with simulate_outage(deployed, "north"), simulate_outage(deployed, "east"):
+        refusal = await expect_refusal(deployed, edit(deployed.network, MEMBER))
     assert refusal.exit_code == 3 and "too few of your clusters respond" in refusal.error
 
 
@@ -74,8 +74,8 @@ async def test_a_minority_of_the_clusters_cannot_change_the_network(deployed):
 async def test_a_new_organization_learns_the_absent_validators_from_a_stored_copy(deployed):
     organizations = [one.model_dump(mode="json", exclude_defaults=True) for one in deployed.network.organizations]
     insurer = {"name": "insurer", "cluster": "west", "besu": {"validators": 1, "members": 0}}
-    async with outage(deployed, "north"):
-        changed, pending = await complete(
+    async with simulate_outage(deployed, "north"):
+        changed, pending = await deploy_successfully(
             deployed, edit(deployed.network, ("organizations", [*organizations, insurer]))
         )
     assert "west/insurer-bes/admit-validators" in changed and pending

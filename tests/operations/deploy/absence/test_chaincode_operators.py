@@ -15,11 +15,11 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.sandbox.ledgers.fabric.chaincode import find_launch_problem
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.network.documents import FABRIC, change, network
-from tests.virtual import play
+from tests.network.documents import FABRIC, build_network, with_values
+from tests.virtual import run_in_virtual_time
 
 NAMES = ("supplychain", "carrier")
-FIRST = change(
+FIRST = with_values(
     FABRIC,
     ("organizations.0.fabric", {"orderers": 1}),
     ("organizations.1.fabric", {}),
@@ -28,7 +28,7 @@ FIRST = change(
 
 
 async def deploy(document, name, options):
-    events = [event async for event in api.deploy(seen_by(network(document), [name]), options)]
+    events = [event async for event in api.deploy(seen_by(build_network(document), [name]), options)]
     assert events[-1].outcome == "ok", events[-1].error
 
 
@@ -37,8 +37,8 @@ async def exchange_until_done(document, runs, options):
         await asyncio.sleep(5)
         for sender, receiver in (NAMES, NAMES[::-1]):
             with contextlib.suppress(BevelError):  # nothing is ready yet
-                bundle = await handoff.hand_over(seen_by(network(document), [sender]), [receiver], options)
-                await handoff.take_over(seen_by(network(document), [receiver]), bundle, options)
+                bundle = await handoff.hand_over(seen_by(build_network(document), [sender]), [receiver], options)
+                await handoff.take_over(seen_by(build_network(document), [receiver]), bundle, options)
     await asyncio.gather(*runs)
 
 
@@ -50,7 +50,7 @@ def read_version(world):
 
 
 async def upgrade_with_bundles():
-    clusters = network(FIRST).clusters
+    clusters = build_network(FIRST).clusters
     specs = [ClusterSpec(cluster.context) for cluster in clusters]
     domains = [cluster.domain for cluster in clusters]
     with tempfile.TemporaryDirectory() as folder:
@@ -59,7 +59,7 @@ async def upgrade_with_bundles():
             runs = [asyncio.create_task(deploy(FIRST, name, options)) for name in NAMES]
             await exchange_until_done(FIRST, runs, options)
 
-            second = change(FIRST, ("platform.chaincodes.0.version", "2"))
+            second = with_values(FIRST, ("platform.chaincodes.0.version", "2"))
             runs = [asyncio.create_task(deploy(second, name, options)) for name in NAMES]
             await asyncio.sleep(30)
             assert read_version(sandbox.runtime.world) == ("1", set()), "the first version's bundles confirm nothing"
@@ -70,4 +70,4 @@ async def upgrade_with_bundles():
 @pytest.mark.repeated
 @pytest.mark.sandbox
 def test_servers_keep_their_version_until_the_operators_exchange_bundles():
-    play(upgrade_with_bundles())
+    run_in_virtual_time(upgrade_with_bundles())

@@ -5,7 +5,16 @@ import pytest
 from bevel_tui.sandbox.ledgers.fabric.chaincode import find_launch_problem
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.deployed import with_deployed_copy
-from tests.operations.deploy.absence.outages import TRADE, complete, deploy, edit, outage, preview, refuse, render
+from tests.operations.deploy.absence.outages import (
+    TRADE,
+    deploy,
+    deploy_successfully,
+    edit,
+    expect_refusal,
+    preview,
+    render,
+    simulate_outage,
+)
 
 CODE = "platform.chaincodes.0"
 PRICES = [{"name": "prices", "organizations": ["maker", "carrier"]}]
@@ -25,17 +34,17 @@ def read_definition(deployed, name="assets"):
 async def test_an_organization_catches_up_with_several_upgrades(deployed):
     second = edit(deployed.network, (f"{CODE}.version", "2"))
     third = edit(second, (f"{CODE}.collections", PRICES))
-    async with outage(deployed, "north"):
+    async with simulate_outage(deployed, "north"):
         log, summary = render(await deploy(deployed, second))
         assert log.count("cluster north") == 3  # the notice, the pending changes and the Ledger line
         assert "is deployed, but cluster north was skipped and changes are pending" in summary
         assert "pending for bank: version 2 of chaincode assets." in summary
         assert "1 of 3 orderers are not participating in channel orders; cluster north is not responding" in summary
         assert summary.count("not participating") == 1 and "bank-net" not in summary
-        await complete(deployed, third)
+        await deploy_successfully(deployed, third)
         assert read_definition(deployed) == ("2", 3, 2, 2)
     assert [row.subject for row in (await preview(deployed, third)).rows] == ["bank: version 2 of chaincode assets"]
-    changed, pending = await complete(deployed, third)
+    changed, pending = await deploy_successfully(deployed, third)
     assert changed == {f"north/bank-net/{name}-assets" for name in ("install-peer0", "approve", "cc")}
     assert (pending, read_definition(deployed)) == ([], ("2", 3, 3, 3))
 
@@ -45,11 +54,11 @@ async def test_an_organization_catches_up_with_several_upgrades(deployed):
 async def test_a_stand_in_commits_and_initializes_a_new_chaincode(deployed):
     tokens = {"name": "tokens", "init": ["Init"], "external": {"image": "registry.example.test/tokens:1"}}
     wanted = edit(deployed.network, ("platform.chaincodes.1", tokens))
-    async with outage(deployed, "east"):
-        changed, _ = await complete(deployed, wanted)
+    async with simulate_outage(deployed, "east"):
+        changed, _ = await deploy_successfully(deployed, wanted)
         assert {"west/carrier-net/commit-tokens", "west/carrier-net/invoke-tokens"} <= changed
         assert read_definition(deployed, "tokens") == ("1", 1, 2, 2)
-    changed, _ = await complete(deployed, wanted)
+    changed, _ = await deploy_successfully(deployed, wanted)
     assert {name.partition("/")[0] for name in changed} == {"east"}
     assert read_definition(deployed, "tokens") == ("1", 1, 3, 3)
 
@@ -57,6 +66,6 @@ async def test_a_stand_in_commits_and_initializes_a_new_chaincode(deployed):
 @pytest.mark.repeated
 @with_deployed_copy(TRADE)
 async def test_a_minority_cannot_start_an_upgrade(deployed):
-    finished = await refuse(deployed, edit(deployed.network, (f"{CODE}.version", "2")), "maker")
+    finished = await expect_refusal(deployed, edit(deployed.network, (f"{CODE}.version", "2")), "maker")
     assert "LifecycleEndorsement" in finished.error
     assert read_definition(deployed) == ("1", 1, 3, 3)

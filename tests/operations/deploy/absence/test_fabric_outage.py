@@ -10,7 +10,14 @@ from bevel_tui.network.ownership import seen_by
 from bevel_tui.records.errors import BevelError
 from bevel_tui.sandbox.faults.inject import activate_fault
 from tests.deployed import with_deployed_copy
-from tests.operations.deploy.absence.outages import TRADE, complete, edit, outage, preview, refuse
+from tests.operations.deploy.absence.outages import (
+    TRADE,
+    deploy_successfully,
+    edit,
+    expect_refusal,
+    preview,
+    simulate_outage,
+)
 
 pytestmark = pytest.mark.timeout(300)
 
@@ -36,8 +43,8 @@ async def renew(deployed, **options):
 async def test_an_absent_organization_gets_its_users_and_peers_when_it_returns(deployed):
     users = [(f"organizations.{number}.fabric.users", [{"name": "clerk"}]) for number in (1, 2)]
     wanted = edit(deployed.network, *users, ("organizations.2.fabric.peers", 2))
-    async with outage(deployed, "north"):
-        changed, pending = await complete(deployed, wanted)
+    async with simulate_outage(deployed, "north"):
+        changed, pending = await deploy_successfully(deployed, wanted)
         with pytest.raises(BevelError) as raised:  # bank has a clerk too, so carrier's keys must stay
             await api.due_renewals(wanted, 0, new_keys=["clerk"], kubeconfig=deployed.options.kubeconfig)
         assert raised.value.exit_code == 3
@@ -46,7 +53,7 @@ async def test_an_absent_organization_gets_its_users_and_peers_when_it_returns(d
     assert (changed, len(pending)) == ({"west/carrier-net/peer0"}, 1)
     snapshot = await api.snapshot([wanted], kubeconfig=deployed.options.kubeconfig, probe=True)
     assert [finding.code for finding in diagnose(snapshot).findings] == ["CHANGES-PENDING"]
-    changed, pending = await complete(deployed, wanted)
+    changed, pending = await deploy_successfully(deployed, wanted)
     assert {"north/bank-net/peer0", "north/bank-net/peer1"} <= changed and not pending
     assert not (await preview(deployed, wanted)).changes
 
@@ -59,19 +66,19 @@ async def test_two_edits_complete_with_a_majority_and_the_return_catches_up(depl
         deployed.network, ("organizations.1.fabric.peers", 2), ("platform.channels.0.batch", {"timeout": "1s"})
     )
     second = edit(first, *UPGRADE)
-    async with outage(deployed, "north"):
-        await complete(deployed, first, *selected)
-        changed, _ = await complete(deployed, second, *selected)
+    async with simulate_outage(deployed, "north"):
+        await deploy_successfully(deployed, first, *selected)
+        changed, _ = await deploy_successfully(deployed, second, *selected)
         assert {"east/maker-net/cc-assets", "west/carrier-net/cc-assets"} <= changed
         assert "north/bank-net/cc-assets" in (await preview(deployed, second)).pending["bank"]
-    changed, _ = await complete(deployed, second)
+    changed, _ = await deploy_successfully(deployed, second)
     assert "north/bank-net/cc-assets" in changed and all(step.startswith("north/") for step in changed)
 
 
 @pytest.mark.repeated
 @with_deployed_copy(TRADE)
 async def test_a_renewal_needs_consent_for_its_restarts_and_reports_the_skipped_cluster(deployed):
-    async with outage(deployed, "north"):
+    async with simulate_outage(deployed, "north"):
         renewed, error = await renew(deployed)
         assert (renewed, error.exit_code) == (set(), 2)
         renewed, error = await renew(deployed, allow_destructive=["ledger-pause"])
@@ -90,8 +97,8 @@ async def test_one_organization_renews_without_consent_while_the_others_work(dep
 async def test_a_run_does_not_wait_for_a_cluster_that_is_cut_off(deployed):
     await activate_fault(deployed.sandbox.runtime.world, deployed.sandbox.clusters, "partition:bevel-north")
     await asyncio.sleep(60)
-    assert "--allow-destructive ledger-pause" in (await refuse(deployed, edit(deployed.network, LABELS))).remedy
+    assert "--allow-destructive ledger-pause" in (await expect_refusal(deployed, edit(deployed.network, LABELS))).remedy
     upgraded = edit(deployed.network, *UPGRADE)
-    assert (await refuse(deployed, upgraded)).remedy.endswith("--as maker --as carrier")
-    changed, pending = await complete(deployed, upgraded, "maker", "carrier")
+    assert (await expect_refusal(deployed, upgraded)).remedy.endswith("--as maker --as carrier")
+    changed, pending = await deploy_successfully(deployed, upgraded, "maker", "carrier")
     assert "east/maker-net/cc-assets" in changed and pending

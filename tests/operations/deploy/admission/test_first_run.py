@@ -10,7 +10,7 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.network.documents import BESU, FABRIC, change, network
+from tests.network.documents import BESU, FABRIC, build_network, with_values
 
 pytestmark = pytest.mark.sandbox
 
@@ -19,7 +19,7 @@ SMALL_NODE = {"cpu": "940m", "memory": "2867Mi"}
 EKS, GKE = {"eks.amazonaws.com/nodegroup": "a"}, {"cloud.google.com/gke-nodepool": "a"}
 PUBLIC = ("clusters.0.provider", "aws")
 ARM = {"kubernetes.io/arch": "arm64"}
-CONSOLE = change(FABRIC, ("organizations.0.fabric", {"orderers": 1, "console": True}))
+CONSOLE = with_values(FABRIC, ("organizations.0.fabric", {"orderers": 1, "console": True}))
 
 
 @pytest.fixture
@@ -40,14 +40,14 @@ async def change_nodes(client, labels, allocatable=None):
 
 async def examine(options, document, *changes):
     """The status and the code of each obstacle."""
-    answers = await examine_clusters(network(document, *ONE_CLUSTER, *changes), options)
+    answers = await examine_clusters(build_network(document, *ONE_CLUSTER, *changes), options)
     return [(each.status, each.summary.rpartition("[")[2].rstrip("]")) for each in answers if each.status != "ok"]
 
 
 async def test_several_small_nodes_refuse_the_production_size(cluster):
     client, options = cluster
     await change_nodes(client, {}, SMALL_NODE)
-    finished = [event async for event in api.deploy(network(BESU, *ONE_CLUSTER), options)][-1]
+    finished = [event async for event in api.deploy(build_network(BESU, *ONE_CLUSTER), options)][-1]
     assert (finished.code, "pods.size: small" in finished.remedy) == ("not-admitted", True)
     assert await client.list("v1", "PersistentVolumeClaim") == []
     assert await examine(options, BESU, ("pods.size", "small")) == []

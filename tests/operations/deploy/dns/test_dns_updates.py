@@ -25,18 +25,18 @@ DOMAIN = "east.example.com"
 
 
 @pytest.fixture
-def updating(world: Any, monkeypatch: pytest.MonkeyPatch) -> Any:
+def updating(harness: Any, monkeypatch: pytest.MonkeyPatch) -> Any:
     """The world's plan, its domain written by dynamic updates."""
     monkeypatch.setenv("TEST_TSIG", KEY)
     update = DnsUpdate("ns1.example.com", "updater", "hmac-sha256", SecretValue(env="TEST_TSIG"))
-    world.plan = replace(
-        world.plan,
+    harness.plan = replace(
+        harness.plan,
         steps=tuple(
             replace(step, mode="rfc2136", update=update) if isinstance(step, DnsStep) else step
-            for step in world.plan.steps
+            for step in harness.plan.steps
         ),
     )
-    return world
+    return harness
 
 
 def finished(events: list[Any]) -> dict[str, Any]:

@@ -42,18 +42,18 @@ def controller(*more: str, ready: int = 1, zone: str = "example.com") -> dict[st
 
 
 @pytest.fixture
-def edge(world: Any) -> Any:
+def edge(harness: Any) -> Any:
     """The world, with a gateway in east that somebody else has installed, and an external-dns that works in rounds."""
-    world.plan = replace(
-        world.plan,
+    harness.plan = replace(
+        harness.plan,
         steps=tuple(
             replace(step, mode="external-dns", annotate=True) if isinstance(step, DnsStep) else step
-            for step in world.plan.steps
+            for step in harness.plan.steps
             if step.id not in {"east/gateway-ns", "east/gateway-ns/gateway"}
         ),
     )
-    world.plan = world.plan.changed("east/address", needs=())
-    east = world.clusters["east"]
+    harness.plan = harness.plan.changed("east/address", needs=())
+    east = harness.clusters["east"]
     east.put({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "gateway-ns"}})
     east.put(
         {
@@ -65,12 +65,12 @@ def edge(world: Any) -> Any:
         }
     )
     east.put(controller())
-    world.reach.controller = lambda domain: f"*.{domain}" in {n.strip(".") for n in names(world)}
-    return world
+    harness.reach.controller = lambda domain: f"*.{domain}" in {n.strip(".") for n in names(harness)}
+    return harness
 
 
-def names(world: Any) -> tuple[str, ...]:
-    return announced(world.clusters["east"].objects["v1", "Service", "gateway-ns", "gateway"], OLD_ANNOTATION)
+def names(harness: Any) -> tuple[str, ...]:
+    return announced(harness.clusters["east"].objects["v1", "Service", "gateway-ns", "gateway"], OLD_ANNOTATION)
 
 
 def finished(events: list[Any]) -> dict[str, Any]:
@@ -296,15 +296,15 @@ async def test_a_stop_ends_the_wait(edge: Any) -> None:
 
 
 @pytest.fixture
-def own(world: Any) -> Any:
+def own(harness: Any) -> Any:
     """The world with its own gateway, whose chart does not annotate (as after a removal that was broken off)."""
-    world.plan = world.plan.changed("east/dns", mode="external-dns")
-    world.clusters["east"].put(controller())
-    world.reach.controller = lambda domain: (
-        (service := world.clusters["east"].objects.get(("v1", "Service", "gateway-ns", "gateway"))) is not None
+    harness.plan = harness.plan.changed("east/dns", mode="external-dns")
+    harness.clusters["east"].put(controller())
+    harness.reach.controller = lambda domain: (
+        (service := harness.clusters["east"].objects.get(("v1", "Service", "gateway-ns", "gateway"))) is not None
         and f"*.{domain}." in announced(service)
     )
-    return world
+    return harness
 
 
 async def test_our_own_gateway_goes_after_the_record(own: Any) -> None:

@@ -19,8 +19,8 @@ from bevel_tui.reachability.dns import external_dns_log
 from bevel_tui.reachability.dns.external_dns import ExternalDnsController, ExternalDnsFacts, evaluate
 from bevel_tui.reachability.dns_records import records
 from bevel_tui.sandbox.practice import create_dns_credentials
-from tests.parts import up_to
-from tests.sandbox.conftest import running
+from tests.parts import trim_plan_to
+from tests.sandbox.conftest import start_sandbox
 
 REQUIRED = [
     "--rfc2136-host=ns.example.test",
@@ -41,7 +41,7 @@ def plan_gateway(*args: str) -> tuple[Network, Any]:
     document = load("fabric-two-clusters").model_dump(mode="json", by_alias=True, exclude_none=True)
     settings = {"provider": "rfc2136", "credentials": "dns-credentials", "args": [*REQUIRED, *args]}
     network = Network.model_validate({**document, "dns": {"mode": "external-dns", "external_dns": settings}})
-    return network, up_to(build(network), "east/dns")
+    return network, trim_plan_to(build(network), "east/dns")
 
 
 def secret(key: str) -> dict[str, Any]:
@@ -53,7 +53,7 @@ def secret(key: str) -> dict[str, Any]:
 async def test_deployment_names_missing_secret_then_the_logged_error(tmp_path: Path) -> None:
     network, plan = plan_gateway("--rfc2136-port=0")
     context = network.clusters[0].context
-    async with running(tmp_path, context) as box:
+    async with start_sandbox(tmp_path, context) as box:
         box.world.names.add_zone("east.example.test")
         options = RunOptions(kubeconfig=str(box.kubeconfig), journal=False)
 

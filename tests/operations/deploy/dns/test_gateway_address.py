@@ -27,46 +27,46 @@ pytestmark = pytest.mark.looptime(start=0)
 DOMAIN = "192-0-2-1.sslip.io"
 
 
-def name_by_address(world: Any, domain: str) -> None:
+def name_by_address(harness: Any, domain: str) -> None:
     """Let the first cluster of the world have a domain that contains an address."""
-    tree = world.network.model_dump(mode="json", by_alias=True, exclude_defaults=True)
+    tree = harness.network.model_dump(mode="json", by_alias=True, exclude_defaults=True)
     tree["clusters"][0]["domain"] = domain
-    world.network = Network.model_validate(tree)
+    harness.network = Network.model_validate(tree)
     steps = tuple(
-        replace(step, domain=domain, mode="skip") if isinstance(step, DnsStep) else step for step in world.plan.steps
+        replace(step, domain=domain, mode="skip") if isinstance(step, DnsStep) else step for step in harness.plan.steps
     )
-    world.plan = replace(world.plan, steps=steps)
+    harness.plan = replace(harness.plan, steps=steps)
 
 
-async def test_names_with_the_present_address_need_no_record(world: Any) -> None:
-    name_by_address(world, DOMAIN)
-    events = await world.run()
+async def test_names_with_the_present_address_need_no_record(harness: Any) -> None:
+    name_by_address(harness, DOMAIN)
+    events = await harness.run()
     assert events[-1].exit_code == 0, events[-1]
     assert "dns-waiting" not in {event.type for event in events}
 
 
-async def test_names_with_an_address_that_do_not_resolve_end_the_wait(world: Any) -> None:
-    name_by_address(world, DOMAIN)
-    world.reach.delay = 1000.0
-    events = await world.run()
+async def test_names_with_an_address_that_do_not_resolve_end_the_wait(harness: Any) -> None:
+    name_by_address(harness, DOMAIN)
+    harness.reach.delay = 1000.0
+    events = await harness.run()
     end = next(event for event in events if event.type == "step-finished" and event.step == "east/dns")
     assert (end.outcome, end.code) == ("failed", "gateway-address")
     assert end.duration <= 61.0
     assert "rebind-domain-ok=/sslip.io/" in end.remedy and "dns.service" in end.remedy
 
 
-async def test_names_with_another_address_are_refused(world: Any) -> None:
-    name_by_address(world, "192-0-2-9.sslip.io")
-    events = await world.run()
+async def test_names_with_another_address_are_refused(harness: Any) -> None:
+    name_by_address(harness, "192-0-2-9.sslip.io")
+    events = await harness.run()
     end = next(event for event in events if event.type == "step-finished" and event.step == "east/dns")
     assert end.outcome == "failed"
     assert end.code == Code.GATEWAY_ADDRESS and "192.0.2.9" in end.remedy and "gateway-ns/gateway" in end.remedy
 
 
-async def test_wait_for_an_address_ends_with_a_failed_gateway(world: Any) -> None:
-    step = next(step for step in world.plan.steps if isinstance(step, AddressStep))
+async def test_wait_for_an_address_ends_with_a_failed_gateway(harness: Any) -> None:
+    step = next(step for step in harness.plan.steps if isinstance(step, AddressStep))
     (need,) = step.needs
-    access = SimpleNamespace(client=world.clusters["east"])
+    access = SimpleNamespace(client=harness.clusters["east"])
     context = SimpleNamespace(
         access=lambda _: access,
         tools=SimpleNamespace(watcher=Watcher()),
@@ -82,8 +82,8 @@ async def test_wait_for_an_address_ends_with_a_failed_gateway(world: Any) -> Non
     assert (result.outcome, result.reason) == ("skipped", f"needs {need}")
 
 
-async def test_load_balancer_that_ends_tls_is_reported(world: Any) -> None:
-    step = next(step for step in world.plan.steps if isinstance(step, AddressStep))
+async def test_load_balancer_that_ends_tls_is_reported(harness: Any) -> None:
+    step = next(step for step in harness.plan.steps if isinstance(step, AddressStep))
     annotations = {"service.beta.kubernetes.io/aws-load-balancer-ssl-cert": "arn:aws:acm:x"}
     service = {
         "metadata": {"annotations": annotations},

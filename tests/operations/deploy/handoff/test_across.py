@@ -28,10 +28,10 @@ GENESIS, PEERS = "handoff/genesis/alpha->beta", "handoff/peers/alpha->beta"
 
 
 @pytest.fixture
-def world(world: Any) -> Any:
+def harness(harness: Any) -> Any:
     """As ever; what is the whole network's is kept beside, since each run sees its own side of it."""
-    world.whole = (world.network, world.plan)
-    return world
+    harness.whole = (harness.network, harness.plan)
+    return harness
 
 
 def side(world: Any, own: str, *, other: str) -> Any:
@@ -72,8 +72,8 @@ def resealed(bundle: Bundle, **changes: Any) -> Bundle:
     return bundle.model_copy(update=changes).sealed()
 
 
-async def test_the_founder_runs_its_part_and_says_what_is_ready(world: Any) -> None:
-    events = await east(world).run()
+async def test_the_founder_runs_its_part_and_says_what_is_ready(harness: Any) -> None:
+    events = await east(harness).run()
     found = outcomes(events)
     assert events[-1].exit_code == 0
     assert {name for name, outcome in found.items() if outcome == "skipped"} == {
@@ -81,18 +81,18 @@ async def test_the_founder_runs_its_part_and_says_what_is_ready(world: Any) -> N
     }  # fmt: skip
     (ready,) = [n.text for n in of(events, "notice") if "handoff export" in n.text]
     assert ready.endswith("bevel-tui handoff export --for beta")
-    again = await east(world).run()
+    again = await east(harness).run()
     assert not [n for n in of(again, "notice") if "handoff export" in n.text]
 
 
-async def test_run_continues_when_the_bundle_is_imported(world: Any) -> None:
-    await east(world).run()
-    bundle = await exported(world)
+async def test_run_continues_when_the_bundle_is_imported(harness: Any) -> None:
+    await east(harness).run()
+    bundle = await exported(harness)
     assert {item.handoff for item in bundle.items} == {GENESIS, PEERS}
-    running = asyncio.create_task(west(world).run())
+    running = asyncio.create_task(west(harness).run())
     await asyncio.sleep(500)  # longer than the budget of any handoff
     assert not running.done()
-    assert (await taken(world, bundle)).changed == ("west",)
+    assert (await taken(harness, bundle)).changed == ("west",)
     events = await running
     assert events[-1].exit_code == 0
     waits = of(events, "step-waiting")
@@ -101,45 +101,45 @@ async def test_run_continues_when_the_bundle_is_imported(world: Any) -> None:
     moved = of(events, "handoff-moved")
     assert {m.step for m in moved} == {GENESIS, PEERS}
     assert all("bundle" in m.source and "alpha" in m.source for m in moved)
-    assert set(dict(world.charts.prepared)["west/beta/genesis"]) == {"files/genesis.json", "files/static-nodes.json"}
+    assert set(dict(harness.charts.prepared)["west/beta/genesis"]) == {"files/genesis.json", "files/static-nodes.json"}
     assert outcomes(events)["east/alpha/genesis"] == "skipped"
 
 
-async def test_next_run_after_an_import_changes_nothing(world: Any) -> None:
-    await east(world).run()
-    await taken(world, await exported(world))
-    assert (await west(world).run())[-1].exit_code == 0
-    before = world.versions()
-    events = await west(world).run()
+async def test_next_run_after_an_import_changes_nothing(harness: Any) -> None:
+    await east(harness).run()
+    await taken(harness, await exported(harness))
+    assert (await west(harness).run())[-1].exit_code == 0
+    before = harness.versions()
+    events = await west(harness).run()
     assert events[-1].exit_code == 0
     assert not of(events, "step-waiting")
-    assert world.versions() == before
+    assert harness.versions() == before
 
 
-async def test_deployed_network_does_not_wait_for_a_lost_bundle(world: Any) -> None:
+async def test_deployed_network_does_not_wait_for_a_lost_bundle(harness: Any) -> None:
     """As far as it was handed over once and for all; else nobody could tell whether it is still the same."""
-    network, plan = world.whole
-    world.whole = (network, plan.changed(GENESIS, policy="frozen"))
-    await east(world).run()
-    await taken(world, await exported(world))
-    await west(world).run()
-    await world.clusters["west"].delete(ref("supply"))
-    events = await west(world).run()
+    network, plan = harness.whole
+    harness.whole = (network, plan.changed(GENESIS, policy="frozen"))
+    await east(harness).run()
+    await taken(harness, await exported(harness))
+    await west(harness).run()
+    await harness.clusters["west"].delete(ref("supply"))
+    events = await west(harness).run()
     assert events[-1].exit_code == 0
     assert not of(events, "step-waiting")
 
 
-async def test_the_budget_of_the_run_ends_the_wait(world: Any) -> None:
-    events = await west(world).run(timeout=60.0)
+async def test_the_budget_of_the_run_ends_the_wait(harness: Any) -> None:
+    events = await west(harness).run(timeout=60.0)
     assert (events[-1].outcome, events[-1].exit_code) == ("timed-out", 4)
     assert outcomes(events)["west/beta"] == "ok"
-    assert world.helm.operations == []
+    assert harness.helm.operations == []
 
 
-async def test_it_waits_as_well_where_it_may_not_watch(world: Any) -> None:
-    await east(world).run()
-    bundle = await exported(world)
-    cluster = world.clusters["west"]
+async def test_it_waits_as_well_where_it_may_not_watch(harness: Any) -> None:
+    await east(harness).run()
+    bundle = await exported(harness)
+    cluster = harness.clusters["west"]
     watch = cluster.watch
 
     async def denied(api_version: str, kind: str, namespace: str | None = None, **more: Any) -> Any:
@@ -149,71 +149,71 @@ async def test_it_waits_as_well_where_it_may_not_watch(world: Any) -> None:
             yield change
 
     cluster.watch = denied
-    running = asyncio.create_task(west(world).run())
+    running = asyncio.create_task(west(harness).run())
     await asyncio.sleep(100)
-    await taken(world, bundle)
+    await taken(harness, bundle)
     assert (await running)[-1].exit_code == 0
 
 
-async def test_what_is_not_final_is_not_exported(world: Any) -> None:
+async def test_what_is_not_final_is_not_exported(harness: Any) -> None:
     """Static nodes are complete once the last node has entered itself, not when the ConfigMap is there."""
     with pytest.raises(BevelError) as caught:
-        await exported(world)
+        await exported(harness)
     assert caught.value.code is Code.HANDOFF_EMPTY
     assert f"not ready: {GENESIS}" in caught.value.details
-    world.clusters["east"].stuck.add("validator-1")
-    await east(world).run(timeout=100.0)
-    bundle = await exported(world)
+    harness.clusters["east"].stuck.add("validator-1")
+    await east(harness).run(timeout=100.0)
+    bundle = await exported(harness)
     assert [item.handoff for item in bundle.items] == [GENESIS]
     assert bundle.pending == (PEERS,)
-    await taken(world, bundle)
-    events = await west(world).run(timeout=60.0)
+    await taken(harness, bundle)
+    events = await west(harness).run(timeout=60.0)
     assert outcomes(events)[GENESIS] == "ok"
     assert events[-1].exit_code == 4
 
 
-async def test_bundle_completes_the_steps_of_other_operators(world: Any) -> None:
+async def test_bundle_completes_the_steps_of_other_operators(harness: Any) -> None:
     """Beta's member needs alpha's validator, not anything of it (Fabric: a peer joins a channel that orderers have)."""
-    network, plan = world.whole
+    network, plan = harness.whole
     member = next(step for step in plan.steps if step.id == "west/beta/member")
-    world.whole = (network, plan.changed(member.id, needs=(*member.needs, "east/alpha/validator-1")))
-    world.clusters["east"].stuck.add("validator-1")
-    await east(world).run(timeout=100.0)
-    first = await exported(world)
+    harness.whole = (network, plan.changed(member.id, needs=(*member.needs, "east/alpha/validator-1")))
+    harness.clusters["east"].stuck.add("validator-1")
+    await east(harness).run(timeout=100.0)
+    first = await exported(harness)
     assert (first.done, "east/alpha/validator-1" in first.pending) == ((), True)
-    world.clusters["east"].status(
+    harness.clusters["east"].status(
         "StatefulSet", "alpha", "validator-1", replicas=1, readyReplicas=1, observedGeneration=1, currentRevision="1",
         updateRevision="1",
     )  # fmt: skip
-    bundle = await exported(world)
+    bundle = await exported(harness)
     assert bundle.done == ("east/alpha/validator-1",)
-    running = asyncio.create_task(west(world).run())
+    running = asyncio.create_task(west(harness).run())
     await asyncio.sleep(20)
-    await taken(world, resealed(bundle, done=()))
+    await taken(harness, resealed(bundle, done=()))
     await asyncio.sleep(100)
     assert not running.done()
-    await taken(world, bundle)
+    await taken(harness, bundle)
     events = await running
     assert events[-1].exit_code == 0
     assert outcomes(events)["east/alpha/validator-1"] == "ok"
     waiting = [w.waiting_for[0] for w in of(events, "step-waiting") if w.step == "east/alpha/validator-1"]
     (words,) = waiting
     assert "east/alpha/validator-1" in words and words.endswith("bevel-tui handoff import FILE")
-    assert outcomes(await west(world).run())["east/alpha/validator-1"] == "unchanged"
+    assert outcomes(await west(harness).run())["east/alpha/validator-1"] == "unchanged"
 
 
-async def test_an_address_that_a_release_needs_comes_with_the_bundle(world: Any) -> None:
-    network, plan = world.whole
+async def test_an_address_that_a_release_needs_comes_with_the_bundle(harness: Any) -> None:
+    network, plan = harness.whole
     member = next(step for step in plan.steps if step.id == "west/beta/member")
     wanted = {"peer": ClusterFact("gateway-address", cluster="east")}
     plan = plan.changed(member.id, values=wanted, needs=(*member.needs, "east/address"))
-    world.whole = (network, replace(plan, steps=sort_steps(plan.steps)))
-    await east(world).run()
-    bundle = await exported(world)
+    harness.whole = (network, replace(plan, steps=sort_steps(plan.steps)))
+    await east(harness).run()
+    bundle = await exported(harness)
     assert (bundle.addresses, bundle.done) == ({"east": "192.0.2.1"}, ("east/address",))
-    await taken(world, bundle)
-    assert (await west(world).run())[-1].exit_code == 0
-    assert next(o.values for o in world.helm.operations if o.release == "member") == {"peer": "192.0.2.1"}
+    await taken(harness, bundle)
+    assert (await west(harness).run())[-1].exit_code == 0
+    assert next(o.values for o in harness.helm.operations if o.release == "member") == {"peer": "192.0.2.1"}
 
 
 @pytest.mark.parametrize(
@@ -229,15 +229,15 @@ async def test_an_address_that_a_release_needs_comes_with_the_bundle(world: Any)
         ({"items": ()}, "contains nothing"),
     ],
 )
-async def test_only_what_the_plan_waits_for_is_taken(world: Any, changes: dict[str, Any], said: str) -> None:
-    await east(world).run()
-    bundle = resealed(await exported(world), **changes)
-    before = world.versions()
+async def test_only_what_the_plan_waits_for_is_taken(harness: Any, changes: dict[str, Any], said: str) -> None:
+    await east(harness).run()
+    bundle = resealed(await exported(harness), **changes)
+    before = harness.versions()
     with pytest.raises(BevelError) as caught:
-        await taken(world, bundle)
+        await taken(harness, bundle)
     assert caught.value.code is Code.HANDOFF_REFUSED
     assert said in " ".join((caught.value.message, *caught.value.details))
-    assert world.versions() == before
+    assert harness.versions() == before
 
 
 @pytest.mark.parametrize(
@@ -250,70 +250,70 @@ async def test_only_what_the_plan_waits_for_is_taken(world: Any, changes: dict[s
     ],
 )
 async def test_items_outside_the_allow_list_are_refused(
-    world: Any, name: str, source: str, data: dict[str, bytes], said: str
+    harness: Any, name: str, source: str, data: dict[str, bytes], said: str
 ) -> None:
-    await east(world).run()
+    await east(harness).run()
     item = Item.of(name, ObjectRef("v1", "ConfigMap", source, "alpha"), data)
     with pytest.raises(BevelError) as caught:
-        await taken(world, resealed(await exported(world), items=(item,)))
+        await taken(harness, resealed(await exported(harness), items=(item,)))
     assert said in " ".join(caught.value.details)
 
 
-async def test_bundles_add_to_one_another_and_the_later_one_counts(world: Any) -> None:
-    await east(world).run()
-    bundle = await exported(world)
+async def test_bundles_add_to_one_another_and_the_later_one_counts(harness: Any) -> None:
+    await east(harness).run()
+    bundle = await exported(harness)
     genesis = next(item for item in bundle.items if item.handoff == GENESIS)
     other = Item.of(GENESIS, ObjectRef("v1", "ConfigMap", "besu-genesis", "alpha"), {"content": b"another"})
     later = bundle.created.replace(year=bundle.created.year + 1)
-    await taken(world, bundle)
+    await taken(harness, bundle)
     with pytest.raises(BevelError, match="genesis of a different ledger"):
-        await taken(world, resealed(bundle, created=later, items=(other,)))
+        await taken(harness, resealed(bundle, created=later, items=(other,)))
     consent = RunOptions(allow_destructive=("genesis",))
-    await taken(world, resealed(bundle, created=later, items=(other,)), options=consent)
-    assert (await taken(world, bundle, options=consent)).changed == ()
-    received = await read([world.clusters["west"]], "supply")
+    await taken(harness, resealed(bundle, created=later, items=(other,)), options=consent)
+    assert (await taken(harness, bundle, options=consent)).changed == ()
+    received = await read([harness.clusters["west"]], "supply")
     assert set(received.items) == {GENESIS, PEERS}
     assert received.items[GENESIS][1] == other != genesis
 
 
-async def test_presets_that_differ_are_told(world: Any) -> None:
-    await east(world).run()
-    bundle = await exported(world)
-    (note,) = (await taken(world, bundle, agreed="another-plan")).notes
+async def test_presets_that_differ_are_told(harness: Any) -> None:
+    await east(harness).run()
+    bundle = await exported(harness)
+    (note,) = (await taken(harness, bundle, agreed="another-plan")).notes
     assert bundle.plan in note and "another-plan" in note
 
 
-async def test_who_needs_nothing_is_told_so(world: Any) -> None:
-    west(world)
+async def test_who_needs_nothing_is_told_so(harness: Any) -> None:
+    west(harness)
     with pytest.raises(BevelError, match="alpha needs no material from you"):
-        await make_bundle(world.network, world.plan, ["alpha"], parts=world.parts)
+        await make_bundle(harness.network, harness.plan, ["alpha"], parts=harness.parts)
     with pytest.raises(BevelError, match="You deploy beta yourself"):
-        await make_bundle(world.network, world.plan, ["beta"], parts=world.parts)
+        await make_bundle(harness.network, harness.plan, ["beta"], parts=harness.parts)
     with pytest.raises(BevelError, match="no organization gamma"):
-        await make_bundle(world.network, world.plan, ["gamma"], parts=world.parts)
+        await make_bundle(harness.network, harness.plan, ["gamma"], parts=harness.parts)
 
 
-async def test_what_was_taken_in_goes_with_the_data_only(world: Any) -> None:
-    await east(world).run()
-    await taken(world, await exported(world))
-    await west(world).run()
-    await west(world).run("destroy")
-    assert await world.clusters["west"].get(ref("supply")) is not None
-    await west(world).run()
-    await west(world).run("destroy", purge_data=True)
-    assert await world.clusters["west"].get(ref("supply")) is None
+async def test_what_was_taken_in_goes_with_the_data_only(harness: Any) -> None:
+    await east(harness).run()
+    await taken(harness, await exported(harness))
+    await west(harness).run()
+    await west(harness).run("destroy")
+    assert await harness.clusters["west"].get(ref("supply")) is not None
+    await west(harness).run()
+    await west(harness).run("destroy", purge_data=True)
+    assert await harness.clusters["west"].get(ref("supply")) is None
 
 
-def test_each_organization_is_told_once_per_round(world: Any) -> None:
-    east(world)
-    rounds = Rounds.of(world.network, world.plan.steps)
+def test_each_organization_is_told_once_per_round(harness: Any) -> None:
+    east(harness)
+    rounds = Rounds.of(harness.network, harness.plan.steps)
     assert rounds.finished(GENESIS) == ()
     assert rounds.finished("east/alpha/genesis") == ()
     assert rounds.finished(PEERS) == ("beta",)
     assert rounds.finished(PEERS) == ()
 
 
-def test_small_plan_has_the_expected_operators(world: Any) -> None:
-    plan = west(world).plan
+def test_small_plan_has_the_expected_operators(harness: Any) -> None:
+    plan = west(harness).plan
     assert {s.id for s in plan.steps if isinstance(s, HandoffStep) and s.crossing == "import"} == {GENESIS, PEERS}
     assert all(s.managed == (s.cluster == "west") for s in plan.steps if isinstance(s, ReleaseStep))

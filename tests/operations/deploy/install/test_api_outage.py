@@ -20,14 +20,14 @@ pytestmark = pytest.mark.looptime(start=0)
 STEP = "east/alpha/validator-1"
 
 
-def verbs(world: Any, release: str = "validator-1") -> list[str]:
-    return [o.verb for o in world.helm.operations if o.release == release]
+def verbs(harness: Any, release: str = "validator-1") -> list[str]:
+    return [o.verb for o in harness.helm.operations if o.release == release]
 
 
-def statuses(world: Any, release: str = "validator-1") -> set[str]:
+def statuses(harness: Any, release: str = "validator-1") -> set[str]:
     return {
         obj["metadata"]["labels"]["status"]
-        for key, obj in world.clusters["east"].objects.items()
+        for key, obj in harness.clusters["east"].objects.items()
         if key[1] == "Secret" and (obj["metadata"].get("labels") or {}).get("name") == release
     }
 
@@ -42,55 +42,55 @@ def told(events: list[Any], kind: str) -> list[str]:
 
 
 @pytest.mark.parametrize("left", ["", "pending-install", "failed"])
-async def test_run_completes_after_a_cluster_was_silent(world: Any, left: str) -> None:
-    world.helm.lost["validator-1"] = [left]
-    events = await world.run()
+async def test_run_completes_after_a_cluster_was_silent(harness: Any, left: str) -> None:
+    harness.helm.lost["validator-1"] = [left]
+    events = await harness.run()
     assert events[-1].exit_code == 0, events[-1].error
     # what is left says how it is done again: with its hooks, as the repair table has it
-    assert verbs(world) == ["install", "install"]
-    assert "deployed" in statuses(world)
+    assert verbs(harness) == ["install", "install"]
+    assert "deployed" in statuses(harness)
     assert [line for line in told(events, "step-waiting") if "cluster east" in line]
     assert STEP in list_warned_steps(events)
     assert len([e for e in events if e.type == "release-applied" and e.step == STEP]) == 1
-    quiet = len(world.writes())
-    assert (await world.run())[-1].exit_code == 0
-    assert len(world.writes()) == quiet
+    quiet = len(harness.writes())
+    assert (await harness.run())[-1].exit_code == 0
+    assert len(harness.writes()) == quiet
 
 
 @pytest.mark.parametrize("left", ["", "pending-upgrade", "failed"])
-async def test_an_upgrade_too(world: Any, left: str) -> None:
-    await world.run()
-    step = world.release("east", "alpha", "validator-1")
-    world.plan = world.plan.changed(step.id, values={**step.values, "more": True})
-    world.helm.lost["validator-1"] = [left]
-    events = await world.run()
+async def test_an_upgrade_too(harness: Any, left: str) -> None:
+    await harness.run()
+    step = harness.release("east", "alpha", "validator-1")
+    harness.plan = harness.plan.changed(step.id, values={**step.values, "more": True})
+    harness.helm.lost["validator-1"] = [left]
+    events = await harness.run()
     assert events[-1].exit_code == 0, events[-1].error
-    assert verbs(world) == ["install", "upgrade", "upgrade"]
-    assert "deployed" in statuses(world)
-    assert not {s for s in statuses(world) if s.startswith("pending")}
+    assert verbs(harness) == ["install", "upgrade", "upgrade"]
+    assert "deployed" in statuses(harness)
+    assert not {s for s in statuses(harness) if s.startswith("pending")}
 
 
-async def test_a_removal_too(world: Any) -> None:
-    await world.run()
-    world.helm.lost["validator-1"] = ["uninstalling"]
-    events = await world.run("destroy", purge_data=True)
+async def test_a_removal_too(harness: Any) -> None:
+    await harness.run()
+    harness.helm.lost["validator-1"] = ["uninstalling"]
+    events = await harness.run("destroy", purge_data=True)
     assert events[-1].exit_code == 0, events[-1].error
-    assert verbs(world) == ["install", "uninstall", "uninstall"]
-    assert statuses(world) == set()
+    assert verbs(harness) == ["install", "uninstall", "uninstall"]
+    assert statuses(harness) == set()
 
 
-async def test_silence_again_and_again_is_outlasted_a_few_times(world: Any) -> None:
-    world.helm.lost["validator-1"] = ["pending-install"] * (silence.TIMES + 1)
-    events = await world.run()
+async def test_silence_again_and_again_is_outlasted_a_few_times(harness: Any) -> None:
+    harness.helm.lost["validator-1"] = ["pending-install"] * (silence.TIMES + 1)
+    events = await harness.run()
     assert events[-1].exit_code == 1
     assert "'east'" in events[-1].error and "Helm: Get" in events[-1].error
-    assert verbs(world) == ["install"] * (silence.TIMES + 1)
+    assert verbs(harness) == ["install"] * (silence.TIMES + 1)
 
 
-async def test_silent_cluster_fails_only_its_own_steps(world: Any) -> None:
-    world.helm.lost["member"] = [""]
-    world.helm.away = 1e6
-    events = await world.run()
+async def test_silent_cluster_fails_only_its_own_steps(harness: Any) -> None:
+    harness.helm.lost["member"] = [""]
+    harness.helm.away = 1e6
+    events = await harness.run()
     assert events[-1].exit_code == 1
     ended = {e.step: e.outcome for e in events if e.type == "step-finished"}
     assert ended["west/beta/member"] == "failed"
@@ -98,36 +98,36 @@ async def test_silent_cluster_fails_only_its_own_steps(world: Any) -> None:
     assert silence.OUTAGE_TIMEOUT <= events[-1].duration < silence.OUTAGE_TIMEOUT + 120
 
 
-async def test_run_stops_after_another_run_took_the_lease(world: Any) -> None:
+async def test_run_stops_after_another_run_took_the_lease(harness: Any) -> None:
     """Our line was cut for so long that our Lease was taken over."""
-    world.helm.lost["validator-1"] = ["pending-install"]
-    world.helm.away = 200.0
-    east = world.clusters["east"]
+    harness.helm.lost["validator-1"] = ["pending-install"]
+    harness.helm.away = 200.0
+    east = harness.clusters["east"]
 
     def taken() -> None:
         ref = lease_ref("supply")
         east.objects[ref.api_version, ref.kind, ref.namespace, ref.name]["spec"]["holderIdentity"] = "other@else:1:r"
 
     asyncio.get_running_loop().call_later(150, taken)
-    events = await world.run()
+    events = await harness.run()
     assert events[-1].exit_code != 0
-    assert verbs(world) == ["install"]
-    assert statuses(world) == {"pending-install"}
+    assert verbs(harness) == ["install"]
+    assert statuses(harness) == {"pending-install"}
 
 
-async def test_a_stop_ends_the_wait(world: Any) -> None:
-    world.helm.lost["validator-1"] = ["pending-install"]
-    world.helm.away = 1e6
+async def test_a_stop_ends_the_wait(harness: Any) -> None:
+    harness.helm.lost["validator-1"] = ["pending-install"]
+    harness.helm.away = 1e6
     cancel = Cancellation()
     asyncio.get_running_loop().call_later(60, cancel.request)
-    events = await world.run(cancel=cancel)
+    events = await harness.run(cancel=cancel)
     assert events[-1].exit_code == 130
     # giving back the Lease may take a while, the wait itself ends at once
     assert events[-1].duration < 75
 
 
-async def test_checks_that_met_it_are_asked_again(world: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    ask, times = world.reach.check, iter((True, False))
+async def test_checks_that_met_it_are_asked_again(harness: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    ask, times = harness.reach.check, iter((True, False))
 
     async def check(access: Any, *more: Any, **options: Any) -> Any:
         if access.name == "east" and next(times, False):
@@ -135,19 +135,19 @@ async def test_checks_that_met_it_are_asked_again(world: Any, monkeypatch: pytes
         async for result in ask(access, *more, **options):
             yield result
 
-    monkeypatch.setattr(world.reach, "check", check)
-    events = await world.run()
+    monkeypatch.setattr(harness.reach, "check", check)
+    events = await harness.run()
     assert events[-1].exit_code == 0, events[-1].error
     assert list_warned_steps(events) == ["east/check"]
 
 
 @pytest.mark.parametrize("command", ["deploy", "destroy"])
-async def test_run_with_expired_login_says_to_log_in_again(world: Any, command: str) -> None:
+async def test_run_with_expired_login_says_to_log_in_again(harness: Any, command: str) -> None:
     if command == "destroy":
-        await world.run()
+        await harness.run()
     error = "Kubernetes cluster unreachable: the server has asked for the client to provide credentials"
-    world.helm.answers["validator-1"] = HelmOutcome(ok=False, error=error, reason="silent")
-    last = (await world.run(command))[-1]
+    harness.helm.answers["validator-1"] = HelmOutcome(ok=False, error=error, reason="silent")
+    last = (await harness.run(command))[-1]
     assert last.exit_code == 3 and last.remedy.startswith(LOG_IN_AGAIN)
 
 

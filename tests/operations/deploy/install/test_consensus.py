@@ -24,10 +24,10 @@ REJOINED = "2026-01-01 INFO 05d Raft leader changed: 0 -> 2 channel=all node=1"
 class Orderers:
     """Three orderers in one namespace. Helm replaces their pods, which find the leader `seconds` later."""
 
-    def __init__(self, world: Any, seconds: float = 20.0) -> None:
-        self.world, self.seconds = world, seconds
+    def __init__(self, harness: Any, seconds: float = 20.0) -> None:
+        self.world, self.seconds = harness, seconds
         self.silent: set[str] = set()
-        base = world.release("east", "alpha", "validator-1")
+        base = harness.release("east", "alpha", "validator-1")
         self.steps = tuple(
             replace(
                 base, id=f"east/alpha/{name}", release=name, chart="fabric-orderernode", lane=None, endpoints=(),
@@ -36,13 +36,17 @@ class Orderers:
             )
             for name in NAMES
         )  # fmt: skip
-        world.plan = type(world.plan)((NamespaceStep(id="east/alpha", cluster="east", namespace="alpha"), *self.steps))
-        document = world.network.model_dump(mode="json", by_alias=True, exclude_defaults=True)
+        harness.plan = type(harness.plan)(
+            (NamespaceStep(id="east/alpha", cluster="east", namespace="alpha"), *self.steps)
+        )
+        document = harness.network.model_dump(mode="json", by_alias=True, exclude_defaults=True)
         alpha = {"name": "alpha", "cluster": "east", "namespace": "alpha", "fabric": {"orderers": 3}}
         fabric = {"platform": {"type": "fabric"}, "gateway": {"type": "haproxy"}, "organizations": [alpha]}
-        world.network = Network.model_validate({"apiVersion": "bevel-tui/v1", "kind": "Network", **document, **fabric})
-        self._run = world.helm._run
-        world.helm._run = self.run
+        harness.network = Network.model_validate(
+            {"apiVersion": "bevel-tui/v1", "kind": "Network", **document, **fabric}
+        )
+        self._run = harness.helm._run
+        harness.helm._run = self.run
 
     async def run(self, operation: Any, cancel: asyncio.Event) -> Any:
         outcome = await self._run(operation, cancel)
@@ -77,59 +81,59 @@ class Orderers:
             self.world.plan = self.world.plan.changed(step.id, values={"level": "debug"})
 
 
-def spans(world: Any) -> list[tuple[str, float, float]]:
-    return sorted((span for span in world.helm.spans if "orderer" in span[0]), key=lambda span: span[1])
+def spans(harness: Any) -> list[tuple[str, float, float]]:
+    return sorted((span for span in harness.helm.spans if "orderer" in span[0]), key=lambda span: span[1])
 
 
-async def test_orderers_are_installed_side_by_side(world: Any) -> None:
-    Orderers(world)
-    assert (await world.run())[-1].exit_code == 0
-    assert {began for _, began, _ in spans(world)} == {spans(world)[0][1]}
+async def test_orderers_are_installed_side_by_side(harness: Any) -> None:
+    Orderers(harness)
+    assert (await harness.run())[-1].exit_code == 0
+    assert {began for _, began, _ in spans(harness)} == {spans(harness)[0][1]}
 
 
-async def test_orderers_are_upgraded_one_after_the_other_has_rejoined(world: Any) -> None:
-    orderers = Orderers(world)
+async def test_orderers_are_upgraded_one_after_the_other_has_rejoined(harness: Any) -> None:
+    orderers = Orderers(harness)
     await orderers.installed()
     orderers.change()
-    events = await world.run()
+    events = await harness.run()
     assert events[-1].exit_code == 0, events[-1].error
-    assert [name.rpartition("/")[2] for name, *_ in spans(world)] == list(NAMES)
-    assert all(later[1] >= earlier[2] + orderers.seconds for earlier, later in pairwise(spans(world)))
+    assert [name.rpartition("/")[2] for name, *_ in spans(harness)] == list(NAMES)
+    assert all(later[1] >= earlier[2] + orderers.seconds for earlier, later in pairwise(spans(harness)))
     said = [event.waiting_for for event in events if event.type == "step-waiting"]
     assert any("fabric-orderernode-orderer1-0" in reasons[0] and "consensus" in reasons[0] for reasons in said)
 
 
-async def test_an_orderer_that_does_not_rejoin_keeps_the_others_running(world: Any) -> None:
-    orderers = Orderers(world)
+async def test_an_orderer_that_does_not_rejoin_keeps_the_others_running(harness: Any) -> None:
+    orderers = Orderers(harness)
     await orderers.installed()
     orderers.change()
     orderers.silent.add("orderer1")
-    events = await world.run(budgets={"release": 120.0})
+    events = await harness.run(budgets={"release": 120.0})
     ended = {event.step: event.outcome for event in events if event.type == "step-finished"}
     assert [ended[f"east/alpha/{name}"] for name in NAMES] == ["timed-out", "skipped", "skipped"]
 
 
-async def test_orderers_that_are_down_change_first_and_together(world: Any) -> None:
+async def test_orderers_that_are_down_change_first_and_together(harness: Any) -> None:
     """Otherwise the first one would wait for a majority that the others' mistake keeps away."""
-    orderers = Orderers(world, seconds=0.0)
+    orderers = Orderers(harness, seconds=0.0)
     await orderers.installed()
     for name in NAMES[1:]:
         orderers.take_down(name)
     orderers.change()
-    assert (await world.run())[-1].exit_code == 0
-    first, second, last = spans(world)
+    assert (await harness.run())[-1].exit_code == 0
+    first, second, last = spans(harness)
     assert first[1] == second[1] < last[1] and last[0].endswith("orderer1")
 
 
-async def test_no_orderer_stops_while_another_stays_down(world: Any) -> None:
-    orderers = Orderers(world)
+async def test_no_orderer_stops_while_another_stays_down(harness: Any) -> None:
+    orderers = Orderers(harness)
     await orderers.installed()
     orderers.take_down("orderer3")
-    world.plan = world.plan.changed("east/alpha/orderer1", values={"level": "debug"})
-    events = await world.run()
+    harness.plan = harness.plan.changed("east/alpha/orderer1", values={"level": "debug"})
+    events = await harness.run()
     (ended,) = (event for event in events if event.type == "step-finished" and event.step == "east/alpha/orderer1")
     assert ended.outcome == "failed" and "orderer3" in ended.reason and "orderer2" not in ended.reason
-    assert spans(world) == []
+    assert spans(harness) == []
 
 
 def test_the_sandbox_says_what_the_engine_looks_for() -> None:

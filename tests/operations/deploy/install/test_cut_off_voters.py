@@ -17,7 +17,7 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.marks import repeated
-from tests.network.documents import BESU, FABRIC, change, network
+from tests.network.documents import BESU, FABRIC, build_network, with_values
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 
@@ -25,12 +25,12 @@ pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 def spread_besu(east, west):
     counts = [(f"organizations.{n}.besu", {"validators": count, "members": 0}) for n, count in enumerate((east, west))]
     periods = [("platform.block_period", 1), ("platform.empty_block_period", 2)]
-    return change(BESU, ("gateway", {"type": "haproxy"}), *periods, *counts)
+    return with_values(BESU, ("gateway", {"type": "haproxy"}), *periods, *counts)
 
 
 def spread_fabric(east, west):
     counts = [(f"organizations.{n}.fabric", {"orderers": count, "peers": 1}) for n, count in enumerate((east, west))]
-    return change(FABRIC, *counts)
+    return with_values(FABRIC, *counts)
 
 
 @asynccontextmanager
@@ -63,7 +63,7 @@ async def test_a_backup_skips_the_needed_voter_and_saves_the_one_that_is_cut_off
 ):
     monkeypatch.setenv("B", "a-long-password")
     monkeypatch.setattr(save_volumes, "_SKIP_SECONDS", 0.0)
-    whole = network(document)
+    whole = build_network(document)
     key = str(pyrage.x25519.Identity.generate().to_public())
     folder = tmp_path / "backup"
     async with separate_clusters(whole, tmp_path, "yes") as options:
@@ -85,8 +85,8 @@ async def test_a_change_reaches_every_voter_while_none_has_a_quorum(document, tm
     monkeypatch.setenv("B", "a-long-password")
     monkeypatch.setattr(node_stops, "TIMEOUT_SECONDS", 20.0)
     role = "orderer" if document["platform"]["type"] == "fabric" else "validator"
-    after = network(change(document, ("pods", {"roles": {role: {"labels": {"team": "ledger"}}}})))
-    async with separate_clusters(network(document), tmp_path, "no") as options:
+    after = build_network(with_values(document, ("pods", {"roles": {role: {"labels": {"team": "ledger"}}}})))
+    async with separate_clusters(build_network(document), tmp_path, "no") as options:
         events = [event async for event in api.deploy(after, options)]
     changed = [e.step for e in events if e.type == "step-finished" and e.outcome == "ok" and f"/{role}" in e.step]
     assert (len(changed), events[-1].exit_code) == (4, 0)

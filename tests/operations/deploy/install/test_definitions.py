@@ -14,10 +14,10 @@ MAPPINGS = ObjectRef("apiextensions.k8s.io/v1", "CustomResourceDefinition", "map
 
 
 @pytest.mark.looptime(start=0)
-async def test_release_waits_for_terminating_custom_resource_definitions(world: Any) -> None:
-    step = world.release("east", "alpha", "validator-1")
-    world.plan = world.plan.changed(step.id, expects=(*step.expects, Expected(MAPPINGS)))
-    east = world.clusters["east"]
+async def test_release_waits_for_terminating_custom_resource_definitions(harness: Any) -> None:
+    step = harness.release("east", "alpha", "validator-1")
+    harness.plan = harness.plan.changed(step.id, expects=(*step.expects, Expected(MAPPINGS)))
+    east = harness.clusters["east"]
     dying = {"name": MAPPINGS.name, "deletionTimestamp": "2026-01-01T00:00:00Z"}
     east.put({"apiVersion": MAPPINGS.api_version, "kind": MAPPINGS.kind, "metadata": dying})
     loop = asyncio.get_running_loop()
@@ -34,11 +34,11 @@ async def test_release_waits_for_terminating_custom_resource_definitions(world: 
         east.status(MAPPINGS.kind, None, MAPPINGS.name, conditions=[{"type": "Established", "status": "True"}])
 
     served = asyncio.create_task(server())
-    events = await world.run()
+    events = await harness.run()
     await served
     assert events[-1].exit_code == 0, events[-1].error
     waits = [e.waiting_for for e in events if e.type == "step-waiting" and e.step == step.id]
     (reason,) = waits[0]
     assert "mappings.getambassador.io" in reason and "deleted" in reason
-    (began,) = [start for name, start, _ in world.helm.spans if name == "east/alpha/validator-1"]
+    (began,) = [start for name, start, _ in harness.helm.spans if name == "east/alpha/validator-1"]
     assert began >= server.went  # type: ignore[attr-defined]

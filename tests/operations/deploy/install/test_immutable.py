@@ -41,8 +41,8 @@ def test_mutable_fields_and_missing_objects_are_accepted() -> None:
 
 
 @pytest.mark.looptime(start=0)
-async def test_changed_claim_fails_its_step_with_a_remedy(world: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    there = world.helm.manifest
+async def test_changed_claim_fails_its_step_with_a_remedy(harness: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    there = harness.helm.manifest
 
     def manifest(step: Any, operation: Any) -> list[dict[str, Any]]:
         objects = there(step, operation)
@@ -52,18 +52,18 @@ async def test_changed_claim_fails_its_step_with_a_remedy(world: Any, monkeypatc
                 obj["spec"]["volumeClaimTemplates"] = [claim("data", resources={"requests": {"storage": size}})]
         return objects
 
-    monkeypatch.setattr(world.helm, "manifest", manifest)
-    await world.run()
-    done = len(world.helm.operations)
-    world.plan = world.plan.changed("west/beta/member", values={"size": "2Gi"})
-    events = await world.run()
+    monkeypatch.setattr(harness.helm, "manifest", manifest)
+    await harness.run()
+    done = len(harness.helm.operations)
+    harness.plan = harness.plan.changed("west/beta/member", values={"size": "2Gi"})
+    events = await harness.run()
     assert events[-1].exit_code == 1
     (failed,) = [e for e in events if e.type == "step-finished" and e.outcome == "failed"]
     assert failed.code == "fixed-field"
     assert "[data].spec.resources.requests.storage 1Gi -> 2Gi" in failed.reason
     assert "--context west -n beta delete statefulset member --cascade=orphan" in failed.remedy
-    assert world.helm.operations[done:] == []
+    assert harness.helm.operations[done:] == []
     # the way round: the set is deleted, its pods and volumes are not
-    world.clusters["west"].remove("apps/v1", "StatefulSet", "beta", "member")
-    assert (await world.run())[-1].exit_code == 0
-    assert world.helm.verbs()[done:] == [("upgrade", "west/beta/member")]
+    harness.clusters["west"].remove("apps/v1", "StatefulSet", "beta", "member")
+    assert (await harness.run())[-1].exit_code == 0
+    assert harness.helm.verbs()[done:] == [("upgrade", "west/beta/member")]

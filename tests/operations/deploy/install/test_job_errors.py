@@ -86,15 +86,15 @@ def attempt(cluster: Any, restarts: int) -> None:
 
 
 @pytest.mark.looptime(start=0)
-async def test_a_refused_job_is_named_at_its_first_failure(world: Any) -> None:
-    cluster = world.clusters["east"]
+async def test_a_refused_job_is_named_at_its_first_failure(harness: Any) -> None:
+    cluster = harness.clusters["east"]
     cluster.stuck.add("genesis-init")
     cluster.log["alpha/genesis-init-x/main"] = ("enrolling", REFUSED)
     loop = asyncio.get_running_loop()
     for restarts, when in enumerate((20.0, 32.0, 54.0)):
         loop.call_later(when, attempt, cluster, restarts)
     seen = []
-    events = await world.run()
+    events = await harness.run()
     seen = [e for e in events if e.type == "finding-raised" and e.finding.kind == "Job"]
     assert [(e.finding.terminal, REFUSED in e.finding.cause) for e in seen] == [(False, True), (True, True)]
     (end,) = [e for e in events if e.type == "step-finished" and e.step == "east/alpha/genesis"]
@@ -104,9 +104,9 @@ async def test_a_refused_job_is_named_at_its_first_failure(world: Any) -> None:
 
 
 @pytest.mark.looptime(start=0)
-async def test_log_of_a_new_attempt_does_not_explain_the_failure(world: Any) -> None:
+async def test_log_of_a_new_attempt_does_not_explain_the_failure(harness: Any) -> None:
     """The kubelet starts the container again before its log is read."""
-    cluster = world.clusters["east"]
+    cluster = harness.clusters["east"]
     cluster.stuck.add("genesis-init")
     cluster.log["alpha/genesis-init-x/main"] = ("enrolling",)
     cluster.log_before["alpha/genesis-init-x/main"] = ("enrolling", REFUSED)
@@ -117,15 +117,15 @@ async def test_log_of_a_new_attempt_does_not_explain_the_failure(world: Any) -> 
         pod["status"]["containerStatuses"][0]["state"] = {"running": {}}
 
     asyncio.get_running_loop().call_later(20.0, fail_and_restart)
-    events = await world.run(timeout=60.0)
+    events = await harness.run(timeout=60.0)
     seen = [e.finding.cause for e in events if e.type == "finding-raised" and e.finding.kind == "Job"]
     assert seen and REFUSED in seen[0]
 
 
 @pytest.mark.looptime(start=0)
-async def test_a_crashing_pod_of_a_needed_release_is_named(world: Any) -> None:
+async def test_a_crashing_pod_of_a_needed_release_is_named(harness: Any) -> None:
     """The validator waits, because a pod of the genesis' release, which it needs, has begun to crash."""
-    cluster = world.clusters["east"]
+    cluster = harness.clusters["east"]
     cluster.stuck.add("validator-1")
     pod = {
         "apiVersion": "v1",
@@ -149,14 +149,14 @@ async def test_a_crashing_pod_of_a_needed_release_is_named(world: Any) -> None:
     }
     cluster.log["alpha/genesis-init-crash/ca"] = ("panic: no key",)
     asyncio.get_running_loop().call_later(60, cluster.put, pod)
-    events = await world.run(timeout=120.0)
+    events = await harness.run(timeout=120.0)
     named = [e for e in events if e.type == "finding-raised" and e.step == "east/alpha/validator-1"]
     assert any(e.finding.code == "POD-CRASH" and "panic: no key" in e.finding.cause for e in named), named
 
 
 @pytest.mark.looptime(start=0)
-async def test_the_old_error_of_a_container_that_is_ready_again_is_not_printed(world: Any) -> None:
-    cluster = world.clusters["east"]
+async def test_the_old_error_of_a_container_that_is_ready_again_is_not_printed(harness: Any) -> None:
+    cluster = harness.clusters["east"]
     cluster.stuck.add("validator-1")
     owner = {"kind": "Job", "name": "genesis-init", "controller": True}
     ended = {"terminated": {"exitCode": 2}}
@@ -169,26 +169,26 @@ async def test_the_old_error_of_a_container_that_is_ready_again_is_not_printed(w
     }
     cluster.log["alpha/genesis-init-old/ca"] = ("panic: no key",)
     asyncio.get_running_loop().call_later(60, cluster.put, pod)
-    events = await world.run(timeout=120.0)
+    events = await harness.run(timeout=120.0)
     assert not [event for event in events if event.type == "log-line" and "panic" in event.text]
 
 
 @pytest.mark.looptime(start=0)
-async def test_known_log_line_is_no_error_until_the_job_has_failed_for_good(world: Any) -> None:
-    cluster = world.clusters["east"]
+async def test_known_log_line_is_no_error_until_the_job_has_failed_for_good(harness: Any) -> None:
+    cluster = harness.clusters["east"]
     cluster.stuck.add("genesis-init")
     cluster.log["alpha/genesis-init-x/main"] = ("Error: can't read the block: &{NOT_FOUND}",)
     for restarts, when in enumerate((20.0, 32.0, 54.0)):
         asyncio.get_running_loop().call_later(when, attempt, cluster, restarts)
-    findings = [event.finding for event in await world.run() if event.type == "finding-raised"]
+    findings = [event.finding for event in await harness.run() if event.type == "finding-raised"]
     seen = [(finding.code, finding.severity) for finding in findings]
     assert seen[:3] == [("JOB-BACKOFF", "warning"), ("JOB-BACKOFF", "error"), ("FAB-BLOCK", "error")]
     assert findings[0].remedy.startswith("No action is needed yet")
 
 
 @pytest.mark.looptime(start=0)
-async def test_a_failure_is_not_counted_again_when_the_container_restarts(world: Any) -> None:
-    cluster = world.clusters["east"]
+async def test_a_failure_is_not_counted_again_when_the_container_restarts(harness: Any) -> None:
+    cluster = harness.clusters["east"]
     cluster.stuck.add("genesis-init")
     cluster.log["alpha/genesis-init-x/main"] = (REFUSED,)
     ended = {"terminated": {"exitCode": 1}}
@@ -199,6 +199,6 @@ async def test_a_failure_is_not_counted_again_when_the_container_restarts(world:
     for when, status in ((20, failed), (30, restarted)):
         pod = {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "status": {"containerStatuses": [status]}}
         asyncio.get_running_loop().call_later(when, cluster.put, pod)
-    events = await world.run(timeout=120.0)
+    events = await harness.run(timeout=120.0)
     reasons = {reason for event in events if event.type == "step-waiting" for reason in event.waiting_for}
     assert {reason for reason in reasons if REFUSED in reason} == {f"Job genesis-init failed: {REFUSED}"}

@@ -15,16 +15,16 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.marks import repeated
-from tests.network.documents import BESU, FABRIC, change, network
+from tests.network.documents import BESU, FABRIC, build_network, with_values
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 
-SHARED_BESU = change(
+SHARED_BESU = with_values(
     BESU,
     ("organizations.0.besu", {"validators": 3, "members": 0}),
     ("organizations.1.besu", {"validators": 1, "members": 0}),
 )
-SHARED_FABRIC = change(
+SHARED_FABRIC = with_values(
     FABRIC,
     ("organizations.0.fabric", {"orderers": 2, "peers": 1}),
     ("organizations.1.fabric", {"orderers": 1, "peers": 0}),
@@ -51,7 +51,7 @@ async def scale(access, ref, replicas):
     ids=["besu", "fabric"],
 )
 async def test_a_stop_waits_for_another_members_voter(document, own_id, foreign_set, tmp_path, monkeypatch):
-    whole, own = network(document), network(change(document, ("organizations.1.managed", False)))
+    whole, own = build_network(document), build_network(with_values(document, ("organizations.1.managed", False)))
     specs, domains = [ClusterSpec(c.context) for c in whole.clusters], [c.domain for c in whole.clusters]
     async with serve(specs, speed=50, state_dir=tmp_path, domains=domains) as running:
         options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, check=False)
@@ -78,9 +78,11 @@ async def test_a_stop_waits_for_another_members_voter(document, own_id, foreign_
 
 async def test_a_broken_leaving_peer_holds_back_no_other_peer(tmp_path, monkeypatch):
     monkeypatch.setenv("B", "a-long-password")
-    before = network(change(FABRIC, ("organizations.0.fabric", {"orderers": 1, "peers": 2})))
+    before = build_network(with_values(FABRIC, ("organizations.0.fabric", {"orderers": 1, "peers": 2})))
     fewer_peers = ("organizations.0.fabric", {"orderers": 1, "peers": 1})
-    after = network(change(FABRIC, fewer_peers, ("pods", {"roles": {"peer": {"labels": {"team": "ledger"}}}})))
+    after = build_network(
+        with_values(FABRIC, fewer_peers, ("pods", {"roles": {"peer": {"labels": {"team": "ledger"}}}}))
+    )
     specs, domains = [ClusterSpec(c.context) for c in before.clusters], [c.domain for c in before.clusters]
     async with serve(specs, speed=50, state_dir=tmp_path, domains=domains) as running:
         options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, check=False)
@@ -99,8 +101,11 @@ async def test_a_broken_leaving_peer_holds_back_no_other_peer(tmp_path, monkeypa
 
 async def test_a_members_broken_validator_changes_before_the_founders(tmp_path, monkeypatch):
     two_each = [(f"organizations.{number}.besu", {"validators": 2, "members": 0}) for number in (0, 1)]
-    document = change(BESU, ("gateway", {"type": "haproxy"}), *two_each)
-    before, after = network(document), network(change(document, ("pods", {"labels": {"team": "ledger"}})))
+    document = with_values(BESU, ("gateway", {"type": "haproxy"}), *two_each)
+    before, after = (
+        build_network(document),
+        build_network(with_values(document, ("pods", {"labels": {"team": "ledger"}}))),
+    )
     specs, domains = [ClusterSpec(c.context) for c in before.clusters], [c.domain for c in before.clusters]
     async with serve(specs, speed=50, state_dir=tmp_path, domains=domains) as running:
         options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, check=False)

@@ -10,8 +10,8 @@ from bevel_tui.operations.connections import open_clusters
 from bevel_tui.plan.build import build
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
-from tests.network.documents import network
-from tests.sequences.story_steps import succeed, told
+from tests.network.documents import build_network
+from tests.sequences.story_steps import assert_succeeds, operator_scenario
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -50,37 +50,37 @@ async def expect_refused_restart(operator, name):
 
 
 async def list_disconnected_voters(operator):
-    preset = network(operator.preset)
+    preset = build_network(operator.preset)
     async with open_clusters(preset, [preset.clusters[0].name], None) as clusters:
         voters = (await VoterReader(preset, build(preset).steps, clusters).read_lists())[""]
     return voters.names.keys() - voters.connected
 
 
 async def restart_beside_a_dead_validator(operator):
-    await succeed(operator)
+    await assert_succeeds(operator)
     await vote(operator, joins=True)
     assert await list_disconnected_voters(operator) == {OUTSIDER}
     await expect_refused_restart(operator, OUTSIDER)
     await vote(operator, joins=False)
-    await succeed(operator)
+    await assert_succeeds(operator)
 
 
-@told("besu", 1)
+@operator_scenario("besu", 1)
 async def test_besu_restarts_once_a_dead_outside_validator_is_voted_out(operator):
     set_node_counts(operator, validators=2)
     await restart_beside_a_dead_validator(operator)
 
 
 @pytest.mark.repeated
-@told("quorum", 1)
+@operator_scenario("quorum", 1)
 async def test_goquorum_restarts_once_a_dead_outside_validator_is_voted_out(operator):
     await restart_beside_a_dead_validator(operator)
 
 
 @pytest.mark.repeated
-@told("fabric", 1)
+@operator_scenario("fabric", 1)
 async def test_a_dead_outside_consenter_holds_back_the_orderers(operator):
     set_node_counts(operator, orderers=2)
-    await succeed(operator)
+    await assert_succeeds(operator)
     operator.world.ledger(Ledgers).channels["goods"].consenters["orderer.example.test:443"] = "another key"
     await expect_refused_restart(operator, "orderer.example.test")

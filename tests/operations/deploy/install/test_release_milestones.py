@@ -20,15 +20,15 @@ SET = ObjectRef("apps/v1", "StatefulSet", "slow", "alpha")
 MAP = ObjectRef("v1", "ConfigMap", "besu-genesis", "alpha")
 
 
-def waits(world: Any, step: str, *needs: StepNeed) -> None:
-    world.plan = world.plan.changed(step, waits=needs)
+def waits(harness: Any, step: str, *needs: StepNeed) -> None:
+    harness.plan = harness.plan.changed(step, waits=needs)
 
 
-def slow_genesis(world: Any) -> None:
+def slow_genesis(harness: Any) -> None:
     """The genesis release has a StatefulSet besides, which never gets ready by itself."""
-    release = world.release("east", "alpha", "genesis")
-    world.plan = world.plan.changed(GENESIS, expects=(*release.expects, Expected(SET)))
-    world.clusters["east"].stuck.add("slow")
+    release = harness.release("east", "alpha", "genesis")
+    harness.plan = harness.plan.changed(GENESIS, expects=(*release.expects, Expected(SET)))
+    harness.clusters["east"].stuck.add("slow")
 
 
 def started(events: list[Any]) -> dict[str, int]:
@@ -39,10 +39,10 @@ def outcomes(events: list[Any]) -> dict[str, str]:
     return {event.step: event.outcome for event in events if event.type == "step-finished"}
 
 
-async def test_a_made_object_starts_its_reader_before_the_release_ends(world: Any) -> None:
-    slow_genesis(world)
-    waits(world, "handoff/genesis/alpha->beta", StepNeed(GENESIS, "made", (MAP,)))
-    events = await world.run(budgets={"release": 60.0})
+async def test_a_made_object_starts_its_reader_before_the_release_ends(harness: Any) -> None:
+    slow_genesis(harness)
+    waits(harness, "handoff/genesis/alpha->beta", StepNeed(GENESIS, "made", (MAP,)))
+    events = await harness.run(budgets={"release": 60.0})
     ended = outcomes(events)
     assert ended["handoff/genesis/alpha->beta"] == "ok"
     assert ended[GENESIS] == "timed-out"
@@ -51,20 +51,20 @@ async def test_a_made_object_starts_its_reader_before_the_release_ends(world: An
     assert GENESIS in (events[-1].error or "")
 
 
-async def test_whoever_builds_on_an_early_step_waits_for_the_rest(world: Any) -> None:
-    waits(world, "handoff/peers/alpha->beta", StepNeed(VALIDATOR, "applied"))
-    world.clusters["east"].stuck.add("validator-1")
-    ended = outcomes(await world.run(budgets={"release": 60.0}))
+async def test_whoever_builds_on_an_early_step_waits_for_the_rest(harness: Any) -> None:
+    waits(harness, "handoff/peers/alpha->beta", StepNeed(VALIDATOR, "applied"))
+    harness.clusters["east"].stuck.add("validator-1")
+    ended = outcomes(await harness.run(budgets={"release": 60.0}))
     assert ended["handoff/peers/alpha->beta"] == "ok"
     assert ended["west/beta/genesis"] == "skipped"
 
 
-async def test_a_step_that_needs_a_part_only_survives_its_neighbour(world: Any) -> None:
-    waits(world, "handoff/peers/alpha->beta", StepNeed(VALIDATOR, "applied"))
-    waits(world, "west/beta/genesis", StepNeed(VALIDATOR, "applied"))
-    waits(world, "west/beta/member", StepNeed(VALIDATOR, "applied"))
-    world.clusters["east"].stuck.add("validator-1")
-    events = await world.run(budgets={"release": 60.0})
+async def test_a_step_that_needs_a_part_only_survives_its_neighbour(harness: Any) -> None:
+    waits(harness, "handoff/peers/alpha->beta", StepNeed(VALIDATOR, "applied"))
+    waits(harness, "west/beta/genesis", StepNeed(VALIDATOR, "applied"))
+    waits(harness, "west/beta/member", StepNeed(VALIDATOR, "applied"))
+    harness.clusters["east"].stuck.add("validator-1")
+    events = await harness.run(budgets={"release": 60.0})
     ended = outcomes(events)
     assert (ended["west/beta/genesis"], ended["west/beta/member"]) == ("ok", "ok")
     assert ended[VALIDATOR] == "timed-out"
@@ -72,24 +72,24 @@ async def test_a_step_that_needs_a_part_only_survives_its_neighbour(world: Any) 
     assert VALIDATOR in events[-1].error
 
 
-async def test_waiting_step_fails_with_its_neighbours_cause(world: Any) -> None:
-    waits(world, VALIDATOR, StepNeed(GENESIS, "applied"))
-    world.clusters["east"].failing.add("genesis-init")
-    world.clusters["east"].stuck.add("validator-1")
-    events = await world.run()
+async def test_waiting_step_fails_with_its_neighbours_cause(harness: Any) -> None:
+    waits(harness, VALIDATOR, StepNeed(GENESIS, "applied"))
+    harness.clusters["east"].failing.add("genesis-init")
+    harness.clusters["east"].stuck.add("validator-1")
+    events = await harness.run()
     ended = {event.step: event for event in events if event.type == "step-finished"}
     assert ended[VALIDATOR].outcome == "failed"
     assert "genesis-init" in ended[VALIDATOR].reason
     assert ended[VALIDATOR].duration < 60
 
 
-async def test_an_upgrade_is_waited_for_to_its_end(world: Any) -> None:
-    assert (await world.run())[-1].exit_code == 0
-    waits(world, "handoff/genesis/alpha->beta", StepNeed(GENESIS, "made", (MAP,)))
-    slow_genesis(world)
-    release = world.release("east", "alpha", "genesis")
-    world.plan = world.plan.changed(GENESIS, values={**release.values, "count": 2})
-    events = await world.run(budgets={"release": 60.0})
+async def test_an_upgrade_is_waited_for_to_its_end(harness: Any) -> None:
+    assert (await harness.run())[-1].exit_code == 0
+    waits(harness, "handoff/genesis/alpha->beta", StepNeed(GENESIS, "made", (MAP,)))
+    slow_genesis(harness)
+    release = harness.release("east", "alpha", "genesis")
+    harness.plan = harness.plan.changed(GENESIS, values={**release.values, "count": 2})
+    events = await harness.run(budgets={"release": 60.0})
     assert outcomes(events)["handoff/genesis/alpha->beta"] == "skipped"
 
 

@@ -152,16 +152,16 @@ HISTORY: dict[Situation, tuple[tuple[str, ...], dict[str, Any]]] = {
 @pytest.mark.looptime(start=0)
 @pytest.mark.parametrize("cell", sorted(TABLE))
 async def test_each_repair_ends_with_a_deployed_release_and_its_hooks(
-    world: Any, cell: tuple[Situation, Hooks]
+    harness: Any, cell: tuple[Situation, Hooks]
 ) -> None:
     found, hooks = cell
-    await world.run()  # gives the digest and the objects
-    step = world.release("east", "alpha", "validator-1")
+    await harness.run()  # gives the digest and the objects
+    step = harness.release("east", "alpha", "validator-1")
     stateful = next(e for e in step.expects if e.ref.kind == "StatefulSet")
     wanted = {"none": (), "install": ("pre-install",), "delete": ("pre-delete",), "both": ("pre-install", "pre-delete")}
     hook_jobs = tuple(e for e in step.expects if e.hook in wanted[hooks])
-    world.plan = world.plan.changed(step.id, expects=(*hook_jobs, stateful))
-    east = world.clusters["east"]
+    harness.plan = harness.plan.changed(step.id, expects=(*hook_jobs, stateful))
+    east = harness.clusters["east"]
     secret = east.objects["v1", "Secret", "alpha", "sh.helm.release.v1.validator-1.v1"]
     labels = dict(secret["metadata"]["labels"])
     east.remove("v1", "Secret", "alpha", secret["metadata"]["name"])
@@ -175,13 +175,13 @@ async def test_each_repair_ends_with_a_deployed_release_and_its_hooks(
         labels={} if how.get("foreign") else {DIGEST: how.get("digest", labels[DIGEST]), NETWORK: "supply"},
     )
     for index, status in enumerate(statuses):
-        world.helm.record(operation, world.release("east", "alpha", "validator-1"), index + 1, status)
+        harness.helm.record(operation, harness.release("east", "alpha", "validator-1"), index + 1, status)
     if how.get("missing") or found == "absent":
         east.remove("apps/v1", "StatefulSet", "alpha", "validator-1")
     east.objects.pop(("batch/v1", "Job", "alpha", "validator-1-hook"), None)
-    done, action = len(world.helm.operations), TABLE[cell]
-    events = await world.run()
-    mine = [o for o in world.helm.operations[done:] if o.release == "validator-1"]
+    done, action = len(harness.helm.operations), TABLE[cell]
+    events = await harness.run()
+    mine = [o for o in harness.helm.operations[done:] if o.release == "validator-1"]
     if action.action == "refuse":
         assert mine == []
         foreign = found == "foreign"
@@ -209,48 +209,48 @@ async def test_each_repair_ends_with_a_deployed_release_and_its_hooks(
 # ---------------------------------------------------------------- Helm is done, and its record does not say so
 
 
-def _last(world: Any, release: str) -> tuple[list[str], list[Any]]:
-    return [verb for verb, name in world.helm.verbs() if name.endswith(f"/{release}")], [
+def _last(harness: Any, release: str) -> tuple[list[str], list[Any]]:
+    return [verb for verb, name in harness.helm.verbs() if name.endswith(f"/{release}")], [
         obj["metadata"]["labels"]["status"]
-        for key, obj in sorted(world.clusters["east"].objects.items(), key=str)
+        for key, obj in sorted(harness.clusters["east"].objects.items(), key=str)
         if key[1] == "Secret" and (obj["metadata"].get("labels") or {}).get("name") == release
     ]
 
 
 @pytest.mark.looptime(start=0)
-async def test_missing_release_record_is_repaired_in_the_same_run(world: Any) -> None:
-    world.helm.unrecorded["validator-1"] = 1
-    events = await world.run()
+async def test_missing_release_record_is_repaired_in_the_same_run(harness: Any) -> None:
+    harness.helm.unrecorded["validator-1"] = 1
+    events = await harness.run()
     assert events[-1].exit_code == 0, events[-1].error
-    assert _last(world, "validator-1") == (["install", "install"], ["deployed"])
+    assert _last(harness, "validator-1") == (["install", "install"], ["deployed"])
     told = [e for e in events if e.type == "release-applied" and e.release == "validator-1"]
     assert [e.action for e in told] == ["repair"]
     (notice,) = [e.text for e in events if e.type == "notice" and "could not record it" in e.text]
     assert notice.startswith("Repairing release alpha/validator-1: ")
-    quiet = len(world.writes())
-    assert (await world.run())[-1].exit_code == 0
-    assert len(world.writes()) == quiet
+    quiet = len(harness.writes())
+    assert (await harness.run())[-1].exit_code == 0
+    assert len(harness.writes()) == quiet
 
 
 @pytest.mark.looptime(start=0)
-async def test_upgrade_without_a_release_record_is_repaired(world: Any) -> None:
-    await world.run()
-    step = world.release("east", "alpha", "validator-1")
-    world.plan = world.plan.changed(step.id, values={**step.values, "more": True})
-    world.helm.unrecorded["validator-1"] = 1
-    events = await world.run()
+async def test_upgrade_without_a_release_record_is_repaired(harness: Any) -> None:
+    await harness.run()
+    step = harness.release("east", "alpha", "validator-1")
+    harness.plan = harness.plan.changed(step.id, values={**step.values, "more": True})
+    harness.helm.unrecorded["validator-1"] = 1
+    events = await harness.run()
     assert events[-1].exit_code == 0, events[-1].error
-    verbs, statuses = _last(world, "validator-1")
+    verbs, statuses = _last(harness, "validator-1")
     assert verbs == ["install", "upgrade", "upgrade"]
     assert statuses == ["superseded", "deployed"]
 
 
 @pytest.mark.looptime(start=0)
-async def test_a_record_that_can_never_be_written_fails_the_step(world: Any) -> None:
-    world.helm.unrecorded["validator-1"] = 9
-    events = await world.run()
+async def test_a_record_that_can_never_be_written_fails_the_step(harness: Any) -> None:
+    harness.helm.unrecorded["validator-1"] = 9
+    events = await harness.run()
     assert events[-1].exit_code == 1
     assert "could not record it" in events[-1].error
-    assert _last(world, "validator-1")[0] == ["install", "install"]
-    world.helm.unrecorded.clear()
-    assert (await world.run())[-1].exit_code == 0
+    assert _last(harness, "validator-1")[0] == ["install", "install"]
+    harness.helm.unrecorded.clear()
+    assert (await harness.run())[-1].exit_code == 0

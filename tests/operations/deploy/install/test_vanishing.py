@@ -25,30 +25,30 @@ def doom(cluster: Any, key: tuple[str, str, str | None, str], **more: Any) -> No
 
 
 @pytest.mark.parametrize("kind", [("apps/v1", "StatefulSet"), ("v1", "ServiceAccount")])
-async def test_terminating_object_is_recreated_after_its_deletion(world: Any, kind: tuple[str, str]) -> None:
-    step = world.release("east", "alpha", "validator-1")
+async def test_terminating_object_is_recreated_after_its_deletion(harness: Any, kind: tuple[str, str]) -> None:
+    step = harness.release("east", "alpha", "validator-1")
     account = ObjectRef("v1", "ServiceAccount", "validator-1", "alpha")
-    world.plan = world.plan.changed(step.id, expects=(*step.expects, Expected(account)))
-    assert (await world.run())[-1].exit_code == 0
-    east, key = world.clusters["east"], (*kind, "alpha", "validator-1")
+    harness.plan = harness.plan.changed(step.id, expects=(*step.expects, Expected(account)))
+    assert (await harness.run())[-1].exit_code == 0
+    east, key = harness.clusters["east"], (*kind, "alpha", "validator-1")
     doom(east, key)
     asyncio.get_running_loop().call_later(20, lambda: east.remove(*key))
-    events = await world.run()
+    events = await harness.run()
     assert events[-1].exit_code == 0, events[-1].error
     waits = [e.waiting_for for e in events if e.type == "step-waiting" and e.step == STEP]
     (reason,) = waits[0]
     assert f"{kind[1]} validator-1" in reason and "deleted" in reason
-    assert world.helm.verbs().count(("upgrade", STEP)) == 1
+    assert harness.helm.verbs().count(("upgrade", STEP)) == 1
     assert "deletionTimestamp" not in east.objects[key]["metadata"]
-    quiet = len(world.writes())
-    assert (await world.run())[-1].exit_code == 0
-    assert len(world.writes()) == quiet
+    quiet = len(harness.writes())
+    assert (await harness.run())[-1].exit_code == 0
+    assert len(harness.writes()) == quiet
 
 
-async def test_releases_in_a_terminating_namespace_are_not_installed(world: Any) -> None:
-    assert (await world.run())[-1].exit_code == 0
-    before = world.helm.verbs()
-    east = world.clusters["east"]
+async def test_releases_in_a_terminating_namespace_are_not_installed(harness: Any) -> None:
+    assert (await harness.run())[-1].exit_code == 0
+    before = harness.helm.verbs()
+    east = harness.clusters["east"]
     doom(east, ALPHA, status={"phase": "Terminating"})
 
     def end() -> None:
@@ -57,22 +57,23 @@ async def test_releases_in_a_terminating_namespace_are_not_installed(world: Any)
         east.remove(*ALPHA)
 
     asyncio.get_running_loop().call_later(20, end)
-    events = await world.run()
+    events = await harness.run()
     assert events[-1].exit_code == 0, events[-1].error
     assert any(e.step == "east/alpha" for e in events if e.type == "notice")
     here = [
-        [entry for entry in verbs if "east/alpha/" in entry[1]] for verbs in (before, world.helm.verbs()[len(before) :])
+        [entry for entry in verbs if "east/alpha/" in entry[1]]
+        for verbs in (before, harness.helm.verbs()[len(before) :])
     ]
     assert sorted(here[0]) == sorted(here[1])
 
 
-async def test_a_namespace_that_somebody_holds_is_not_waited_for(world: Any) -> None:
-    east = world.clusters["east"]
+async def test_a_namespace_that_somebody_holds_is_not_waited_for(harness: Any) -> None:
+    east = harness.clusters["east"]
     east.put(_object(ObjectRef(*ALPHA[:2], "alpha")))
     words = "Some content in the namespace has finalizers remaining: example.test/never in 1 resource instances"
     condition = {"type": "NamespaceFinalizersRemaining", "status": "True", "message": words}
     doom(east, ALPHA, status={"phase": "Terminating", "conditions": [condition]})
-    events = await world.run()
+    events = await harness.run()
     assert events[-1].exit_code == 1
     assert events[-1].error.startswith("east/alpha:")
     ended = {e.step: e for e in events if e.type == "step-finished"}

@@ -8,7 +8,7 @@ from types import SimpleNamespace
 import pytest
 
 from bevel_tui.operations.deploy.probe.ledger_health import query_until_resolved
-from tests.virtual import play
+from tests.virtual import run_in_virtual_time
 
 UNRESOLVED = "dial tcp: lookup cc-accounts.maker-net.svc on 10.98.0.10:53: no such host"
 
@@ -33,5 +33,5 @@ def test_only_a_cached_dns_failure_is_retried(error, failing_seconds, retry, is_
 
         return await query_until_resolved(query, retry)
 
-    (answer,) = play(check())
+    (answer,) = run_in_virtual_time(check())
     assert answer.detail == (error if is_reported else "")

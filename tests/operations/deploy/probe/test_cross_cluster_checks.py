@@ -41,23 +41,23 @@ def paths(events: list[Any]) -> dict[str, str]:
     }
 
 
-async def test_probe_pods_run_only_after_a_change(world: Any) -> None:
-    events = await world.run()
+async def test_probe_pods_run_only_after_a_change(harness: Any) -> None:
+    events = await harness.run()
     assert paths(events) == {"east -> east": "ok"}
-    assert world.reach.probed_clusters == ["east"]
+    assert harness.reach.probed_clusters == ["east"]
     assert finished(events)["east/matrix"].outcome == "ok"
-    before = world.versions()
-    events = await world.run()
-    assert paths(events) == {} and world.reach.probed_clusters == ["east"]
+    before = harness.versions()
+    events = await harness.run()
+    assert paths(events) == {} and harness.reach.probed_clusters == ["east"]
     assert finished(events)["east/matrix"].outcome == "unchanged"
     assert "bevel-tui check" in finished(events)["east/matrix"].reason
-    assert world.versions() == before
+    assert harness.versions() == before
     # asked for, or not wanted
-    assert paths(await world.run(vantage="both")) == {"east -> east": "ok"}
+    assert paths(await harness.run(vantage="both")) == {"east -> east": "ok"}
 
 
 @pytest.mark.parametrize("later", ["ok", "warning"])
-async def test_missing_peers_are_reported_only_if_they_are_still_missing_at_the_end(world: Any, later: str) -> None:
+async def test_missing_peers_are_reported_only_if_they_are_still_missing_at_the_end(harness: Any, later: str) -> None:
     statuses = ["warning", later]
 
     async def inside(*_: Any) -> Any:
@@ -65,230 +65,236 @@ async def test_missing_peers_are_reported_only_if_they_are_still_missing_at_the_
         code = "ledger-missing-peers" if status == "warning" else None
         yield CheckResult(id="ledger-mesh", cluster="east", target="nodes", status=status, summary="", code=code)
 
-    world.reach.inside = inside
-    results = [event.result for event in await world.run() if event.type == "check-done"]
+    harness.reach.inside = inside
+    results = [event.result for event in await harness.run() if event.type == "check-done"]
     assert [result.status for result in results if result.id == "ledger-mesh"] == [later]
 
 
-async def test_next_run_does_the_checks_of_an_interrupted_one(world: Any) -> None:
+async def test_next_run_does_the_checks_of_an_interrupted_one(harness: Any) -> None:
     stopped = Cancellation()
     later = asyncio.get_running_loop().call_later
     # somebody presses Ctrl-C while a pod looks, and all else is done
-    world.reach.before_probe = lambda: later(60.0, stopped.request)
-    events = await world.run(cancel=stopped)
+    harness.reach.before_probe = lambda: later(60.0, stopped.request)
+    events = await harness.run(cancel=stopped)
     assert events[-1].exit_code == 130
     assert paths(events) == {}
-    world.reach.before_probe = None
-    before = world.versions()
-    events = await world.run()
+    harness.reach.before_probe = None
+    before = harness.versions()
+    events = await harness.run()
     assert paths(events) == {"east -> east": "ok"}
     assert AGAIN in [event.text for event in events if event.type == "notice"]
-    changed = {key[1:] for key, version in world.versions().items() if before.get(key) != version}
+    changed = {key[1:] for key, version in harness.versions().items() if before.get(key) != version}
     assert changed == {("v1", "ConfigMap", "bevel-tui", "bevel-tui-supply")}, "nothing but the mark was written"
     # paid: now a run with nothing to do writes nothing again
-    before = world.versions()
-    events = await world.run()
-    assert paths(events) == {} and world.versions() == before
+    before = harness.versions()
+    events = await harness.run()
+    assert paths(events) == {} and harness.versions() == before
 
 
-async def test_only_the_first_deployment_sends_a_transaction(world: Any) -> None:
+async def test_only_the_first_deployment_sends_a_transaction(harness: Any) -> None:
     stopped = Cancellation()
     later = asyncio.get_running_loop().call_later
-    world.reach.before_probe = lambda: later(60.0, stopped.request)
-    assert not [e for e in await world.run(cancel=stopped) if e.type == "check-done" and e.result.id == "ledger-works"]
-    assert world.reach.transactions_sent == 1
-    world.reach.before_probe = None
+    harness.reach.before_probe = lambda: later(60.0, stopped.request)
+    assert not [
+        e for e in await harness.run(cancel=stopped) if e.type == "check-done" and e.result.id == "ledger-works"
+    ]
+    assert harness.reach.transactions_sent == 1
+    harness.reach.before_probe = None
     # the stopped run was the first one, and reported no result: the next run sends a transaction again
-    events = await world.run()
-    assert world.reach.transactions_sent == 2
+    events = await harness.run()
+    assert harness.reach.transactions_sent == 2
     (summary,) = [e.result.summary for e in events if e.type == "check-done" and e.result.id == "ledger-works"]
     assert summary.endswith("it was read")
-    world.plan = world.plan.changed("east/alpha/genesis", values={"changed": True})
-    events = await world.run()
+    harness.plan = harness.plan.changed("east/alpha/genesis", values={"changed": True})
+    events = await harness.run()
     assert paths(events) == {"east -> east": "ok"}
-    assert world.reach.transactions_sent == 2
+    assert harness.reach.transactions_sent == 2
 
 
-async def test_the_first_transaction_does_not_wait_for_an_idle_block(world: Any) -> None:
+async def test_the_first_transaction_does_not_wait_for_an_idle_block(harness: Any) -> None:
     sent = asyncio.Event()
-    world.reach.before_settled = sent.wait
-    transactions = world.reach.transactions
+    harness.reach.before_settled = sent.wait
+    transactions = harness.reach.transactions
 
     async def transaction(rounds: CheckRounds) -> list[CheckResult]:
         sent.set()
         return await transactions(rounds)
 
-    world.reach.transactions = transaction
-    assert (await world.run(timeout=600.0))[-1].exit_code == 0
+    harness.reach.transactions = transaction
+    assert (await harness.run(timeout=600.0))[-1].exit_code == 0
 
 
 @pytest.mark.parametrize("later", ["ok", "failed"])
-async def test_transaction_that_failed_too_early_is_sent_again(world: Any, later: Any) -> None:
-    world.reach.before_settled = lambda: asyncio.sleep(5.0)
+async def test_transaction_that_failed_too_early_is_sent_again(harness: Any, later: Any) -> None:
+    harness.reach.before_settled = lambda: asyncio.sleep(5.0)
     statuses = ["failed", later]
 
     async def transaction(rounds: CheckRounds) -> list[CheckResult]:
         status = statuses.pop(0)
         return [CheckResult(id="ledger-transaction", cluster="east", target="supply", status=status, summary="said")]
 
-    world.reach.transactions = transaction
-    assert finished(await world.run())["east/matrix"].outcome == later
+    harness.reach.transactions = transaction
+    assert finished(await harness.run())["east/matrix"].outcome == later
     assert not statuses
 
 
-def with_join(world: Any) -> None:
+def with_join(harness: Any) -> None:
     """Add a release that `east/check` waits for, but that has no endpoints of its own."""
-    validator = world.release("east", "alpha", "validator-1")
+    validator = harness.release("east", "alpha", "validator-1")
     job = Expected(ObjectRef("batch/v1", "Job", "join", "alpha"))
     join = replace(validator, id="east/alpha/join", release="join", needs=(validator.id,), lane=None, expects=(job,))
     join = replace(join, produces=(), endpoints=())
     needs = ("east/dns", validator.id, join.id)
-    steps = [replace(s, needs=needs) if s.id == "east/check" else s for s in world.plan.steps]
-    world.plan = MemoryPlan((*steps[:-1], join, steps[-1]))
+    steps = [replace(s, needs=needs) if s.id == "east/check" else s for s in harness.plan.steps]
+    harness.plan = MemoryPlan((*steps[:-1], join, steps[-1]))
 
 
-async def test_probe_pods_start_before_the_last_release_ends(world: Any) -> None:
-    with_join(world)
+async def test_probe_pods_start_before_the_last_release_ends(harness: Any) -> None:
+    with_join(harness)
     jobs: list[dict[str, Any]] = []
-    east = world.clusters["east"].objects
-    world.reach.before_probe = lambda: jobs.append(east.get(("batch/v1", "Job", "alpha", "join"), {}).get("status", {}))
-    events = await world.run()
+    east = harness.clusters["east"].objects
+    harness.reach.before_probe = lambda: jobs.append(
+        east.get(("batch/v1", "Job", "alpha", "join"), {}).get("status", {})
+    )
+    events = await harness.run()
     assert events[-1].exit_code == 0
     assert jobs == [{}]
     assert paths(events) == {"east -> east": "ok"}
 
 
-async def test_a_failed_release_ends_early_checks_from_pods(world: Any) -> None:
-    with_join(world)
-    world.clusters["east"].failing.add("join")
-    world.reach.before_probe = lambda: None
+async def test_a_failed_release_ends_early_checks_from_pods(harness: Any) -> None:
+    with_join(harness)
+    harness.clusters["east"].failing.add("join")
+    harness.reach.before_probe = lambda: None
     begun = asyncio.get_running_loop().time()
-    events = await world.run()
+    events = await harness.run()
     assert finished(events)["east/matrix"].outcome == "skipped"
-    assert world.reach.probed_clusters == ["east"]
+    assert harness.reach.probed_clusters == ["east"]
     assert asyncio.get_running_loop().time() - begun < 100.0
 
 
-async def test_failed_early_checks_from_pods_are_repeated(world: Any) -> None:
-    with_join(world)
-    world.reach.barred.add(("east", "east"))
-    world.reach.before_probe = lambda: world.reach.barred.clear() if len(world.reach.probed_clusters) > 1 else None
-    assert paths(await world.run()) == {"east -> east": "ok"}
+async def test_failed_early_checks_from_pods_are_repeated(harness: Any) -> None:
+    with_join(harness)
+    harness.reach.barred.add(("east", "east"))
+    harness.reach.before_probe = lambda: (
+        harness.reach.barred.clear() if len(harness.reach.probed_clusters) > 1 else None
+    )
+    assert paths(await harness.run()) == {"east -> east": "ok"}
 
 
-async def test_besu_nodes_get_more_time_to_start_than_others(world: Any) -> None:
-    await world.run()
-    assert set(world.reach.retries) == {180.0}
-    world.reach.retries.clear()
-    world.network = world.network.model_copy(update={"probe": Probe(retry=20.0)})
-    await world.run()
-    assert set(world.reach.retries) == {20.0}
+async def test_besu_nodes_get_more_time_to_start_than_others(harness: Any) -> None:
+    await harness.run()
+    assert set(harness.reach.retries) == {180.0}
+    harness.reach.retries.clear()
+    harness.network = harness.network.model_copy(update={"probe": Probe(retry=20.0)})
+    await harness.run()
+    assert set(harness.reach.retries) == {20.0}
 
 
-async def test_blocked_path_between_clusters_gives_exit_code_5(world: Any) -> None:
-    world.reach.barred.add(("east", "east"))
-    events = await world.run()
+async def test_blocked_path_between_clusters_gives_exit_code_5(harness: Any) -> None:
+    harness.reach.barred.add(("east", "east"))
+    events = await harness.run()
     assert (events[-1].outcome, events[-1].exit_code) == ("unreachable", 5)
     assert events[-1].error == "east/matrix: east -> east: refused"
     assert finished(events)["east/check"].outcome == "ok"
 
 
-def read_marks(world: Any) -> dict[str, str]:
-    inventory = world.clusters["east"].objects["v1", "ConfigMap", "bevel-tui", "bevel-tui-supply"]
+def read_marks(harness: Any) -> dict[str, str]:
+    inventory = harness.clusters["east"].objects["v1", "ConfigMap", "bevel-tui", "bevel-tui-supply"]
     return inventory["metadata"].get("annotations", {})
 
 
-async def test_failed_checks_are_repeated_until_they_pass(world: Any) -> None:
-    world.reach.barred.add(("east", "east"))
+async def test_failed_checks_are_repeated_until_they_pass(harness: Any) -> None:
+    harness.reach.barred.add(("east", "east"))
     for _ in range(3):
-        assert (await world.run())[-1].exit_code == 5
-        assert read_marks(world) == {FAILED_CHECKS: "matrix"}
-    world.reach.barred.clear()
-    assert paths(await world.run()) == {"east -> east": "ok"}
-    before = world.versions()
-    assert paths(await world.run()) == {} and world.versions() == before
-    assert world.reach.transactions_sent == 1
+        assert (await harness.run())[-1].exit_code == 5
+        assert read_marks(harness) == {FAILED_CHECKS: "matrix"}
+    harness.reach.barred.clear()
+    assert paths(await harness.run()) == {"east -> east": "ok"}
+    before = harness.versions()
+    assert paths(await harness.run()) == {} and harness.versions() == before
+    assert harness.reach.transactions_sent == 1
 
 
-async def test_a_failure_from_here_also_makes_the_next_run_start_pods(world: Any) -> None:
-    world.reach.failing.add("rpc")
-    await world.run()
-    world.reach.failing.clear()
-    assert paths(await world.run()) == {"east -> east": "ok"}
+async def test_a_failure_from_here_also_makes_the_next_run_start_pods(harness: Any) -> None:
+    harness.reach.failing.add("rpc")
+    await harness.run()
+    harness.reach.failing.clear()
+    assert paths(await harness.run()) == {"east -> east": "ok"}
 
 
-async def test_an_unchanged_network_that_has_passed_is_never_marked(world: Any) -> None:
-    await world.run()
-    world.reach.failing.add("rpc")
-    before = world.versions()
-    assert (await world.run())[-1].exit_code == 5
-    assert world.versions() == before
+async def test_an_unchanged_network_that_has_passed_is_never_marked(harness: Any) -> None:
+    await harness.run()
+    harness.reach.failing.add("rpc")
+    before = harness.versions()
+    assert (await harness.run())[-1].exit_code == 5
+    assert harness.versions() == before
 
 
-async def test_a_run_without_pods_keeps_the_mark_unless_the_preset_disables_them(world: Any) -> None:
-    world.reach.barred.add(("east", "east"))
-    await world.run()
-    events = await world.run(vantage="here")
+async def test_a_run_without_pods_keeps_the_mark_unless_the_preset_disables_them(harness: Any) -> None:
+    harness.reach.barred.add(("east", "east"))
+    await harness.run()
+    events = await harness.run(vantage="here")
     assert events[-1].exit_code == 0
     assert [event.cluster for event in events if event.type == "notice" and event.level == "warning"] == ["east"]
-    assert FAILED_CHECKS in read_marks(world)
-    world.network = world.network.model_copy(update={"probe": Probe(pods=False)})
-    await world.run()
-    assert read_marks(world) == {}
+    assert FAILED_CHECKS in read_marks(harness)
+    harness.network = harness.network.model_copy(update={"probe": Probe(pods=False)})
+    await harness.run()
+    assert read_marks(harness) == {}
 
 
-async def test_failed_transaction_is_repeated_without_making_the_network_look_new(world: Any) -> None:
+async def test_failed_transaction_is_repeated_without_making_the_network_look_new(harness: Any) -> None:
     async def fail(rounds: CheckRounds) -> list[CheckResult]:
         return [CheckResult(id="ledger-transaction", cluster="east", target="supply", status="failed", summary="no")]
 
-    send, world.reach.transactions = world.reach.transactions, fail
-    assert [(await world.run())[-1].exit_code for _ in range(2)] == [5, 5]
-    world.reach.transactions = send
-    world.plan = world.plan.changed("east/alpha/genesis", values={"changed": True})
+    send, harness.reach.transactions = harness.reach.transactions, fail
+    assert [(await harness.run())[-1].exit_code for _ in range(2)] == [5, 5]
+    harness.reach.transactions = send
+    harness.plan = harness.plan.changed("east/alpha/genesis", values={"changed": True})
     marks = []
-    world.reach.before_probe = lambda: marks.append(dict(read_marks(world)))
-    assert (await world.run())[-1].exit_code == 0
+    harness.reach.before_probe = lambda: marks.append(dict(read_marks(harness)))
+    assert (await harness.run())[-1].exit_code == 0
     assert marks == [{FAILED_CHECKS: "transaction", OWED: "later-transaction"}]
-    assert (world.reach.transactions_sent, read_marks(world)) == (1, {})
+    assert (harness.reach.transactions_sent, read_marks(harness)) == (1, {})
 
 
-async def test_pods_also_check_paths_that_fail_from_here(world: Any) -> None:
-    world.reach.failing.add("rpc")
-    events = await world.run()
+async def test_pods_also_check_paths_that_fail_from_here(harness: Any) -> None:
+    harness.reach.failing.add("rpc")
+    events = await harness.run()
     assert finished(events)["east/check"].outcome == "failed"
     assert paths(events) == {"east -> east": "ok"}
     assert events[-1].exit_code == 5
 
 
-async def test_nothing_closes_a_deployment_that_has_failed(world: Any) -> None:
-    world.clusters["east"].failing.add("genesis-init")
-    events = await world.run()
+async def test_nothing_closes_a_deployment_that_has_failed(harness: Any) -> None:
+    harness.clusters["east"].failing.add("genesis-init")
+    events = await harness.run()
     assert finished(events)["east/matrix"].outcome == "skipped"
-    assert world.reach.probed_clusters == []
+    assert harness.reach.probed_clusters == []
 
 
-async def test_forbidden_probe_pods_give_a_notice_and_no_failure(world: Any) -> None:
-    few = [replace(step, needs=()) for step in world.plan.steps if step.id in ("east/alpha", "east/check")]
-    world.plan = MemoryPlan(tuple(few))
-    world.clusters["east"].denied = {("create", "jobs"), ("list", "events")}
-    events = await world.run()
+async def test_forbidden_probe_pods_give_a_notice_and_no_failure(harness: Any) -> None:
+    few = [replace(step, needs=()) for step in harness.plan.steps if step.id in ("east/alpha", "east/check")]
+    harness.plan = MemoryPlan(tuple(few))
+    harness.clusters["east"].denied = {("create", "jobs"), ("list", "events")}
+    events = await harness.run()
     assert events[-1].exit_code == 0
     (notice,) = [e for e in events if e.type == "notice"]
     assert notice.cluster == "east"
     assert "create jobs.batch" in notice.text and "list events" in notice.text
     # and the look itself says the same, without trying
-    access = ConnectedCluster("east", "east", Path("kubeconfig"), world.clusters["east"])
-    writes = world.writes()
-    seen = await run_probe(access, world.network, Place("alpha"), (HostProbe("192.0.2.1"),), wait_timeout=1.0)
+    access = ConnectedCluster("east", "east", Path("kubeconfig"), harness.clusters["east"])
+    writes = harness.writes()
+    seen = await run_probe(access, harness.network, Place("alpha"), (HostProbe("192.0.2.1"),), wait_timeout=1.0)
     assert seen.probe_log is None
     assert "create jobs.batch" in seen.skipped and "--from here" in seen.problem.remedy
-    assert world.writes() == writes
+    assert harness.writes() == writes
 
 
-def test_every_cluster_of_ours_is_closed(world: Any) -> None:
-    (step,) = final_check_steps(world.plan.steps)
+def test_every_cluster_of_ours_is_closed(harness: Any) -> None:
+    (step,) = final_check_steps(harness.plan.steps)
     assert (step.id, step.kind, step.needs, step.endpoints) == ("east/matrix", "check", ("east/check",), ())
-    assert final_check_steps(world.plan.changed("east/check", managed=False).steps) == ()
+    assert final_check_steps(harness.plan.changed("east/check", managed=False).steps) == ()
 
 
 async def test_final_task_is_skipped_with_the_tasks_before_it() -> None:
@@ -332,7 +338,7 @@ def probe_log(word: str = "open", peers: int = 1) -> ProbeLog:
     ],
 )
 async def test_failed_probe_pod_checks_are_repeated_until_the_timeout(
-    world: Any,
+    harness: Any,
     monkeypatch: pytest.MonkeyPatch,
     reports: list[ProbeLog],
     retry: float,
@@ -356,9 +362,9 @@ async def test_failed_probe_pod_checks_are_repeated_until_the_timeout(
     for id, target in (("dns-address", HOST), ("tcp-connect", f"{ADDRESS}:80")):
         facts = {"addresses": ADDRESS}
         rounds.answered(CheckResult(id=id, cluster="east", target=target, status="ok", summary="", facts=facts))
-    access = ConnectedCluster("east", "east", Path("kubeconfig"), world.clusters["east"])
+    access = ConnectedCluster("east", "east", Path("kubeconfig"), harness.clusters["east"])
     # its nodes are asked by pods only
-    network = world.network.model_copy(update={"platform": load("substrate-one-cluster").platform})
+    network = harness.network.model_copy(update={"platform": load("substrate-one-cluster").platform})
     reach = LiveReachability(network, RunOptions())
     results = [r async for r in reach.inside(access, "east/check", rounds, retry)]
     assert looked == pytest.approx(at) and not left

@@ -28,27 +28,27 @@ from bevel_tui.records.steps import Expected, NamespaceStep, ObjectRef, ReleaseS
 pytestmark = pytest.mark.looptime(start=0)
 
 
-def verbs(world: Any, since: int) -> list[str]:
-    return [name for verb, name in world.helm.verbs()[since:] if verb == "uninstall"]
+def verbs(harness: Any, since: int) -> list[str]:
+    return [name for verb, name in harness.helm.verbs()[since:] if verb == "uninstall"]
 
 
-async def test_releases_are_removed_in_reverse_and_gateways_last(world: Any) -> None:
-    await world.run()
-    done = len(world.helm.operations)
-    events = await world.run("destroy")
+async def test_releases_are_removed_in_reverse_and_gateways_last(harness: Any) -> None:
+    await harness.run()
+    done = len(harness.helm.operations)
+    events = await harness.run("destroy")
     assert events[0].command == "destroy"
     assert (events[-1].outcome, events[-1].exit_code) == ("ok", 0), events[-1].error
-    gone = verbs(world, done)
-    assert sorted(gone) == sorted(s.id for s in world.plan.steps if s.kind == "release")
+    gone = verbs(harness, done)
+    assert sorted(gone) == sorted(s.id for s in harness.plan.steps if s.kind == "release")
     at = {name: index for index, name in enumerate(gone)}
     assert at["east/alpha/validator-1"] < at["east/alpha/genesis"]
     assert at["west/beta/member"] < at["west/beta/genesis"]
     assert at["east/alpha/genesis"] < at["east/gateway-ns/gateway"]
 
 
-async def test_destroy_keeps_ledger_data_and_skips_key_hooks(world: Any) -> None:
-    await world.run()
-    east = world.clusters["east"]
+async def test_destroy_keeps_ledger_data_and_skips_key_hooks(harness: Any) -> None:
+    await harness.run()
+    east = harness.clusters["east"]
     east.put(
         {
             "apiVersion": "v1",
@@ -56,8 +56,8 @@ async def test_destroy_keeps_ledger_data_and_skips_key_hooks(world: Any) -> None
             "metadata": {"name": "data-validator-1-0", "namespace": "alpha"},
         }
     )
-    await world.run("destroy")
-    assert all(not o.keep_hooks for o in world.helm.operations if o.verb == "uninstall")
+    await harness.run("destroy")
+    assert all(not o.keep_hooks for o in harness.helm.operations if o.verb == "uninstall")
     there = {key[1:] for key in east.objects}
     assert ("PersistentVolumeClaim", "alpha", "data-validator-1-0") in there
     assert ("Secret", "alpha", "validator-keys") in there
@@ -69,50 +69,50 @@ async def test_destroy_keeps_ledger_data_and_skips_key_hooks(world: Any) -> None
     assert not any(kind == "Lease" for kind, *_ in there)
 
 
-async def test_destroy_removes_hooks_of_an_earlier_version(world: Any) -> None:
+async def test_destroy_removes_hooks_of_an_earlier_version(harness: Any) -> None:
     hook = ObjectRef("batch/v1", "Job", "earlier-hook", "alpha")
-    steps = [replace(s, earlier_hooks=(hook,)) if s.id == "east/alpha/validator-1" else s for s in world.plan.steps]
-    world.plan = replace(world.plan, steps=tuple(steps))
-    await world.run()
-    east = world.clusters["east"]
+    steps = [replace(s, earlier_hooks=(hook,)) if s.id == "east/alpha/validator-1" else s for s in harness.plan.steps]
+    harness.plan = replace(harness.plan, steps=tuple(steps))
+    await harness.run()
+    east = harness.clusters["east"]
     east.put({"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": hook.name, "namespace": "alpha"}})
-    await world.run("destroy")
+    await harness.run("destroy")
     assert ("Job", "alpha", hook.name) not in {key[1:] for key in east.objects}
 
 
-async def test_destroy_says_at_its_end_what_is_left(world: Any) -> None:
-    await world.run()
+async def test_destroy_says_at_its_end_what_is_left(harness: Any) -> None:
+    await harness.run()
     for purge in (False, True):
-        events = await world.run("destroy", purge_data=purge)
+        events = await harness.run("destroy", purge_data=purge)
         left = [event for event in events[-4:] if event.type == "notice"]
         assert any(notice.code == DATA_KEPT and "east/alpha" in notice.text for notice in left) == (not purge)
         assert any(notice.cluster == "east" and "east.example.com" in notice.text for notice in left)
 
 
-async def test_purge_removes_data_and_the_namespaces_that_are_ours(world: Any) -> None:
+async def test_purge_removes_data_and_the_namespaces_that_are_ours(harness: Any) -> None:
     beta = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "beta"}}
-    world.clusters["west"].put(beta)  # somebody else's
-    await world.run()
+    harness.clusters["west"].put(beta)  # somebody else's
+    await harness.run()
     claims = ("data-validator-1-0", "data-other-0")
     for name in claims:
-        world.clusters["east"].put(
+        harness.clusters["east"].put(
             {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": name, "namespace": "alpha"}}
         )
-    events = await world.run("destroy", purge_data=True)
+    events = await harness.run("destroy", purge_data=True)
     assert events[-1].exit_code == 0, events[-1].error
-    assert all(o.keep_hooks for o in world.helm.operations if o.verb == "uninstall")
-    east = {key[1:] for key in world.clusters["east"].objects}
-    west = {key[1:] for key in world.clusters["west"].objects}
+    assert all(o.keep_hooks for o in harness.helm.operations if o.verb == "uninstall")
+    east = {key[1:] for key in harness.clusters["east"].objects}
+    west = {key[1:] for key in harness.clusters["west"].objects}
     assert ("Namespace", None, "alpha") not in east
     assert ("Namespace", None, "bevel-tui") not in east
     assert ("Namespace", None, "beta") in west
 
 
 @pytest.mark.parametrize(("pod_ends_after", "stays"), [(30, False), (2 * CLAIM_DELETION_TIMEOUT_SECONDS, True)])
-async def test_purge_waits_for_claims_in_a_namespace_that_stays(world, pod_ends_after, stays):
-    east, key = world.clusters["east"], ("v1", "PersistentVolumeClaim", "alpha", "data-validator-1-0")
+async def test_purge_waits_for_claims_in_a_namespace_that_stays(harness, pod_ends_after, stays):
+    east, key = harness.clusters["east"], ("v1", "PersistentVolumeClaim", "alpha", "data-validator-1-0")
     east.put({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "alpha"}})
-    await world.run()
+    await harness.run()
     claim = {"apiVersion": "v1", "kind": key[1], "metadata": {"name": key[3], "namespace": "alpha"}}
     east.put(claim)
     delete = east.delete
@@ -125,43 +125,43 @@ async def test_purge_waits_for_claims_in_a_namespace_that_stays(world, pod_ends_
         return True
 
     east.delete = protect_claims
-    events = await world.run("destroy", purge_data=True)
+    events = await harness.run("destroy", purge_data=True)
     assert events[-1].exit_code == 0, events[-1].error
     assert (key in east.objects) == stays
     assert any(e.type == "notice" and e.code == "claim-stays" for e in events) == stays
 
 
-async def test_a_removal_hook_that_fails_does_not_stop_a_purge(world: Any) -> None:
-    await world.run()
-    run = world.helm.run
+async def test_a_removal_hook_that_fails_does_not_stop_a_purge(harness: Any) -> None:
+    await harness.run()
+    run = harness.helm.run
 
     async def broken(operation: Any, *, cancel: Any = None) -> HelmOutcome:
         if operation.verb == "uninstall" and operation.keep_hooks and operation.release == "member":
             return HelmOutcome(ok=False, error="hook timed out", reason="hook")
         return await run(operation, cancel=cancel)
 
-    world.helm.run = broken
-    events = await world.run("destroy", purge_data=True)
+    harness.helm.run = broken
+    events = await harness.run("destroy", purge_data=True)
     assert events[-1].exit_code == 0
     assert any(e.level == "warning" and e.step and "hooks" in e.text for e in events if e.type == "notice")
 
 
-async def test_destroying_twice_or_nothing_writes_nothing(world: Any) -> None:
-    await world.run("destroy")
-    assert world.writes() == []
-    await world.run()
-    await world.run("destroy")
-    writes, operations = len(world.writes()), len(world.helm.operations)
-    events = await world.run("destroy")
+async def test_destroying_twice_or_nothing_writes_nothing(harness: Any) -> None:
+    await harness.run("destroy")
+    assert harness.writes() == []
+    await harness.run()
+    await harness.run("destroy")
+    writes, operations = len(harness.writes()), len(harness.helm.operations)
+    events = await harness.run("destroy")
     assert events[-1].exit_code == 0
-    assert (len(world.writes()), len(world.helm.operations)) == (writes, operations)
+    assert (len(harness.writes()), len(harness.helm.operations)) == (writes, operations)
 
 
 @pytest.mark.parametrize("program", ["Argo CD", "Flux"])
-async def test_releases_of_gitops_programs_stay(world: Any, program: str) -> None:
-    await world.run()
-    east = world.clusters["east"]
-    step = next(step for step in world.plan.steps if step.id == "east/alpha/validator-1")
+async def test_releases_of_gitops_programs_stay(harness: Any, program: str) -> None:
+    await harness.run()
+    east = harness.clusters["east"]
+    step = next(step for step in harness.plan.steps if step.id == "east/alpha/validator-1")
     marks = {
         "Argo CD": {"annotations": {"argocd.argoproj.io/tracking-id": "founder:apps/StatefulSet:alpha/validator-1"}},
         "Flux": {"labels": {"helm.toolkit.fluxcd.io/name": "founder"}},
@@ -174,35 +174,35 @@ async def test_releases_of_gitops_programs_stay(world: Any, program: str) -> Non
     if program == "Argo CD":  # it renders the chart without Helm
         for key in [key for key in east.objects if key[3].startswith("sh.helm.release.v1.validator-1.")]:
             del east.objects[key]
-    done = len(world.helm.operations)
-    events = await world.run("destroy", purge_data=True)
+    done = len(harness.helm.operations)
+    events = await harness.run("destroy", purge_data=True)
     assert events[-1].exit_code == 0, events[-1].error
-    assert "east/alpha/validator-1" not in verbs(world, done)
-    assert "west/beta/member" in verbs(world, done)
+    assert "east/alpha/validator-1" not in verbs(harness, done)
+    assert "west/beta/member" in verbs(harness, done)
     (told,) = [event.text for event in events if event.type == "notice" and event.level == "warning"]
     assert program in told and "east/alpha" in told and "founder" in told
     there = {key[1:] for key in east.objects}
     assert {("Secret", "alpha", "validator-keys"), ("Namespace", None, "alpha")} <= there
 
 
-async def test_what_fails_keeps_the_inventory_and_what_it_needs(world: Any) -> None:
-    await world.run()
-    world.helm.answers["member"] = HelmOutcome(ok=False, error="forbidden", reason="api")
-    done = len(world.helm.operations)
-    events = await world.run("destroy")
+async def test_what_fails_keeps_the_inventory_and_what_it_needs(harness: Any) -> None:
+    await harness.run()
+    harness.helm.answers["member"] = HelmOutcome(ok=False, error="forbidden", reason="api")
+    done = len(harness.helm.operations)
+    events = await harness.run("destroy")
     assert events[-1].exit_code == 1
-    assert "west/beta/genesis" not in verbs(world, done)
-    assert "east/alpha/validator-1" in verbs(world, done)
-    assert ("v1", "ConfigMap", "bevel-tui", "bevel-tui-supply") in world.clusters["west"].objects
-    world.helm.answers.clear()
-    again = await world.run("destroy")
+    assert "west/beta/genesis" not in verbs(harness, done)
+    assert "east/alpha/validator-1" in verbs(harness, done)
+    assert ("v1", "ConfigMap", "bevel-tui", "bevel-tui-supply") in harness.clusters["west"].objects
+    harness.helm.answers.clear()
+    again = await harness.run("destroy")
     assert again[-1].exit_code == 0
 
 
-async def test_deploy_after_destroy_brings_it_back(world: Any) -> None:
-    await world.run()
-    await world.run("destroy")
-    events = await world.run()
+async def test_deploy_after_destroy_brings_it_back(harness: Any) -> None:
+    await harness.run()
+    await harness.run("destroy")
+    events = await harness.run()
     assert events[-1].exit_code == 0
 
 

@@ -49,7 +49,7 @@ async def test_purging_a_stopped_network_deletes_its_records(deployed):
 
 @pytest.mark.looptime(start=0)
 @pytest.mark.parametrize(("fixed_reason", "is_kept"), [("it encrypts the keys", True), ("", False)])
-async def test_destroy_keeps_only_secrets_that_the_data_depends_on(world, fixed_reason, is_kept):
+async def test_destroy_keeps_only_secrets_that_the_data_depends_on(harness, fixed_reason, is_kept):
     step = SecretStep(
         id="west/beta/secret/password",
         cluster="west",
@@ -59,7 +59,7 @@ async def test_destroy_keeps_only_secrets_that_the_data_depends_on(world, fixed_
         data=(("password", "example"),),
         fixed_reason=fixed_reason,
     )
-    world.plan = type(world.plan)((*world.plan.steps, step))
+    harness.plan = type(harness.plan)((*harness.plan.steps, step))
     for command in ("deploy", "destroy"):
-        assert (await world.run(command))[-1].exit_code == 0
-    assert (("v1", "Secret", "beta", "password") in world.clusters["west"].objects) == is_kept
+        assert (await harness.run(command))[-1].exit_code == 0
+    assert (("v1", "Secret", "beta", "password") in harness.clusters["west"].objects) == is_kept

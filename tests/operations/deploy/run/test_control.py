@@ -157,11 +157,11 @@ async def test_a_running_step_gets_more_time_once_and_again() -> None:
 # ---------------------------------------------------------------- whole runs
 
 
-async def attended(world: Any, act: Callable[[RunControl, AnyEvent], None]) -> list[AnyEvent]:
+async def attended(harness: Any, act: Callable[[RunControl, AnyEvent], None]) -> list[AnyEvent]:
     """A deployment during which `act` sees every event and may give orders."""
     control = RunControl()
     events = []
-    async for event in deploy(world.network, world.plan, parts=world.parts, control=control):
+    async for event in deploy(harness.network, harness.plan, parts=harness.parts, control=control):
         events.append(event)
         act(control, event)
     return events
@@ -171,16 +171,16 @@ def of(events: list[AnyEvent], kind: str) -> list[Any]:
     return [event for event in events if event.type == kind]
 
 
-async def test_retry_repairs_a_failed_release(world: Any) -> None:
-    world.helm.answers["member"] = HelmOutcome(ok=False, error="the server is busy", reason="api")
+async def test_retry_repairs_a_failed_release(harness: Any) -> None:
+    harness.helm.answers["member"] = HelmOutcome(ok=False, error="the server is busy", reason="api")
 
     def act(control: RunControl, event: AnyEvent) -> None:
         if event.type == "run-held" and event.steps:
             assert event.steps == ("west/beta/member",)
-            world.helm.answers.clear()
+            harness.helm.answers.clear()
             asyncio.get_running_loop().call_later(5000, control.retry, "west/beta/member")
 
-    events = await attended(world, act)
+    events = await attended(harness, act)
     last = events[-1]
     assert (last.outcome, last.exit_code) == ("ok", 0)  # the hour of the whole budget stood still meanwhile
     starts = [e for e in of(events, "step-started") if e.step == "west/beta/member"]
@@ -191,53 +191,53 @@ async def test_retry_repairs_a_failed_release(world: Any) -> None:
     assert view.steps["west/beta/member"].findings == []
 
 
-async def test_rolling_back_removes_what_the_run_created_and_nothing_else(world: Any) -> None:
-    before = {name: set(cluster.objects) for name, cluster in world.clusters.items()}
+async def test_rolling_back_removes_what_the_run_created_and_nothing_else(harness: Any) -> None:
+    before = {name: set(cluster.objects) for name, cluster in harness.clusters.items()}
 
     def act(control: RunControl, event: AnyEvent) -> None:
         if event.type == "release-applied" and event.step == "west/beta/genesis":
             control.stop(rollback=True)
 
-    events = await attended(world, act)
+    events = await attended(harness, act)
     assert (events[-1].outcome, events[-1].exit_code) == ("interrupted", 130)
     removed = of(events, "rollback-started")[0].steps
     assert {step.id for step in removed} >= {"remove/west/beta/genesis", "remove/east/alpha/genesis"}
-    for name, cluster in world.clusters.items():
+    for name, cluster in harness.clusters.items():
         assert set(cluster.objects) == before[name], name
     view = RunView.of(events)
     assert all(view.steps[step.id].state in ("ok", "unchanged") for step in removed)
 
 
-async def test_rolling_back_a_change_leaves_the_network_that_was_there(world: Any) -> None:
-    await world.run()
-    before = {name: set(cluster.objects) for name, cluster in world.clusters.items()}
-    inventories = {name: c.objects["v1", "ConfigMap", "bevel-tui", "bevel-tui-supply"]["data"] for name, c in world.clusters.items()}  # fmt: skip
-    world.plan = world.plan.changed("west/beta/member", values={"size": "2Gi"})
+async def test_rolling_back_a_change_leaves_the_network_that_was_there(harness: Any) -> None:
+    await harness.run()
+    before = {name: set(cluster.objects) for name, cluster in harness.clusters.items()}
+    inventories = {name: c.objects["v1", "ConfigMap", "bevel-tui", "bevel-tui-supply"]["data"] for name, c in harness.clusters.items()}  # fmt: skip
+    harness.plan = harness.plan.changed("west/beta/member", values={"size": "2Gi"})
 
     def act(control: RunControl, event: AnyEvent) -> None:
         if event.type == "release-applied":
             control.stop(rollback=True)
 
-    events = await attended(world, act)
+    events = await attended(harness, act)
     assert of(events, "rollback-started")[0].steps == ()
-    for name, cluster in world.clusters.items():
+    for name, cluster in harness.clusters.items():
         gone = before[name] - set(cluster.objects)
         assert not {key for key in gone if "sh.helm" not in key[3]}, name
         there = cluster.objects["v1", "ConfigMap", "bevel-tui", "bevel-tui-supply"]["data"]
         assert there == inventories[name]
 
 
-async def test_data_of_an_earlier_life_survives_a_rollback(world: Any) -> None:
-    await world.run()
-    await world.run("destroy")
-    kept = {name: {k for k in c.objects if k[1] in ("ConfigMap", "Secret", "PersistentVolumeClaim")} for name, c in world.clusters.items()}  # fmt: skip
+async def test_data_of_an_earlier_life_survives_a_rollback(harness: Any) -> None:
+    await harness.run()
+    await harness.run("destroy")
+    kept = {name: {k for k in c.objects if k[1] in ("ConfigMap", "Secret", "PersistentVolumeClaim")} for name, c in harness.clusters.items()}  # fmt: skip
 
     def act(control: RunControl, event: AnyEvent) -> None:
         if event.type == "release-applied" and event.step == "west/beta/genesis":
             control.stop(rollback=True)
 
-    await attended(world, act)
-    for name, cluster in world.clusters.items():
+    await attended(harness, act)
+    for name, cluster in harness.clusters.items():
         assert kept[name] <= set(cluster.objects), kept[name] - set(cluster.objects)
 
 

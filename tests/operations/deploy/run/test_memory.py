@@ -144,38 +144,38 @@ def test_digest_covers_all_inputs_except_secret_values(monkeypatch: Any) -> None
 # ---------------------------------------------------------------- lease
 
 
-def lease(world: Any, run: str = "r", now: float = 1_700_000_000.0, lost: Any = None) -> Lease:
-    return Lease(world.clusters["east"], "east", "supply", run, lost=lost or (lambda why: None), now=lambda: now)
+def lease(harness: Any, run: str = "r", now: float = 1_700_000_000.0, lost: Any = None) -> Lease:
+    return Lease(harness.clusters["east"], "east", "supply", run, lost=lost or (lambda why: None), now=lambda: now)
 
 
-def held(world: Any) -> dict[str, Any] | None:
-    return world.clusters["east"].objects.get(("coordination.k8s.io/v1", "Lease", "bevel-tui", "bevel-tui-supply"))
+def held(harness: Any) -> dict[str, Any] | None:
+    return harness.clusters["east"].objects.get(("coordination.k8s.io/v1", "Lease", "bevel-tui", "bevel-tui-supply"))
 
 
 @pytest.mark.looptime(start=0)
-async def test_a_lease_is_taken_renewed_and_given_back(world: Any) -> None:
+async def test_a_lease_is_taken_renewed_and_given_back(harness: Any) -> None:
     clock = 1_700_000_000.0
-    mine = Lease(world.clusters["east"], "east", "supply", "r", lost=pytest.fail, now=lambda: clock)
+    mine = Lease(harness.clusters["east"], "east", "supply", "r", lost=pytest.fail, now=lambda: clock)
     assert await mine.acquire() is None
-    first = held(world)["spec"]["renewTime"]
+    first = held(harness)["spec"]["renewTime"]
     clock += 20
     await asyncio.sleep(16)
-    assert held(world)["spec"]["renewTime"] > first
+    assert held(harness)["spec"]["renewTime"] > first
     await mine.release()
-    assert held(world) is None
+    assert held(harness) is None
     assert len([t for t in asyncio.all_tasks() if "lease" in t.get_name()]) == 0
 
 
 @pytest.mark.looptime(start=0)
-async def test_silent_cluster_does_not_delay_the_end_of_a_run(world: Any) -> None:
-    mine = lease(world)
+async def test_silent_cluster_does_not_delay_the_end_of_a_run(harness: Any) -> None:
+    mine = lease(harness)
     await mine.acquire()
 
     async def hangs(*_: Any, **__: Any) -> bool:
         await asyncio.sleep(1000)
         return True
 
-    world.clusters["east"].delete = hangs
+    harness.clusters["east"].delete = hangs
     began = asyncio.get_running_loop().time()
     await mine.release()
     assert asyncio.get_running_loop().time() - began == RELEASE
@@ -184,11 +184,11 @@ async def test_silent_cluster_does_not_delay_the_end_of_a_run(world: Any) -> Non
 ELSEWHERE = "ann@elsewhere:1:x"
 
 
-def somebodys(world: Any, renewed: float) -> None:
+def somebodys(harness: Any, renewed: float) -> None:
     """A Lease of a run on another machine, whose clock showed `renewed` when it last gave a sign of life."""
     stamp = datetime.fromtimestamp(renewed, UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
-    world.clusters["east"].put({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "bevel-tui"}})
-    world.clusters["east"].put(
+    harness.clusters["east"].put({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "bevel-tui"}})
+    harness.clusters["east"].put(
         {
             "apiVersion": "coordination.k8s.io/v1",
             "kind": "Lease",
@@ -207,10 +207,10 @@ NOW = 1_700_000_000.0
 
 
 @pytest.mark.looptime(start=0)
-async def test_a_living_holder_is_named_at_once(world: Any) -> None:
-    somebodys(world, NOW - 1)
+async def test_a_living_holder_is_named_at_once(harness: Any) -> None:
+    somebodys(harness, NOW - 1)
     with pytest.raises(BevelError) as refused:
-        await lease(world, "other").acquire()
+        await lease(harness, "other").acquire()
     assert refused.value.code == Code.LEASE_HELD
     assert "ann@elsewhere" in refused.value.message
     assert "2023-11-14T22:13:19Z" in refused.value.message
@@ -223,74 +223,74 @@ async def test_a_living_holder_is_named_at_once(world: Any) -> None:
 )
 @pytest.mark.looptime(start=0)
 @pytest.mark.parametrize("skew", [-7200.0, -61.0, 1.0, 7200.0])
-async def test_expired_lease_is_taken_after_a_silent_lease_duration(world: Any, skew: float) -> None:
+async def test_expired_lease_is_taken_after_a_silent_lease_duration(harness: Any, skew: float) -> None:
     told: list[str] = []
-    somebodys(world, NOW + skew)
-    mine = Lease(world.clusters["east"], "east", "supply", "r", lost=pytest.fail, tell=told.append, now=lambda: NOW)
+    somebodys(harness, NOW + skew)
+    mine = Lease(harness.clusters["east"], "east", "supply", "r", lost=pytest.fail, tell=told.append, now=lambda: NOW)
     assert await mine.acquire() == ELSEWHERE
     assert asyncio.get_running_loop().time() == DURATION
     assert "ann@elsewhere" in told[0]
-    assert held(world)["spec"]["holderIdentity"] == build_identity("r")
+    assert held(harness)["spec"]["holderIdentity"] == build_identity("r")
     await mine.release()
 
 
 @fault("clock skew", "whatever the clocks show, a Lease that is renewed keeps the other run out")
 @pytest.mark.looptime(start=0)
 @pytest.mark.parametrize("skew", [-7200.0, -61.0, 1.0, 7200.0])
-async def test_no_clock_makes_two_runs_work_at_once(world: Any, skew: float) -> None:
+async def test_no_clock_makes_two_runs_work_at_once(harness: Any, skew: float) -> None:
     """The other run lives and renews its Lease, but its clock and ours differ."""
-    somebodys(world, NOW + skew)
+    somebodys(harness, NOW + skew)
 
     async def renew() -> None:
         for round_ in range(1, 20):
             await asyncio.sleep(15)
-            somebodys(world, NOW + skew + 15 * round_)
+            somebodys(harness, NOW + skew + 15 * round_)
 
     living = asyncio.create_task(renew())
     with pytest.raises(BevelError) as refused:
-        await lease(world, "other").acquire()
+        await lease(harness, "other").acquire()
     assert refused.value.code == Code.LEASE_HELD
     assert asyncio.get_running_loop().time() <= 20
     living.cancel()
 
 
 @pytest.mark.looptime(start=0)
-async def test_a_lease_that_is_given_back_meanwhile_is_taken(world: Any) -> None:
-    somebodys(world, NOW - 1000)
-    east = world.clusters["east"]
+async def test_a_lease_that_is_given_back_meanwhile_is_taken(harness: Any) -> None:
+    somebodys(harness, NOW - 1000)
+    east = harness.clusters["east"]
     asyncio.get_running_loop().call_later(
         7, east.remove, "coordination.k8s.io/v1", "Lease", "bevel-tui", "bevel-tui-supply"
     )
-    mine = lease(world)
+    mine = lease(harness)
     await mine.acquire()
     assert asyncio.get_running_loop().time() == 10
     await mine.release()
 
 
 @pytest.mark.looptime(start=0)
-async def test_a_stop_while_a_dead_lease_is_watched_changes_nothing(world: Any) -> None:
-    somebodys(world, NOW - 1000)
+async def test_a_stop_while_a_dead_lease_is_watched_changes_nothing(harness: Any) -> None:
+    somebodys(harness, NOW - 1000)
     cancel = Cancellation()
     asyncio.get_running_loop().call_later(20, cancel.request)
-    events = await world.run(cancel=cancel)
+    events = await harness.run(cancel=cancel)
     assert (events[-1].outcome, events[-1].exit_code) == ("interrupted", 130)
     assert any(e.type == "notice" and "has expired" in e.text for e in events)
-    assert held(world)["spec"]["holderIdentity"] == ELSEWHERE
-    assert world.helm.operations == []
-    assert {kind for _, _, kind, _ in world.writes()} <= {"Lease", "Namespace"}
+    assert held(harness)["spec"]["holderIdentity"] == ELSEWHERE
+    assert harness.helm.operations == []
+    assert {kind for _, _, kind, _ in harness.writes()} <= {"Lease", "Namespace"}
 
 
-async def test_of_two_at_the_same_moment_one_gets_it(world: Any) -> None:
-    results = await asyncio.gather(lease(world, "a").acquire(), lease(world, "b").acquire(), return_exceptions=True)
+async def test_of_two_at_the_same_moment_one_gets_it(harness: Any) -> None:
+    results = await asyncio.gather(lease(harness, "a").acquire(), lease(harness, "b").acquire(), return_exceptions=True)
     assert sum(isinstance(result, BevelError) for result in results) == 1
     assert results.count(None) == 1
 
 
 @pytest.mark.looptime(start=0)
-async def test_only_one_of_two_simultaneous_runs_gets_the_leases(world: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_only_one_of_two_simultaneous_runs_gets_the_leases(harness: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     """The first to ask would get it in one cluster, the second in the other, and then neither would work."""
     delays = {"east": [0.0, 1.0], "west": [1.0, 0.0]}
-    for name, cluster in world.clusters.items():
+    for name, cluster in harness.clusters.items():
 
         async def create(obj: Any, name: str = name, made: Any = cluster.create) -> Any:
             if obj["kind"] == "Lease" and delays[name]:
@@ -298,60 +298,60 @@ async def test_only_one_of_two_simultaneous_runs_gets_the_leases(world: Any, mon
             return await made(obj)
 
         monkeypatch.setattr(cluster, "create", create)
-    ended = await asyncio.gather(world.run(), world.run())
+    ended = await asyncio.gather(harness.run(), harness.run())
     assert sorted(events[-1].exit_code for events in ended) == [0, 3]
 
 
 @pytest.mark.looptime(start=0)
-async def test_run_reads_changes_made_while_it_waited_for_the_lease(world: Any) -> None:
+async def test_run_reads_changes_made_while_it_waited_for_the_lease(harness: Any) -> None:
     """Its Helm was still at work, or it was only stopped for a while: what was read before that is no plan."""
-    assert (await world.run())[-1].exit_code == 0
-    east = world.clusters["east"]
+    assert (await harness.run())[-1].exit_code == 0
+    east = harness.clusters["east"]
     key = ("v1", "Secret", "alpha", "sh.helm.release.v1.validator-1.v1")
     record = east.objects[key]
     east.remove(*key)  # as it was before that Helm came so far
-    somebodys(world, 1_600_000_000.0)
+    somebodys(harness, 1_600_000_000.0)
     asyncio.get_running_loop().call_later(30, lambda: east.put(record))
-    done = len(world.helm.operations)
-    events = await world.run()
+    done = len(harness.helm.operations)
+    events = await harness.run()
     assert events[-1].exit_code == 0, events[-1].error
     assert events[-1].duration >= DURATION
-    assert world.helm.operations[done:] == []
+    assert harness.helm.operations[done:] == []
 
 
 @pytest.mark.looptime(start=0)
-async def test_a_lease_that_somebody_takes_is_noticed(world: Any) -> None:
+async def test_a_lease_that_somebody_takes_is_noticed(harness: Any) -> None:
     lost: list[str] = []
-    mine = lease(world, lost=lost.append)
+    mine = lease(harness, lost=lost.append)
     await mine.acquire()
-    obj = held(world)
-    world.clusters["east"].put({**obj, "spec": {**obj["spec"], "holderIdentity": "bob@host:1:x"}})
+    obj = held(harness)
+    harness.clusters["east"].put({**obj, "spec": {**obj["spec"], "holderIdentity": "bob@host:1:x"}})
     await asyncio.sleep(20)
     assert lost and "bob@host" in lost[0]
     await mine.release()
-    assert held(world)["spec"]["holderIdentity"] == "bob@host:1:x"
+    assert held(harness)["spec"]["holderIdentity"] == "bob@host:1:x"
 
 
 @pytest.mark.looptime(start=0)
 @pytest.mark.parametrize("taken", [False, True])
 async def test_unreachable_cluster_does_not_count_as_a_lost_lease(
-    world: Any, monkeypatch: pytest.MonkeyPatch, taken: bool
+    harness: Any, monkeypatch: pytest.MonkeyPatch, taken: bool
 ) -> None:
     lost: list[str] = []
-    mine = lease(world, lost=lost.append)
+    mine = lease(harness, lost=lost.append)
     await mine.acquire()
-    there = world.clusters["east"].get
+    there = harness.clusters["east"].get
 
     async def away(ref: Any) -> Any:
         raise ApiError(0, "Unreachable", "connection refused")
 
-    monkeypatch.setattr(world.clusters["east"], "get", away)
+    monkeypatch.setattr(harness.clusters["east"], "get", away)
     await asyncio.sleep(10 * DURATION)
     assert lost == []
     if taken:
-        obj = held(world)
-        world.clusters["east"].put({**obj, "spec": {**obj["spec"], "holderIdentity": "bob@host:1:x"}})
-    monkeypatch.setattr(world.clusters["east"], "get", there)
+        obj = held(harness)
+        harness.clusters["east"].put({**obj, "spec": {**obj["spec"], "holderIdentity": "bob@host:1:x"}})
+    monkeypatch.setattr(harness.clusters["east"], "get", there)
     await asyncio.sleep(AWAY + 1)
     assert bool(lost) is taken
     await mine.release()
@@ -370,22 +370,22 @@ def test_a_process_that_is_gone_from_this_machine_is_dead() -> None:
     assert not is_dead(f"ann@{host}:{child.pid}:r:another-container"), "process ids of another PID namespace"
 
 
-async def test_only_leases_that_are_dead_by_any_clock_are_swept(world: Any) -> None:
-    east = world.clusters["east"]
+async def test_only_leases_that_are_dead_by_any_clock_are_swept(harness: Any) -> None:
+    east = harness.clusters["east"]
     for renewed in (NOW, NOW - DURATION - 1, NOW + 7200):
-        somebodys(world, renewed)
+        somebodys(harness, renewed)
         await delete_dead_lease(east, "supply", now=lambda: NOW)
-        assert held(world) is not None
-    somebodys(world, NOW - SKEW - 1)
+        assert held(harness) is not None
+    somebodys(harness, NOW - SKEW - 1)
     await delete_dead_lease(east, "supply", now=lambda: NOW)
-    assert held(world) is None
+    assert held(harness) is None
 
 
 # ---------------------------------------------------------------- inventory
 
 
-async def test_inventory_is_written_only_when_it_differs(world: Any) -> None:
-    east = world.clusters["east"]
+async def test_inventory_is_written_only_when_it_differs(harness: Any) -> None:
+    east = harness.clusters["east"]
     wanted = inventory.document("supply", "kind: Network\n", "p1", "east")
     assert await inventory.write(east, wanted)
     writes = len(east.writes)
@@ -400,8 +400,8 @@ async def test_inventory_is_written_only_when_it_differs(world: Any) -> None:
 # ---------------------------------------------------------------- what would change
 
 
-async def test_changes_are_told_with_their_cause_and_nothing_is_written(world: Any) -> None:
-    found = await find_changes(world.network, world.plan, parts=world.parts)
+async def test_changes_are_told_with_their_cause_and_nothing_is_written(harness: Any) -> None:
+    found = await find_changes(harness.network, harness.plan, parts=harness.parts)
     assert {c.step: c.action for c in found} == {
         "east/alpha": "create",
         "east/alpha/secret/roottoken": "create",
@@ -413,32 +413,32 @@ async def test_changes_are_told_with_their_cause_and_nothing_is_written(world: A
         "east/gateway-ns": "create",
         "east/gateway-ns/gateway": "install",
     }
-    assert world.writes() == []
+    assert harness.writes() == []
     assert not list(locations.runs().glob("*"))
 
 
 @pytest.mark.looptime(start=0)
-async def test_what_follows_from_a_change_is_told_too(world: Any) -> None:
-    await world.run()
-    assert await find_changes(world.network, world.plan, parts=world.parts) == []
-    plan = world.plan.changed("east/alpha/genesis", values={"count": 7})
-    found = {c.step: (c.action, c.cause) for c in await find_changes(world.network, plan, parts=world.parts)}
+async def test_what_follows_from_a_change_is_told_too(harness: Any) -> None:
+    await harness.run()
+    assert await find_changes(harness.network, harness.plan, parts=harness.parts) == []
+    plan = harness.plan.changed("east/alpha/genesis", values={"count": 7})
+    found = {c.step: (c.action, c.cause) for c in await find_changes(harness.network, plan, parts=harness.parts)}
     assert set(found) == {"east/alpha/genesis", "west/beta/genesis"}
     assert found["east/alpha/genesis"][0] == "upgrade"
     assert "will change" in found["west/beta/genesis"][1]
-    world.clusters["west"].remove("apps/v1", "StatefulSet", "beta", "member")
-    (damaged,) = await find_changes(world.network, world.plan, parts=world.parts)
+    harness.clusters["west"].remove("apps/v1", "StatefulSet", "beta", "member")
+    (damaged,) = await find_changes(harness.network, harness.plan, parts=harness.parts)
     assert (damaged.step, damaged.action) == ("west/beta/member", "repair")
     assert "StatefulSet member" in damaged.cause
 
 
 @pytest.mark.looptime(start=0)
-async def test_deleted_completed_job_is_not_run_again(world: Any) -> None:
-    await world.run()
-    world.clusters["east"].remove("batch/v1", "Job", "alpha", "genesis-init")
-    assert await find_changes(world.network, world.plan, parts=world.parts) == []
-    world.clusters["east"].remove("v1", "ConfigMap", "alpha", "besu-peers")
-    found = [c.step for c in await find_changes(world.network, world.plan, parts=world.parts)]
+async def test_deleted_completed_job_is_not_run_again(harness: Any) -> None:
+    await harness.run()
+    harness.clusters["east"].remove("batch/v1", "Job", "alpha", "genesis-init")
+    assert await find_changes(harness.network, harness.plan, parts=harness.parts) == []
+    harness.clusters["east"].remove("v1", "ConfigMap", "alpha", "besu-peers")
+    found = [c.step for c in await find_changes(harness.network, harness.plan, parts=harness.parts)]
     assert found[0] == "east/alpha/genesis"
 
 

@@ -13,8 +13,8 @@ from bevel_tui.records.errors import Code
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.network.documents import BESU, change, network
-from tests.virtual import play
+from tests.network.documents import BESU, build_network, with_values
+from tests.virtual import run_in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 PRIORITY = {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", "metadata": {"name": "ledger"}, "value": 9}
@@ -29,7 +29,7 @@ def make_network(name, **fields):
         "clusters": [{"name": "east", "context": "east", "domain": f"{name}.example.test"}],
         "organizations": [organization],
     }
-    return network(change(BESU, *(parts | fields).items()))
+    return build_network(with_values(BESU, *(parts | fields).items()))
 
 
 async def finish(events):
@@ -45,7 +45,7 @@ def play_in_cluster(folder, scene):
                 RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False),
             )
 
-    play(run())
+    run_in_virtual_time(run())
 
 
 async def list_objects(client, api_version, kind, namespace=None):

@@ -9,7 +9,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.platforms.networks import network
+from tests.platforms.networks import build_network
 
 pytestmark = pytest.mark.sandbox
 GATEWAY = ObjectRef("v1", "Service", "haproxy-ingress", "ingress-controller")
@@ -20,7 +20,7 @@ PRIVATE = {"networking.gke.io/load-balancer-type": "Internal"}
 def make_network(annotations, **fields):
     organization = {"name": "one", "cluster": "east", "besu": {"validators": 1, "members": 0}}
     clusters = [{"name": "east", "context": "east", "domain": "east.example.test", "gateway_annotations": annotations}]
-    return network({"type": "besu"}, "haproxy", [organization], clusters=clusters, dns={"mode": "skip"}, **fields)
+    return build_network({"type": "besu"}, "haproxy", [organization], clusters=clusters, dns={"mode": "skip"}, **fields)
 
 
 async def test_each_run_announces_what_it_does_to_objects(tmp_path):

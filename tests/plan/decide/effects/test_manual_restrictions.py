@@ -9,7 +9,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.platforms.networks import network
+from tests.platforms.networks import build_network
 
 pytestmark = pytest.mark.sandbox
 POLICY = ObjectRef("networking.k8s.io/v1", "NetworkPolicy", "ledger-policies", "one-bes")
@@ -24,7 +24,7 @@ def list_warnings(effects):
 async def test_a_stop_and_a_repair_name_the_restrictions_that_they_drop(tmp_path):
     organization = {"name": "one", "cluster": "east", "besu": {"validators": 1, "members": 0}}
     clusters = [{"name": "east", "context": "east", "domain": "east.example.test"}]
-    wanted = network({"type": "besu"}, "haproxy", [organization], clusters=clusters, dns={"mode": "skip"})
+    wanted = build_network({"type": "besu"}, "haproxy", [organization], clusters=clusters, dns={"mode": "skip"})
     async with (
         serve([ClusterSpec("east")], speed=50, state_dir=tmp_path, domains=["east.example.test"]) as running,
         await KubeClient.connect("east", str(running.kubeconfig)) as client,

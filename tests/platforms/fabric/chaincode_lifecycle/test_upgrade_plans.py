@@ -14,7 +14,7 @@ from bevel_tui.plan.corrections import revert_missing_corrections
 from bevel_tui.plan.ownership import awaited_steps, owed_steps
 from bevel_tui.platforms.common.permanent_facts import Installed
 from bevel_tui.platforms.fabric.charts.patch_names import LEDGER_SEQUENCE, PRESENT_ENDORSERS
-from tests.platforms.fabric.records import deployed, releases, stored
+from tests.platforms.fabric.records import record_deployment, releases, stored
 from tests.platforms.networks import fabric
 
 EVERYONE = "AND('aMSP.peer','bMSP.peer','cMSP.peer')"
@@ -56,13 +56,13 @@ def list_changed(recorded_state, wanted):
     ],
 )
 def test_only_an_older_preset_is_refused(edit, is_refused):
-    recorded_state = deployed(network("2", sequence=2), deployed(network()))
+    recorded_state = record_deployment(network("2", sequence=2), record_deployment(network()))
     codes = [effect.code for effect in list_effects(recorded_state, network(**edit))]
     assert codes == ["definition-refused" if is_refused else "definition-committed"]
 
 
 def test_presets_without_a_sequence_can_roll_back():
-    recorded_state = deployed(network("2"), deployed(network()))
+    recorded_state = record_deployment(network("2"), record_deployment(network()))
     assert [effect.reason for effect in list_effects(recorded_state, network())] == [
         "version 1 of assets is committed on channel main"
     ]
@@ -70,12 +70,15 @@ def test_presets_without_a_sequence_can_roll_back():
 
 @pytest.mark.parametrize("edit", [{}, {"sequence": 7}])
 def test_a_sequence_alone_changes_no_release(edit):
-    assert list_changed(deployed(network("2", sequence=2), deployed(network())), network("2", **edit)) == set()
+    assert (
+        list_changed(record_deployment(network("2", sequence=2), record_deployment(network())), network("2", **edit))
+        == set()
+    )
 
 
 def test_an_organization_approves_again_after_missing_a_version_and_its_rollback():
-    first = deployed(network())
-    last = deployed(network(), deployed(network("2"), first))
+    first = record_deployment(network())
+    last = record_deployment(network(), record_deployment(network("2"), first))
     name = "east/c-net/approve-assets"
     assert plan(last, network())[name].expects != plan(first, network())[name].expects
 
@@ -83,7 +86,7 @@ def test_an_organization_approves_again_after_missing_a_version_and_its_rollback
 @pytest.mark.parametrize(("first", "number"), [(1, 3), (3, 1), (-1, 5)])
 def test_jobs_with_a_fixed_sequence_count_as_unchanged(first, number):
     wanted = network("2", sequence=3)
-    data = to_data(deployed(wanted))
+    data = to_data(record_deployment(wanted))
     facts = json.loads(data["facts.json"])
     entry = facts["definitions"]["assets/main"]
     for key in ("ledger_sequence", "label", "is_upgrade", "stand_ins"):
@@ -91,7 +94,7 @@ def test_jobs_with_a_fixed_sequence_count_as_unchanged(first, number):
     entry["first"] = first
     recorded_state = of_data({**data, "facts.json": json.dumps(facts)}, wanted)
     assert list_effects(recorded_state, wanted) == ()
-    step = plan(deployed(wanted, recorded_state), network("2"))["east/a-net/commit-assets"]
+    step = plan(record_deployment(wanted, recorded_state), network("2"))["east/a-net/commit-assets"]
     installed = revert_missing_corrections(step, {})
     assert installed.values["chaincode"]["sequence"] == number
     assert {LEDGER_SEQUENCE, PRESENT_ENDORSERS}.isdisjoint(installed.patches)
@@ -100,14 +103,14 @@ def test_jobs_with_a_fixed_sequence_count_as_unchanged(first, number):
 
 
 def test_no_server_is_replaced_before_every_approval():
-    server = plan(deployed(network()), network("2"))["east/b-net/cc-assets"]
+    server = plan(record_deployment(network()), network("2"))["east/b-net/cc-assets"]
     needs = {f"east/{name}-net/approve-assets" for name in "abc"}
     assert needs <= set(server.needs)
     assert [wait.step for wait in server.waits if wait.step in needs] == ["east/b-net/approve-assets"]
 
 
 def test_an_absent_organization_changes_no_values_and_is_not_awaited():
-    recorded_state = deployed(network())
+    recorded_state = record_deployment(network())
     together = plan(recorded_state, network("2"))
     apart = plan(without(recorded_state, "c"), network("2"))
     assert {name: step.values for name, step in apart.items()} == {name: step.values for name, step in together.items()}
@@ -116,13 +119,13 @@ def test_an_absent_organization_changes_no_values_and_is_not_awaited():
 
 
 def test_a_stand_in_commits_and_its_release_stays():
-    upgraded = deployed(network("2"), without(deployed(network()), "a"))
+    upgraded = record_deployment(network("2"), without(record_deployment(network()), "a"))
     assert "east/b-net/commit-assets" in plan(without(upgraded, "a"), network("2"))["east/a-net/commit-assets"].needs
     assert "east/a-net/commit-assets" in plan(upgraded, network("3"))["east/b-net/commit-assets"].needs
 
 
 def test_an_interrupted_run_records_the_commit_of_a_stand_in():
-    complete = deployed(network())
+    complete = record_deployment(network())
     planned = without(complete, "a").after(network("2"))
     seen = {name: Installed("done", step.values) for name, step in releases(network("2"), planned).items()}
     del seen["east/a-net/commit-assets"]
@@ -140,7 +143,7 @@ def test_an_interrupted_run_records_the_commit_of_a_stand_in():
     ],
 )
 def test_a_commit_that_needs_an_absent_organization_is_refused(absent, layout, edit, needed):
-    effects = list_effects(without(deployed(network(**layout)), absent), network("2", **layout, **edit))
+    effects = list_effects(without(record_deployment(network(**layout)), absent), network("2", **layout, **edit))
     assert [effect.subject for effect in effects if effect.code == "organization-needed"] == needed
 
 
@@ -156,14 +159,14 @@ def test_a_commit_that_needs_an_absent_organization_is_refused(absent, layout, e
     ],
 )
 def test_the_plan_says_what_waits_for_an_absent_organization(edit, codes):
-    effects = list_effects(without(deployed(network(**edit)), "c"), network("2", **edit))
+    effects = list_effects(without(record_deployment(network(**edit)), "c"), network("2", **edit))
     assert [effect.code for effect in effects] == ["approval-pending", *codes, "definition-committed"]
 
 
 def test_another_operators_server_follows_the_commit():
     def list_exchanges(others):
         wanted = network("2", others=others)
-        planned = build(wanted, deployed(network(others=others)).after(wanted)).steps
+        planned = build(wanted, record_deployment(network(others=others)).after(wanted)).steps
         steps = [step for step in planned if step.kind != "check"]
         return [{name for name in names if "assets" in name} for names in (awaited_steps(steps), owed_steps(steps))]
 
@@ -180,18 +183,18 @@ def list_approving(recorded_state, wanted):
 
 
 def test_a_committed_definition_gets_no_further_approvers():
-    recorded_state = deployed(network(endorsement=MINORITY["endorsement"]))
+    recorded_state = record_deployment(network(endorsement=MINORITY["endorsement"]))
     assert list_approving(recorded_state, network(**MINORITY)) == ["a"]
 
 
 @pytest.mark.parametrize(("absent", "approving"), [("", "ab"), ("b", "abc")])
 def test_an_upgrade_finds_its_majority_among_those_present(absent, approving):
-    recorded_state = without(deployed(network(**MINORITY)), absent)
+    recorded_state = without(record_deployment(network(**MINORITY)), absent)
     assert list_approving(recorded_state, network("2", **MINORITY)) == list(approving)
     assert not any(effect.is_guarded for effect in list_effects(recorded_state, network("2", **MINORITY)))
 
 
 def test_an_approval_without_a_package_needs_a_new_version_to_run():
     code = {**MINORITY, "external": None, "repository": {"url": "git.example.test/assets"}}
-    effects = list_effects(deployed(network(**code)), network(**code | {"organizations": ["a", "b"]}))
+    effects = list_effects(record_deployment(network(**code)), network(**code | {"organizations": ["a", "b"]}))
     assert [effect.name for effect in effects if effect.is_guarded] == ["contract/assets"]
