@@ -105,7 +105,7 @@ async def planes(folder: Path) -> AsyncIterator[broken_networks.ShellUser]:
     """The network on a real control plane, whose nodes and pods are played."""
     from tests.control_plane import binary
     from tests.control_plane.planes import start, write_kubeconfig
-    from tests.control_plane.playing import SimulatorProcess
+    from tests.control_plane.simulator_process import SimulatorProcess
 
     built = binary.find()
     if built is None:

@@ -11,9 +11,9 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, settings
 
-from tests.guard import guard_kubeconfigs
+from tests.kubeconfig_guard import guard_kubeconfigs
 from tests.offline.attempts import guard_environment, take_attempts
-from tests.stories import SampleRuns
+from tests.sample_events import SampleRuns
 
 pytest_plugins = ["tests.timing", "tests.selection", "tests.reported_bugs"]
 

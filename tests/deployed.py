@@ -30,9 +30,9 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.records.events import AnyEvent
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
-from tests.guard import guard_kubeconfigs
-from tests.sequences.copies import run_in_copy
-from tests.virtual import VirtualLoop, keep_helm_processes
+from tests.kubeconfig_guard import guard_kubeconfigs
+from tests.sequences.forked_processes import run_in_copy
+from tests.virtual_clock import VirtualLoop, keep_helm_processes
 
 SPEED = 30.0
 

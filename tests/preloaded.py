@@ -45,7 +45,7 @@ def run(arguments: Sequence[str], environ: Mapping[str, str], timeout: float) ->
             timeout=timeout,
             check=False,
         )
-    # tests/guard.py looks at the kubeconfig files of started programs
+    # tests/kubeconfig_guard.py looks at the kubeconfig files of started programs
     sys.audit("subprocess.Popen", sys.executable, command, str(ROOT), dict(environ))
     request = json.dumps({"arguments": list(arguments), "environ": dict(environ)}).encode()
     with tempfile.TemporaryFile() as output, tempfile.TemporaryFile() as errors:

@@ -7,7 +7,7 @@ import pytest
 
 from bevel_tui.clusters.kube.exec_streams import SILENT, ExecStream, StreamCut
 from bevel_tui.operations.volumes.copy_progress import CopyProgress
-from tests import virtual
+from tests import virtual_clock
 
 
 async def copy(total, seconds):
@@ -21,17 +21,17 @@ async def copy(total, seconds):
 
 
 def test_a_long_copy_reports_bytes_and_time_left_twice_a_minute():
-    reports = virtual.run_in_virtual_time(copy(1_200_000_000, 600))
+    reports = virtual_clock.run_in_virtual_time(copy(1_200_000_000, 600))
     assert reports[0] == "10.0 MB of 1.2 GB, about 10 minutes left"
     assert 20 <= len(reports) <= 24
 
 
 def test_a_short_copy_reports_nothing():
-    assert virtual.run_in_virtual_time(copy(8_000_000, 4)) == []
+    assert virtual_clock.run_in_virtual_time(copy(8_000_000, 4)) == []
 
 
 def test_a_copy_of_unknown_size_promises_no_time():
-    assert virtual.run_in_virtual_time(copy(0, 5)) == ["10.0 MB so far"]
+    assert virtual_clock.run_in_virtual_time(copy(0, 5)) == ["10.0 MB so far"]
 
 
 def test_an_upload_only_times_out_once_its_data_stops_flowing():
@@ -51,4 +51,4 @@ def test_an_upload_only_times_out_once_its_data_stops_flowing():
             await ExecStream(socket, stdin=True).send(produce)
         return asyncio.get_running_loop().time() - started
 
-    assert virtual.run_in_virtual_time(upload()) == pytest.approx(4 * SILENT - 3, abs=1)
+    assert virtual_clock.run_in_virtual_time(upload()) == pytest.approx(4 * SILENT - 3, abs=1)

@@ -9,8 +9,8 @@ from bevel_tui.backup.backup_file import Backup
 from bevel_tui.backup.decide.restore_target import decide_target
 from bevel_tui.plan.observed.cluster_identities import Home
 from bevel_tui.plan.observed.stored_records import StoredHistory, founding_ref, inventory_ref
-from tests.plan.decide.placement_worlds import deploy_model, make_network, model_move, model_restore_drill, read_site
-from tests.sequences.backup_stories import assert_succeeds, back_up, restore, run_backup_scenario
+from tests.plan.decide.placement_models import deploy_model, make_network, model_move, model_restore_drill, read_site
+from tests.sequences.backup_steps import assert_succeeds, back_up, restore, run_backup_scenario
 from tests.sequences.operator import PRESET, SPARE
 
 

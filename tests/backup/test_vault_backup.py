@@ -22,7 +22,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError, Code
 from tests.clusters.kube.certificate_authority import Authority
 from tests.network.documents import FABRIC, build_network, with_values
-from tests.reachability.realdns import find_free_port
+from tests.reachability.dns_servers import find_free_port
 from tests.vault_program import INSTALL, VAULT
 
 pytestmark = pytest.mark.outside

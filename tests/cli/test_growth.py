@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from tests.cli.connecting import check_tls_handshakes, find_leaked_secrets, read_profiles
-from tests.cli.operating import (
+from tests.cli.connection_profiles import check_tls_handshakes, find_leaked_secrets, read_profiles
+from tests.cli.preset_operator import (
     Operator,
     Run,
     count_validators,

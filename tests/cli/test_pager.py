@@ -10,7 +10,7 @@ import pytest
 from bevel_tui.cli.common.options import PlaceOrFormat
 from tests.cli.command_tree import COMMANDS
 from tests.cli.conftest import Run
-from tests.ui.pseudo import run_in_pseudo_terminal
+from tests.ui.pseudo_terminal import run_in_pseudo_terminal
 
 
 def test_long_output_goes_through_the_pager(tmp_path: Path) -> None:

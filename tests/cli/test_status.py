@@ -12,7 +12,7 @@ from bevel_tui import api
 from bevel_tui.cli import cli
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.snapshot import Snapshot
-from tests.ui.dashboard import recorded
+from tests.ui.dashboard import sample_snapshots
 
 
 def run_status(*arguments: str) -> Result:
@@ -26,7 +26,7 @@ def save_snapshot(snapshot: Snapshot, folder: Path) -> str:
 
 
 def test_healthy_status_has_a_row_for_each_organization(tmp_path: Path) -> None:
-    result = run_status("--snapshot", save_snapshot(recorded.healthy(), tmp_path))
+    result = run_status("--snapshot", save_snapshot(sample_snapshots.healthy(), tmp_path))
     assert result.exit_code == 0, result.output
     assert "Network besu-two-clusters (besu)" in result.output
     rows = {line.split()[0]: line for line in result.output.splitlines() if line.startswith("  ")}
@@ -38,7 +38,7 @@ def test_healthy_status_has_a_row_for_each_organization(tmp_path: Path) -> None:
 
 
 def test_wide_status_adds_gateways_releases_and_clusters(tmp_path: Path) -> None:
-    path = save_snapshot(recorded.healthy(), tmp_path)
+    path = save_snapshot(sample_snapshots.healthy(), tmp_path)
     short = run_status("--snapshot", path).output
     wide = run_status("--snapshot", path, "-o", "wide").output
     for text in ("(gateway)", "RELEASES", "CONNECTIONS", "Cluster east", "Kubernetes v"):
@@ -46,12 +46,12 @@ def test_wide_status_adds_gateways_releases_and_clusters(tmp_path: Path) -> None
 
 
 def test_default_status_fits_in_an_80_by_24_terminal(tmp_path: Path) -> None:
-    output = run_status("--snapshot", save_snapshot(recorded.healthy(), tmp_path)).output
+    output = run_status("--snapshot", save_snapshot(sample_snapshots.healthy(), tmp_path)).output
     assert sum(len(line) // 80 + 1 for line in output.splitlines()) < 24
 
 
 def test_status_shows_a_problem_and_exits_with_code_7(tmp_path: Path) -> None:
-    path = save_snapshot(recorded.with_missing_image(), tmp_path)
+    path = save_snapshot(sample_snapshots.with_missing_image(), tmp_path)
     result = run_status("--snapshot", path)
     assert result.exit_code == 7
     assert (
@@ -61,7 +61,7 @@ def test_status_shows_a_problem_and_exits_with_code_7(tmp_path: Path) -> None:
 
 
 def test_json_status_has_the_problem_count_and_the_states(tmp_path: Path) -> None:
-    path = save_snapshot(recorded.with_missing_image(), tmp_path)
+    path = save_snapshot(sample_snapshots.with_missing_image(), tmp_path)
     document = json.loads(run_status("--snapshot", path, "-o", "json").output)
     assert document["problems"] == 1
     assert document["network_states"] == {"besu-two-clusters": "degraded"}
@@ -69,20 +69,20 @@ def test_json_status_has_the_problem_count_and_the_states(tmp_path: Path) -> Non
 
 
 def test_status_reports_an_unreachable_cluster_and_exits_with_code_7(tmp_path: Path) -> None:
-    result = run_status("--snapshot", save_snapshot(recorded.with_unreachable_cluster(), tmp_path))
+    result = run_status("--snapshot", save_snapshot(sample_snapshots.with_unreachable_cluster(), tmp_path))
     assert result.exit_code == 7
     assert "connection refused" in result.output
 
 
 @pytest.mark.parametrize("command", ["status", "diagnose"])
 def test_unknown_ledger_is_not_reported_as_free_of_problems(tmp_path: Path, command: str) -> None:
-    path = save_snapshot(recorded.before_first_query(), tmp_path)
+    path = save_snapshot(sample_snapshots.before_first_query(), tmp_path)
     result = CliRunner().invoke(cli, [command, "--snapshot", path])
     assert "Unknown" in result.output and "No problem" not in result.output
 
 
 def test_status_of_an_unfinished_network_ends_with_the_command_to_resume(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.setattr(TextStream, "preset_option", "")  # an earlier command of this process may have set it
-    result = run_status("--snapshot", save_snapshot(recorded.unfinished(), tmp_path))
+    result = run_status("--snapshot", save_snapshot(sample_snapshots.unfinished(), tmp_path))
     assert "Unfinished" in result.output.splitlines()[0]
     assert result.output.splitlines()[-1].endswith("bevel-tui deploy besu-two-clusters")

@@ -14,7 +14,7 @@ import pytest
 from tests.control_plane import binary, contract, planes
 from tests.control_plane.contract import ApiRecorder, Server
 from tests.control_plane.planes import ControlPlane
-from tests.control_plane.playing import SimulatorProcess
+from tests.control_plane.simulator_process import SimulatorProcess
 
 _ONE = "test_real_control_planes_are_built"
 

@@ -2,7 +2,7 @@
 
 Real TLS, real RBAC, and users told apart: `admin` (may do everything), `deployer` (nothing until a test binds it to a
 role in a namespace), `reader` (sees everything but Secrets), `simulator` (whoever plays nodes and pods), `components`
-(the controllers). No kubelet: nodes and pod status are driven through the ordinary API (`playing.py`).
+(the controllers). No kubelet: nodes and pod status are driven through the ordinary API (`simulator_process.py`).
 """
 
 from __future__ import annotations

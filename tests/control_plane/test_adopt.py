@@ -10,10 +10,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.control_plane.adopting import ExpectedAdoption, check_adoption
-from tests.control_plane.customer import open_control_plane_user
+from tests.control_plane.adoption_checks import ExpectedAdoption, check_adoption
+from tests.control_plane.helm_user import open_control_plane_user
 from tests.control_plane.planes import ControlPlane
-from tests.control_plane.playing import SimulatorProcess
+from tests.control_plane.simulator_process import SimulatorProcess
 from tests.interop.adoption.fabric import ReadmeInstaller
 
 

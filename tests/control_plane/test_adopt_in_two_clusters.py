@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.control_plane.adopting import ExpectedAdoption, check_adoption
-from tests.control_plane.customer import ControlPlaneUser, open_control_plane_user
+from tests.control_plane.adoption_checks import ExpectedAdoption, check_adoption
+from tests.control_plane.helm_user import ControlPlaneUser, open_control_plane_user
 from tests.control_plane.planes import ControlPlane
-from tests.control_plane.playing import SimulatorProcess
+from tests.control_plane.simulator_process import SimulatorProcess
 from tests.control_plane.vault_server import TOKEN, VaultServer, run_vault_server
 from tests.interop.adoption import besu, corda, corda_enterprise, indy, quorum
 from tests.interop.adoption.fabric import ReadmeInstaller

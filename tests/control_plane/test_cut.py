@@ -15,10 +15,10 @@ from typing import Any
 
 import pytest
 
-from tests.faults.grounds import TappedClusters, start_real_clusters
 from tests.faults.processes import Events, follow_events, kill, list_helm_processes
 from tests.faults.seeds import NetworkUnderTest
 from tests.faults.soak import SMALL, TINY, find_helm
+from tests.faults.tapped_clusters import TappedClusters, start_real_clusters
 
 pytestmark = [
     pytest.mark.repeated,

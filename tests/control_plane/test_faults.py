@@ -19,8 +19,8 @@ from typing import Any
 import pytest
 
 from tests.control_plane.planes import ControlPlane, write_kubeconfig
-from tests.control_plane.playing import SimulatorProcess
 from tests.control_plane.polling import wait_until, wait_until_rejected
+from tests.control_plane.simulator_process import SimulatorProcess
 from tests.faults.catalogue import fault
 
 ROOT = Path(__file__).parents[2]

@@ -15,8 +15,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.faults.grounds import TappedClusters, start_real_clusters
 from tests.faults.soak import SMALL, TINY, run_seeds_in_parallel, run_seeds_serially
+from tests.faults.tapped_clusters import TappedClusters, start_real_clusters
 
 pytestmark = pytest.mark.repeated
 

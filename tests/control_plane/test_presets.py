@@ -22,7 +22,7 @@ from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.records.steps import ReleaseStep
 from tests import preloaded
 from tests.control_plane.planes import ControlPlane, write_kubeconfig
-from tests.control_plane.playing import SimulatorProcess
+from tests.control_plane.simulator_process import SimulatorProcess
 from tests.marks import repeat_except
 
 ROOT = Path(__file__).parents[2]

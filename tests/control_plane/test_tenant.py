@@ -14,8 +14,8 @@ import pytest
 import yaml
 
 from tests.control_plane.planes import ControlPlane, write_kubeconfig
-from tests.control_plane.playing import SimulatorProcess
 from tests.control_plane.polling import wait_until_rejected
+from tests.control_plane.simulator_process import SimulatorProcess
 from tests.offline.attempts import guard_environment
 
 RBAC = "/apis/rbac.authorization.k8s.io/v1"

@@ -151,13 +151,13 @@ def words(code: str) -> str:
 def main(names: list[str]) -> None:
     """Record the named faults. Exit with an error if one is unknown, or does not yield its code."""
     from bevel_tui.sandbox.workloads.fault import Fault
-    from tests.sandbox import fault_playback
-    from tests.virtual import run_in_virtual_time
+    from tests.sandbox import fault_injection
+    from tests.virtual_clock import run_in_virtual_time
 
-    placed = [fault for fault in fault_playback.OBJECT_FAULTS if fault.name in names]
-    cluster_wide = [fault for fault in fault_playback.CLUSTERS if fault.name in names]
+    placed = [fault for fault in fault_injection.OBJECT_FAULTS if fault.name in names]
+    cluster_wide = [fault for fault in fault_injection.CLUSTERS if fault.name in names]
     if not names or len(placed) + len(cluster_wide) < len(set(names)):
-        known = sorted(fault.name for fault in (*fault_playback.OBJECT_FAULTS, *fault_playback.CLUSTERS))
+        known = sorted(fault.name for fault in (*fault_injection.OBJECT_FAULTS, *fault_injection.CLUSTERS))
         sys.exit(f"Name the faults to record: {', '.join(known)}")
     refused: list[str | None] = []
 
@@ -177,9 +177,11 @@ def main(names: list[str]) -> None:
     with tempfile.TemporaryDirectory() as folder:
         try:
             if placed:
-                run_in_virtual_time(fault_playback.inject_object_faults(Path(folder) / "objects", placed, keep))
+                run_in_virtual_time(fault_injection.inject_object_faults(Path(folder) / "objects", placed, keep))
             if cluster_wide:
-                run_in_virtual_time(fault_playback.inject_cluster_faults(Path(folder) / "clusters", cluster_wide, keep))
+                run_in_virtual_time(
+                    fault_injection.inject_cluster_faults(Path(folder) / "clusters", cluster_wide, keep)
+                )
         except UnreportedFaultError as error:
             refused.append(str(error))
     sys.exit("\n".join(sorted(said for said in refused if said)) or None)

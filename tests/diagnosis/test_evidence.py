@@ -29,7 +29,7 @@ from bevel_tui.records.snapshot import (
 from tests.diagnosis.fixture_files import FIXTURES, read_fixture
 from tests.diagnosis.reported import NOW, crash, make_metadata, pod
 from tests.diagnosis.reported.checks import failed_check
-from tests.diagnosis.snapshot_parts import apply_rules
+from tests.diagnosis.snapshot_builders import apply_rules
 
 
 def load(name: str) -> Snapshot:

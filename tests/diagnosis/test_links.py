@@ -22,7 +22,7 @@ from bevel_tui.records.snapshot import (
     SnapshotStep,
 )
 from tests.diagnosis.reported import REPORTED, crash, node
-from tests.diagnosis.snapshot_parts import NOW, cluster, make_metadata, time_ago
+from tests.diagnosis.snapshot_builders import NOW, cluster, make_metadata, time_ago
 
 
 def codes(snapshot: Snapshot) -> list[tuple[int, str, str]]:

@@ -10,7 +10,7 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.rules.reachability import is_outdated
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint, Snapshot
-from tests.diagnosis.snapshot_parts import NOW, cluster, make_metadata, time_ago
+from tests.diagnosis.snapshot_builders import NOW, cluster, make_metadata, time_ago
 
 
 def node(name: str, *, made: float, ready: bool, **more: Any) -> dict[str, Any]:

@@ -17,7 +17,7 @@ from bevel_tui.diagnosis.object_fields import quote, workload_of
 from bevel_tui.diagnosis.rules.all_rules import RULES
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef
-from tests.diagnosis.snapshot_parts import apply_rules
+from tests.diagnosis.snapshot_builders import apply_rules
 
 NOW = 1_700_000_000.0
 

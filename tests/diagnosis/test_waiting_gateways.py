@@ -5,7 +5,7 @@ import pytest
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.collection import collect
 from tests.diagnosis.reported.fault import RecordedFault
-from tests.diagnosis.snapshot_parts import apply_rules
+from tests.diagnosis.snapshot_builders import apply_rules
 
 LOGS = [
     "unable to parse static config: service '&Service{ObjectMeta:{gateway  org},Spec:ServiceSpec{Type:LoadBalancer,},}' "

@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from bevel_tui import api
+from tests.docs.command_environment import PRESET, CommandEnvironment, start_clusters
 from tests.docs.pages import PAGES, ROOT, Command, list_commands
-from tests.docs.stage import PRESET, CommandEnvironment, start_clusters
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 

@@ -24,12 +24,14 @@ from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.contracts import ContractCall, ContractResult, ContractSource
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import SecretValue
-from tests.tools import edges
+from tests.tools import gateway_programs
 
 COMPILED = Path(__file__).with_name("solc_output.json")
 NETWORK = load("besu-two-clusters")
 ENDPOINTS = [endpoint for endpoint in build(NETWORK).endpoints if endpoint.probe == "json-rpc"]
-needs_anvil = pytest.mark.skipif(edges.find("anvil") is None, reason=f"needs anvil: {edges.INSTALL['anvil']}")
+needs_anvil = pytest.mark.skipif(
+    gateway_programs.find("anvil") is None, reason=f"needs anvil: {gateway_programs.INSTALL['anvil']}"
+)
 
 
 class Chain:
@@ -88,9 +90,9 @@ class Chain:
 @asynccontextmanager
 async def run_chain(*arguments: str) -> AsyncIterator[Chain]:
     """anvil with free gas, like the chains of Bevel."""
-    (port,) = edges.find_free_ports(1)
+    (port,) = gateway_programs.find_free_ports(1)
     free_gas = ("--base-fee", "0", "--gas-price", "0", "--disable-min-priority-fee")
-    async with edges.run_server(
-        [edges.find("anvil"), "--port", port, "--chain-id", "1337", *free_gas, *arguments], port
+    async with gateway_programs.run_server(
+        [gateway_programs.find("anvil"), "--port", port, "--chain-id", "1337", *free_gas, *arguments], port
     ):
         yield Chain(port)

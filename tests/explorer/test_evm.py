@@ -18,7 +18,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.fields import SecretRef
 from tests.explorer.evm import ENDPOINTS, NETWORK, Chain, needs_anvil, run_chain
 from tests.offline.attempts import guard_environment
-from tests.tools.edges import find_free_ports
+from tests.tools.gateway_programs import find_free_ports
 
 pytestmark = needs_anvil
 #: the first of anvil's published development accounts, which has funds

@@ -8,7 +8,7 @@ from typing import Any
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.network.model import Network
 from bevel_tui.records.steps import ObjectRef
-from tests.faults.scene import FaultTestbed, read_outcome
+from tests.faults.fault_testbed import FaultTestbed, read_outcome
 
 
 def change_network(network: Network, *nodes: tuple[int, int], **settings: Any) -> Network:

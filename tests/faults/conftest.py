@@ -9,7 +9,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.faults.scene import FaultTestbed
+from tests.faults.fault_testbed import FaultTestbed
 
 SPEED = 25.0
 

@@ -12,7 +12,7 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.ledgers.fabric.replication import read_copy
 from tests.faults.besu_scenarios import delete_namespaces
-from tests.faults.scene import FaultTestbed, read_outcome
+from tests.faults.fault_testbed import FaultTestbed, read_outcome
 from tests.sandbox.older_volumes import find_nodes, write_blocks
 
 KEY = pyrage.x25519.Identity.generate()

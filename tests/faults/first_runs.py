@@ -31,7 +31,7 @@ from bevel_tui.views.state import RunView
 from bevel_tui.views.trace import draw_hops
 from tests.cli.output.conftest import Terminal
 from tests.sequences.shell import Shell
-from tests.ui.runs import ReplayedSession
+from tests.ui.replayed_sessions import ReplayedSession
 from tests.ui.snapshot import read_screen, settle
 
 _EAST = {"name": "east", "context": "east", "domain": "east.example.test"}

@@ -17,7 +17,6 @@ from typing import Any
 
 import yaml
 
-from tests.faults.grounds import TappedClusters
 from tests.faults.objects import delete_new_objects, dump_objects, list_differences
 from tests.faults.processes import (
     Events,
@@ -29,6 +28,7 @@ from tests.faults.processes import (
     list_descendants,
     start_command,
 )
+from tests.faults.tapped_clusters import TappedClusters
 
 #: how a run is broken; the first as often as all others together
 INTERRUPTIONS = ("everything", "everything", "everything", "bevel-tui alone", "helm", "network")

@@ -28,8 +28,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from queue import SimpleQueue
 
-from tests.faults.grounds import ROOT, TappedClusters, start_real_clusters, start_simulated_clusters
 from tests.faults.seeds import INTERRUPTIONS, FaultInjector, NetworkUnderTest, SeedResult
+from tests.faults.tapped_clusters import ROOT, TappedClusters, start_real_clusters, start_simulated_clusters
 
 SMALL = str(ROOT / "tests" / "faults" / "small.yaml")
 TINY = str(ROOT / "tests" / "faults" / "tiny.yaml")

@@ -14,7 +14,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import seen_by
 from tests.faults.besu_scenarios import change_network, delete_namespaces, deploy, read_blocks
-from tests.faults.scene import FaultTestbed
+from tests.faults.fault_testbed import FaultTestbed
 
 pytestmark = [
     pytest.mark.sandbox,

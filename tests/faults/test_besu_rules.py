@@ -11,7 +11,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from tests.faults.besu_scenarios import change_network, delete_namespaces, deploy, read_blocks
-from tests.faults.scene import FaultTestbed, read_outcome
+from tests.faults.fault_testbed import FaultTestbed, read_outcome
 
 pytestmark = [
     pytest.mark.sandbox,

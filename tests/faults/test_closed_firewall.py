@@ -24,7 +24,7 @@ from bevel_tui.views.state import RunView
 from tests.faults.first_runs import assert_failure_is_reported, find_first_problem, set_pod_faults, start_clusters
 from tests.marks import repeated
 from tests.offline.attempts import guard_environment
-from tests.virtual import run_in_virtual_time
+from tests.virtual_clock import run_in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 

@@ -19,8 +19,8 @@ from bevel_tui.sandbox.faults.outage import cut_off_cluster, silence_api_server
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.watch_cache import build_object
 from bevel_tui.views.network_state import evaluate_networks
-from tests.faults.scene import FaultTestbed, read_outcome
-from tests.virtual import run_in_virtual_time
+from tests.faults.fault_testbed import FaultTestbed, read_outcome
+from tests.virtual_clock import run_in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
 

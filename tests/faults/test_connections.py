@@ -20,10 +20,10 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from tests.faults.catalogue import fault
-from tests.faults.scene import FaultTestbed, read_outcome
+from tests.faults.fault_testbed import FaultTestbed, read_outcome
 from tests.faults.tap import Tap
+from tests.http_server import LoopbackServer
 from tests.platforms.ethereum.networks import with_open_defaults
-from tests.web import LoopbackServer
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 

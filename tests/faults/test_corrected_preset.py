@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from tests.faults.scene import FaultTestbed, read_outcome
+from tests.faults.fault_testbed import FaultTestbed, read_outcome
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 

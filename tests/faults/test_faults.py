@@ -21,7 +21,7 @@ from bevel_tui.operations.deploy.run import event_log as emitter
 from bevel_tui.operations.deploy.run import event_log as journal
 from bevel_tui.records.steps import ObjectRef
 from tests.faults.catalogue import fault
-from tests.faults.scene import FaultTestbed, make_error_response, read_outcome, true_every
+from tests.faults.fault_testbed import FaultTestbed, make_error_response, read_outcome, true_every
 from tests.marks import repeated
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]

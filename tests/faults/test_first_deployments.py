@@ -9,7 +9,7 @@ from bevel_tui.sandbox.faults.catalogue import BY_NAME
 from tests.faults.first_runs import assert_failure_is_reported, start_clusters
 from tests.marks import repeat_except
 from tests.remedies.cases import CASES
-from tests.virtual import run_in_virtual_time
+from tests.virtual_clock import run_in_virtual_time
 
 #: One fault for each place at which a run can stop. Most of the others only differ in their message.
 ALWAYS = (

@@ -8,7 +8,7 @@ from bevel_tui.clusters.stop_pause_retry import Cancellation
 from tests.deployed import with_deployed_copy
 from tests.faults.besu_scenarios import read_blocks
 from tests.faults.disaster import DisasterTestbed
-from tests.faults.scene import read_outcome
+from tests.faults.fault_testbed import read_outcome
 from tests.sandbox.older_volumes import find_nodes, scale
 
 pytestmark = pytest.mark.timeout(400)

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.faults.grounds import start_simulated_clusters
 from tests.faults.soak import TINY, run_seeds_in_parallel
+from tests.faults.tapped_clusters import start_simulated_clusters
 
 pytestmark = [
     pytest.mark.sandbox,

@@ -15,7 +15,7 @@ from bevel_tui.network.history import CREATED_KEY
 from bevel_tui.network.model import Network
 from bevel_tui.records.steps import ObjectRef
 from tests.deployed import DeployedNetwork, with_deployed_copy
-from tests.faults.scene import FaultTestbed, read_outcome
+from tests.faults.fault_testbed import FaultTestbed, read_outcome
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 

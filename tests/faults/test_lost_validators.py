@@ -16,7 +16,7 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from tests.deployed import DeployedNetwork, with_deployed_copy
 from tests.faults.besu_scenarios import delete_namespaces, read_blocks
-from tests.faults.scene import FaultTestbed, read_outcome
+from tests.faults.fault_testbed import FaultTestbed, read_outcome
 from tests.sandbox.older_volumes import find_nodes, scale
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]

@@ -6,7 +6,7 @@ import pytest
 
 from tests.faults.first_runs import set_pod_faults, start_clusters
 from tests.sequences.shell import Shell
-from tests.virtual import run_in_virtual_time
+from tests.virtual_clock import run_in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 

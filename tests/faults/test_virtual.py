@@ -12,7 +12,12 @@ import pytest
 from bevel_tui.network.load import load
 from tests.faults.catalogue import fault
 from tests.operations.deploy.conftest import MemoryCluster
-from tests.operations.deploy.recorded import PresetHarness, make_secret_variables, rerun_deployment, run_in_loop_time
+from tests.operations.deploy.preset_harness import (
+    PresetHarness,
+    make_secret_variables,
+    rerun_deployment,
+    run_in_loop_time,
+)
 
 #: seconds that each answer takes, and each Helm operation at such a server
 ANSWER, HELM = 2.0, 90.0

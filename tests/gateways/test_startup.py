@@ -11,7 +11,7 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.gateways import haproxy
 from bevel_tui.records.steps import ObjectRef
 from tests.sandbox.imitated_clusters import make_options, start, write_network
-from tests.virtual import run_in_virtual_time
+from tests.virtual_clock import run_in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 

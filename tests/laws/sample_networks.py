@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
-from tests.laws.world import ClusterModel
+from tests.laws.cluster_model import ClusterModel
 
 SITES = ("east", "west", "south")
 #: the nodes of the founder and of the two other organizations

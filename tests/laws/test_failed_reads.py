@@ -19,7 +19,7 @@ from bevel_tui.platforms.ethereum.members import derive_address
 from bevel_tui.records.errors import Code
 from bevel_tui.records.labels import UNFINISHED
 from bevel_tui.records.objects import KubeObject
-from tests.plan.decide.moving_world import CLAIM, deploy_layout, find_refusal
+from tests.plan.decide.move_model import CLAIM, deploy_layout, find_refusal
 
 ERRORS = (Forbidden(Code.ACCESS_DENIED, "Denied."), NoAnswer(Code.CLUSTER_UNREACHABLE, "Timed out."))
 RANDOM_SETS = 30

@@ -11,8 +11,8 @@ from bevel_tui.network.history import of_data, to_data
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.records.effects import GENESIS
+from tests.laws.cluster_model import ClusterModel
 from tests.laws.histories import list_codes, record_deployment
-from tests.laws.world import ClusterModel
 from tests.network.documents import BASES, FABRIC, build_network, with_values
 
 CODE = {"name": "assets", "external": {"image": "example.test/assets:1"}}

@@ -28,7 +28,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.records.measurements import Measurements
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from tests.diagnosis.ledger_snapshots import NOW
-from tests.laws.ledger_worlds import LAYOUTS, generate_ledger, observe_ledger
+from tests.laws.generated_ledgers import LAYOUTS, generate_ledger, observe_ledger
 from tests.marks import repeated
 
 

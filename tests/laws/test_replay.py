@@ -23,11 +23,11 @@ from bevel_tui.records.effects import CONTRACT
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.laws import cases
+from tests.laws.cluster_model import ClusterModel
 from tests.laws.histories import record_deployment
-from tests.laws.world import ClusterModel
 from tests.marks import repeat_except
 from tests.network.documents import BASES, build_network, with_values
-from tests.virtual import run_in_virtual_time
+from tests.virtual_clock import run_in_virtual_time
 
 FIRST_PRESETS = BASES | cases.BASES
 OUTSIDE = ("existing", "external_organizations", "external_nodes", "genesis", "managed")

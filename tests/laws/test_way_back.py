@@ -25,8 +25,8 @@ from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError
 from bevel_tui.views.review.effects import format_effect
 from tests.laws import cases
+from tests.laws.cluster_model import ClusterModel
 from tests.laws.fields import list_fields
-from tests.laws.world import ClusterModel
 from tests.network.documents import BASES, build_network, with_values
 
 #: fields that give the same kinds of objects on every ledger, so CI tries most of them on one

@@ -40,7 +40,7 @@ from bevel_tui.records.problem import ProblemError
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from tests.laws import sample_networks
-from tests.laws.world import ClusterModel
+from tests.laws.cluster_model import ClusterModel
 from tests.platforms.networks import besu
 
 LONDON = {"evm_version": "london", "block_period": 6}

@@ -22,7 +22,7 @@ from bevel_tui.platforms.common.versions.node_options import find_option_rules
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.objects import Workload
 from tests.charts.rendering import from_bevels_charts
-from tests.laws.world import ClusterModel
+from tests.laws.cluster_model import ClusterModel
 from tests.plan.planned_pods import list_releases, make_network
 from tests.tools import binaries
 

@@ -23,7 +23,7 @@ import dns.zone
 import pytest
 import trustme
 
-from tests.virtual import VirtualLoop
+from tests.virtual_clock import VirtualLoop
 
 Misbehaviour = Callable[[dns.message.Message], bytes | None]
 
@@ -345,8 +345,8 @@ def gateway_class() -> type[Gateway]:
 
 @pytest.fixture
 def real_dns(tmp_path) -> Iterator[object]:
-    """A factory of real BIND and Knot servers (`realdns.RealDns`); ended with the test."""
-    from tests.reachability.realdns import RealDns
+    """A factory of real BIND and Knot servers (`dns_servers.RealDns`); ended with the test."""
+    from tests.reachability.dns_servers import RealDns
 
     servers = RealDns(tmp_path)
     try:

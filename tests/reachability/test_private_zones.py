@@ -18,7 +18,7 @@ from bevel_tui.reachability.dns.zone_changes import read_changes
 from bevel_tui.reachability.dns_records import records
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.records.steps import Endpoint
-from tests.reachability.realdns import RealDns, RealServer, find_free_port
+from tests.reachability.dns_servers import RealDns, RealServer, find_free_port
 
 PUBLIC, NEAR, GATEWAY = "192.0.2.1", "192.0.2.250", "10.20.0.5"
 

@@ -31,7 +31,7 @@ from bevel_tui.reachability.dns_records import records
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import Endpoint
-from tests.reachability.realdns import RealDns, RealServer, find_free_port, require_program, wait_until
+from tests.reachability.dns_servers import RealDns, RealServer, find_free_port, require_program, wait_until
 
 pytestmark = pytest.mark.outside
 

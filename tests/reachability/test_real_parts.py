@@ -26,7 +26,7 @@ from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import Endpoint, ObjectRef
 from tests.reachability.probes import PROBES
-from tests.tools.edges import INSTALL, Program, find, find_free_ports, run_server
+from tests.tools.gateway_programs import INSTALL, Program, find, find_free_ports, run_server
 
 GATEWAY = "192.0.2.10"
 TRUST = (ObjectRef("v1", "Secret", "ca", "net"), "cacert")

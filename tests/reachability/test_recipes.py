@@ -21,7 +21,7 @@ from bevel_tui.reachability.dns_records import records
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import DnsRecord, DnsWaiting
-from tests.reachability.realdns import RealDns, find_free_port, require_program, wait_until
+from tests.reachability.dns_servers import RealDns, find_free_port, require_program, wait_until
 
 BALANCER = "a1b2.elb.eu-west-1.amazonaws.com"
 HEAD = "$TTL 77\n@ SOA ns admin 1 7200 900 1209600 60\n@ NS ns\nns A 192.0.2.1\n"

@@ -8,7 +8,7 @@ import pytest
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.rlpx import probe_rlpx
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
-from tests.virtual import run_in_virtual_time
+from tests.virtual_clock import run_in_virtual_time
 
 
 async def node(reader, writer):

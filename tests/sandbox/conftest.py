@@ -23,7 +23,7 @@ from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.service_backends import endpoint_pods
 from bevel_tui.sandbox.workloads.services import selected_pods
-from tests.parts import trim_plan_to
+from tests.partial_plans import trim_plan_to
 
 SPEED = 50.0
 

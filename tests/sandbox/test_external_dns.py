@@ -17,7 +17,7 @@ from bevel_tui.operations.deploy.entry_points import deploy, destroy
 from bevel_tui.plan.build import build
 from bevel_tui.records.gateways.external_dns_annotations import OLD_ANNOTATION
 from bevel_tui.records.steps import ObjectRef
-from tests.parts import trim_plan_to
+from tests.partial_plans import trim_plan_to
 from tests.sandbox.conftest import start_sandbox
 
 Box = Any

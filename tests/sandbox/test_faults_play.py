@@ -18,7 +18,7 @@ from bevel_tui.sandbox.faults.catalogue import FAULTS
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.text.display.state_labels import CAUSE
 from tests.marks import repeated
-from tests.sandbox.fault_playback import (
+from tests.sandbox.fault_injection import (
     CLUSTERS,
     GROUPS,
     OBJECT_FAULTS,
@@ -26,7 +26,7 @@ from tests.sandbox.fault_playback import (
     inject_object_faults,
 )
 from tests.views.situation.marks import draw_snapshot, list_marks
-from tests.virtual import run_in_virtual_time
+from tests.virtual_clock import run_in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(250)]
 

@@ -15,7 +15,7 @@ from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from tests.sandbox.conftest import PlanRunner, start_plan_runner
 from tests.sandbox.ledger_checks import SPEED, list_pods, ref, run_ledger_checks, scale
-from tests.virtual import run_in_virtual_time
+from tests.virtual_clock import run_in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 

@@ -11,7 +11,7 @@ from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.deployed import with_deployed_copy
 from tests.sandbox.older_volumes import find_nodes, restart_from, scale, write_blocks
 from tests.sequences.audit import Consent
-from tests.sequences.witness import NO_FORK, STOPPED, CommandChecker
+from tests.sequences.command_checker import NO_FORK, STOPPED, CommandChecker
 
 
 def list_heights(world, nodes) -> list[int]:

@@ -29,7 +29,7 @@ from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.sandbox.workloads.service_backends import find_pod_component
 from bevel_tui.sandbox.workloads.services import selected_pods
 from tests.sandbox.manifests import operator_kind
-from tests.tools.edges import find_free_ports, run_server
+from tests.tools.gateway_programs import find_free_ports, run_server
 from tests.tools.prometheus import find, needs_prometheus
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(200), needs_prometheus]

@@ -1,7 +1,7 @@
 """Every shipped preset, carried out with plain API calls: players, DNS, gateways and handoffs fit together, a watch over
 its clusters finds nothing wrong at any moment, neither meanwhile nor in the minutes after, and the ledger works then.
 
-The clock is one that only waiting moves (`tests.virtual`), so that all of it goes at the pace of real clusters.
+The clock is one that only waiting moves (`tests.virtual_clock`), so that all of it goes at the pace of real clusters.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from bevel_tui.records.steps import ObjectRef
 from tests.marks import repeat_except
 from tests.sandbox.conftest import PlanRunner, start_plan_runner
 from tests.sandbox.ledger_checks import run_ledger_checks
-from tests.virtual import run_in_virtual_time
+from tests.virtual_clock import run_in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(250)]
 

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui.clusters.kube import contexts
-from tests.guard import GUARD
+from tests.kubeconfig_guard import GUARD
 
 TEXT = "apiVersion: v1\nkind: Config\n"
 

@@ -13,10 +13,10 @@ from textual.app import App
 
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
+from tests.sample_events import build_failed_run, build_successful_run
 from tests.security.poisoned_events import FORBIDDEN, POISON, poison_event
-from tests.stories import build_failed_run, build_successful_run
 from tests.ui.dashboard.dashboard_driver import open_dashboard
-from tests.ui.dashboard.recorded import FakeWatch, with_missing_image
+from tests.ui.dashboard.sample_snapshots import FakeWatch, with_missing_image
 from tests.ui.deploy_states import DeployScreenDriver
 from tests.ui.snapshot import settle
 from tests.ui.wizard import DEAD, WEST, open_wizard, ready_context

@@ -25,8 +25,8 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import AnyEvent
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.state import RunView
+from tests.sample_events import CHECKS, build_failed_run, build_successful_run
 from tests.security.poisoned_events import FORBIDDEN, POISON, list_text_paths, poison_event
-from tests.stories import CHECKS, build_failed_run, build_successful_run
 
 SAFE = re.compile(r"[\x20-\x7e\xa0-\U0010ffff]*")
 #: what our own colours are, and nothing else

@@ -10,10 +10,10 @@ import copy
 import json
 from random import Random
 
-from tests.sequences import facts, table
+from tests.sequences import ground_truth, table
 from tests.sequences.changes import edit_preset
 from tests.sequences.commands import TIMEOUT_OPTION, deploy_edit
-from tests.sequences.judge import ViolationError
+from tests.sequences.invariants import ViolationError
 from tests.sequences.networks import CLUSTERS, PLATFORMS
 from tests.sequences.operations import OPERATIONS, Operation, operation, register
 from tests.sequences.operator import PRESET, Operator
@@ -100,9 +100,9 @@ async def forget_last_cluster(operator: Operator, _: Random) -> bool:
     operator.write_preset({**document, "clusters": document["clusters"][:-1]}, f"without cluster {_ABSENT}")
     command = f"bevel-tui deploy --preset {PRESET} --forget-cluster {_ABSENT} {TIMEOUT_OPTION}"
     await operator.confirm(command)
-    contents = facts.read_contents(operator.world)
+    contents = ground_truth.read_contents(operator.world)
     await operator.confirm(command)
-    if facts.read_contents(operator.world) != contents:
+    if ground_truth.read_contents(operator.world) != contents:
         raise ViolationError("a second run changes nothing", command)
     return True
 
@@ -123,7 +123,7 @@ def _check_completion(perform: Operation) -> Operation:
 
 def _read_contents(operator: Operator) -> dict[str, str]:
     """Kubernetes adds a ConfigMap to the namespace that a command may create for its Lease, which is no change."""
-    contents = facts.read_contents(operator.world)
+    contents = ground_truth.read_contents(operator.world)
     return {name: text for name, text in contents.items() if not name.endswith("/kube-root-ca.crt")}
 
 

@@ -16,9 +16,9 @@ import yaml
 
 from tests.sequences import table
 from tests.sequences.decisions import DELETES_DATA, NOT_APPLICABLE, REFUSED, decide_commands
-from tests.sequences.player import check_sequence, list_transitions
+from tests.sequences.operator_environment import Setup
 from tests.sequences.saved_states import SavedStates
-from tests.sequences.workplace import Setup
+from tests.sequences.sequence_runner import check_sequence, list_transitions
 
 #: by platform and state, the commands that CI executes in addition to those that delete data
 _SAMPLE = {

@@ -1,7 +1,7 @@
 """An edit of each field of a Fabric or Besu preset, as an operation ``set:PATH``.
 
 The table does not say which fields a running network can change. A deployment either carries an edit out or refuses it,
-and `witness` judges both.
+and `command_checker` judges both.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Every command that changes something, and every repair of the dashboard, as a careful operator uses them.
 
-The operator reads the question and answers yes, so that `witness` can compare the question with what follows.
+The operator reads the question and answers yes, so that `command_checker` can compare the question with what follows.
 """
 
 from __future__ import annotations
@@ -17,9 +17,9 @@ import yaml
 
 from bevel_tui import api
 from bevel_tui.records.actions import Action
+from tests.sequences.command_checker import EXPORTED
 from tests.sequences.operations import Operation, list_node_sets, operation, register
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.witness import EXPORTED
 
 #: A run that cannot succeed ends early, because each virtual minute of waiting costs a second.
 TIMEOUT_OPTION = "--timeout 4m"

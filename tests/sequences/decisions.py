@@ -38,7 +38,7 @@ from bevel_tui.renewal.decide.due_certificates import RenewalScope
 from bevel_tui.renewal.renew import find_due_renewals
 from tests.sequences import commands, table
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.workplace import OperatorEnvironment
+from tests.sequences.operator_environment import OperatorEnvironment
 
 REFUSED = "refused"
 DELETES_DATA = "deletes data"

@@ -6,11 +6,11 @@ import copy
 from random import Random
 
 from tests.sandbox.older_volumes import write_blocks
+from tests.sequences.command_checker import REFUSED
 from tests.sequences.commands import TIMEOUT_OPTION
-from tests.sequences.judge import ViolationError
+from tests.sequences.invariants import ViolationError
 from tests.sequences.operations import operation
 from tests.sequences.operator import SPARE, Operator
-from tests.sequences.witness import REFUSED
 
 
 @operation(0)

@@ -9,7 +9,7 @@ from random import Random
 
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel
 from tests.platforms.fabric.partners import make_definition
-from tests.sequences.judge import ViolationError
+from tests.sequences.invariants import ViolationError
 from tests.sequences.operations import register
 from tests.sequences.operator import Operator
 

@@ -17,7 +17,7 @@ from bevel_tui.sandbox.ledgers.fabric.orderers import find_leadership
 from bevel_tui.sandbox.ledgers.fabric.replication import synchronize
 from bevel_tui.sandbox.workloads.shared_state import World
 from tests.sequences.audit import Consent
-from tests.sequences.facts import list_objects
+from tests.sequences.ground_truth import list_objects
 
 _CONSENTS = {"older-volume", "genesis"}
 _VOTER = re.compile(r"(?!.*tessera).*(orderer|validator)")

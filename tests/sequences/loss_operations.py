@@ -14,7 +14,7 @@ import yaml
 from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
 from tests.sequences.audit import TEAM
-from tests.sequences.judge import ViolationError, is_record
+from tests.sequences.invariants import ViolationError, is_record
 from tests.sequences.operations import add_node, destroy, operation
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.recovery import list_remedy_commands

@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 import yaml
 
 from tests.sequences import networks
-from tests.sequences.judge import ViolationError, is_record, is_rendered_by_chart
+from tests.sequences.invariants import ViolationError, is_record, is_rendered_by_chart
 from tests.sequences.operator import PRESET, Operator
 
 Operation = Callable[[Operator, Random], Awaitable[bool]]

@@ -23,9 +23,9 @@ from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.shared_state import World
 from tests.sequences import networks
 from tests.sequences.audit import Audit, Consent
+from tests.sequences.command_checker import REFUSED, CommandChecker
 from tests.sequences.shell import Result, Shell, environment
-from tests.sequences.witness import REFUSED, CommandChecker
-from tests.virtual import VirtualLoop
+from tests.virtual_clock import VirtualLoop
 
 PRESET = "net.yaml"
 #: the context of a cluster that the first preset does not use

@@ -6,7 +6,7 @@ import copy
 import json
 import re
 
-from tests.sequences.judge import InvariantChecker, ViolationError
+from tests.sequences.invariants import InvariantChecker, ViolationError
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.shell import Result
 

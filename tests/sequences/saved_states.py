@@ -1,6 +1,6 @@
 """Reach a state of the simulated clusters once, and give each test its own copy.
 
-A state is reached in stages, and each stage runs in a copy of the process that ran the previous one (see `copies`). The
+A state is reached in stages, and each stage runs in a copy of the process that ran the previous one (see `forked_processes`). The
 processes form a stack, of which only the top one runs and reads requests. A test reuses the stages that it has in common
 with the previous test. The order of the tests therefore affects their cost, but never their results.
 """
@@ -20,9 +20,9 @@ from multiprocessing.connection import Connection, Pipe
 from typing import Any, NamedTuple
 
 import bevel_tui
-from tests.guard import guard_kubeconfigs
-from tests.sequences.copies import run_in_copy, start_copy
-from tests.sequences.workplace import OperatorEnvironment, Setup, make_scratch_folder, open_environment
+from tests.kubeconfig_guard import guard_kubeconfigs
+from tests.sequences.forked_processes import run_in_copy, start_copy
+from tests.sequences.operator_environment import OperatorEnvironment, Setup, make_scratch_folder, open_environment
 
 #: A stage and its result must be picklable. Equal stages must do the same.
 Transition = Callable[[OperatorEnvironment], Any]

@@ -19,7 +19,7 @@ import click
 from bevel_tui import cli
 from bevel_tui.tasks import gather_outcomes
 from tests.tools.binaries import helm, kubectl
-from tests.virtual import VirtualLoop
+from tests.virtual_clock import VirtualLoop
 
 #: the command to which a task belongs
 _COMMAND: contextvars.ContextVar[_Command | None] = contextvars.ContextVar("command", default=None)

@@ -19,12 +19,12 @@ import yaml
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from tests.platforms.besu.partners import make_file, make_genesis, make_settings
 from tests.sequences.cluster_changes import MANUAL_MARK, OFFICE_RANGE
+from tests.sequences.command_checker import REFUSED
 from tests.sequences.commands import TIMEOUT_OPTION
-from tests.sequences.judge import ViolationError
+from tests.sequences.invariants import ViolationError
 from tests.sequences.operations import list_node_sets, operation
 from tests.sequences.operator import PRESET, SPARE, Operator
 from tests.sequences.table import Steps, found
-from tests.sequences.witness import REFUSED
 
 #: the prefixes of the operations that need the spare cluster
 WITH_SPARE = ("disaster", "drill", "move")

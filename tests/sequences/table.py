@@ -17,8 +17,8 @@ import yaml
 from tests.sequences.changes import CHANGES, edit_preset
 from tests.sequences.cluster_changes import MIRROR
 from tests.sequences.commands import COMMAND_LINES, REPAIRS, TIMEOUT_OPTION, deploy_edit
-from tests.sequences.facts import list_objects
-from tests.sequences.judge import ViolationError
+from tests.sequences.ground_truth import list_objects
+from tests.sequences.invariants import ViolationError
 from tests.sequences.operations import list_node_sets, operation
 from tests.sequences.operator import PRESET, Operator
 

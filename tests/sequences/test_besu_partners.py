@@ -13,14 +13,14 @@ from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from tests.docs.pages import ROOT
 from tests.platforms.besu.partners import BANK, KEYS, make_file, make_genesis
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.situations import write_joining_preset
-from tests.sequences.story_steps import (
+from tests.sequences.scenario_steps import (
     assert_refused,
     assert_succeeds,
     operator_scenario,
     read_data,
     scenario_starting_from,
 )
+from tests.sequences.situations import write_joining_preset
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
 

@@ -7,7 +7,7 @@ import pytest
 
 from bevel_tui.plan.observed import stored_positions
 from tests.sandbox.older_volumes import find_nodes, write_blocks
-from tests.sequences.backup_stories import (
+from tests.sequences.backup_steps import (
     assert_succeeds,
     back_up,
     cut_streams,

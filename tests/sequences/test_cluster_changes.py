@@ -5,7 +5,7 @@ import copy
 import pytest
 
 from tests.sequences.cluster_changes import MANUAL_MARK, Change, Place, is_announced, list_changes
-from tests.sequences.witness import _names_stop
+from tests.sequences.command_checker import _names_stop
 
 RELEASE = {"meta.helm.sh/release-name": "node"}
 NODE = Place("east", "StatefulSet", "alpha-bes", "besu-node-validator-1")

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from tests.sequences.operator import PRESET
-from tests.sequences.player import run_scenario
+from tests.sequences.sequence_runner import run_scenario
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 

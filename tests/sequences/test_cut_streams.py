@@ -14,7 +14,7 @@ from bevel_tui import api
 from bevel_tui.records.labels import UNFINISHED
 from bevel_tui.records.objects import KubeObject, Workload
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
-from tests.sequences.backup_stories import (
+from tests.sequences.backup_steps import (
     assert_succeeds,
     back_up,
     cut_streams,

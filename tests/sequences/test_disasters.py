@@ -10,12 +10,12 @@ import pytest
 from bevel_tui.explorer import explorer_rows
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.sandbox.older_volumes import write_blocks
+from tests.sequences.command_checker import REFUSED
 from tests.sequences.disasters import lose_first_cluster, restore_first_cluster
 from tests.sequences.operator import PRESET
-from tests.sequences.player import check_sequence
-from tests.sequences.story_steps import assert_succeeds
-from tests.sequences.witness import REFUSED
-from tests.sequences.workplace import Setup, make_scratch_folder, open_environment
+from tests.sequences.operator_environment import Setup, make_scratch_folder, open_environment
+from tests.sequences.scenario_steps import assert_succeeds
+from tests.sequences.sequence_runner import check_sequence
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 REPEATED = pytest.mark.repeated

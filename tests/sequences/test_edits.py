@@ -4,7 +4,7 @@ import pytest
 
 from tests.sequences import table
 from tests.sequences.changes import CHANGES
-from tests.sequences.player import check_sequence
+from tests.sequences.sequence_runner import check_sequence
 
 pytestmark = [pytest.mark.repeated, pytest.mark.sandbox]
 

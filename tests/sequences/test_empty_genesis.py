@@ -6,8 +6,8 @@ import pytest
 
 from bevel_tui.sandbox.ledgers.besu import programs
 from tests.sequences.operator import Operator
-from tests.sequences.player import run_scenario
-from tests.sequences.story_steps import assert_succeeds
+from tests.sequences.scenario_steps import assert_succeeds
+from tests.sequences.sequence_runner import run_scenario
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 

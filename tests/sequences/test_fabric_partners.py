@@ -12,8 +12,8 @@ import pytest
 from tests.sequences.changes import edit_preset
 from tests.sequences.fabric_partners import add_bank, drop_bank, get_channel
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.player import check_sequence
-from tests.sequences.story_steps import DIFF, assert_refused, assert_succeeds, scenario_starting_from
+from tests.sequences.scenario_steps import DIFF, assert_refused, assert_succeeds, scenario_starting_from
+from tests.sequences.sequence_runner import check_sequence
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
 

@@ -10,7 +10,7 @@ import pytest
 from bevel_tui.clusters.nodes import compared_blocks
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.sandbox.older_volumes import find_nodes, restart_from, scale, write_blocks
-from tests.sequences.backup_stories import assert_succeeds, run_backup_scenario
+from tests.sequences.backup_steps import assert_succeeds, run_backup_scenario
 from tests.sequences.operator import PRESET
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]

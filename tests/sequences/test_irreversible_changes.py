@@ -15,7 +15,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.stop_pause_retry import RunControl
 from bevel_tui.records.errors import BevelError, Code
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.story_steps import (
+from tests.sequences.scenario_steps import (
     DIFF,
     assert_refused,
     assert_succeeds,

@@ -9,7 +9,7 @@ import pytest
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.sequences.operator import Operator
-from tests.sequences.story_steps import DIFF, assert_succeeds, operator_scenario
+from tests.sequences.scenario_steps import DIFF, assert_succeeds, operator_scenario
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 

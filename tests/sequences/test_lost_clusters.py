@@ -14,7 +14,7 @@ from tests.sequences.absent_clusters import switch_off_last_cluster
 from tests.sequences.changes import edit_preset
 from tests.sequences.networks import PLATFORMS
 from tests.sequences.operator import PRESET, SPARE, Operator
-from tests.sequences.story_steps import assert_succeeds, deploy_first_preset, scenario_starting_from
+from tests.sequences.scenario_steps import assert_succeeds, deploy_first_preset, scenario_starting_from
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.repeated]
 

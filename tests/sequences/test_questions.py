@@ -3,7 +3,7 @@
 import pytest
 
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.player import run_scenario
+from tests.sequences.sequence_runner import run_scenario
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.sequences.backup_stories import assert_succeeds, back_up, restore, run_backup_scenario
+from tests.sequences.backup_steps import assert_succeeds, back_up, restore, run_backup_scenario
 from tests.sequences.operator import PRESET, SPARE
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]

@@ -19,7 +19,7 @@ from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.ledgers.fabric.outside_changes import update_channel
 from tests.sandbox.manifests import operator_kind
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.story_steps import assert_refused, assert_succeeds, operator_scenario
+from tests.sequences.scenario_steps import assert_refused, assert_succeeds, operator_scenario
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 

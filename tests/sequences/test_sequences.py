@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.sequences.player import RECOVER, add_initial_steps, check_sequence, generate_steps
+from tests.sequences.sequence_runner import RECOVER, add_initial_steps, check_sequence, generate_steps
 
 pytestmark = pytest.mark.sandbox
 
@@ -46,7 +46,7 @@ SEQUENCES = [
     ("substrate", 1, "backup/1,destroy/1"),
     ("substrate", 1, "delete-keys/15"),
 ]
-#: the seeds of random sequences; `python -m tests.sequences.player --minutes N` plays new ones
+#: the seeds of random sequences; `python -m tests.sequences.sequence_runner --minutes N` plays new ones
 SEEDS = {"besu": range(4), "fabric": range(1)}
 
 

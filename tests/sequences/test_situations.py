@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.sequences.player import check_sequence
+from tests.sequences.sequence_runner import check_sequence
 from tests.sequences.situations import SITUATIONS
 
 pytestmark = pytest.mark.sandbox

@@ -11,7 +11,7 @@ import yaml
 
 from tests.sequences import networks
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.story_steps import assert_succeeds, list_names, operator_scenario, read_data
+from tests.sequences.scenario_steps import assert_succeeds, list_names, operator_scenario, read_data
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 

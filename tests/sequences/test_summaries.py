@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.story_steps import assert_succeeds, deploy_first_preset, scenario_starting_from
+from tests.sequences.scenario_steps import assert_succeeds, deploy_first_preset, scenario_starting_from
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 

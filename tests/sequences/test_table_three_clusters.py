@@ -11,7 +11,7 @@ import yaml
 
 from tests.sequences.absent_clusters import CHECKED, STATES, list_commands
 from tests.sequences.decisions import NOT_APPLICABLE
-from tests.sequences.player import check_sequence
+from tests.sequences.sequence_runner import check_sequence
 
 pytestmark = pytest.mark.sandbox
 

@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from tests.virtual import run_in_virtual_time
+from tests.virtual_clock import run_in_virtual_time
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
 

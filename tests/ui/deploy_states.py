@@ -18,8 +18,8 @@ from bevel_tui.ui.deployment.reachability_screen import ReachScreen
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.deployment.session import Deployment
 from bevel_tui.views.state import RunView
-from tests.stories import T0, SampleRuns
-from tests.ui.runs import ReplayedSession, load_recording, take_events_until
+from tests.sample_events import T0, SampleRuns
+from tests.ui.replayed_sessions import ReplayedSession, load_recording, take_events_until
 from tests.ui.snapshot import read_screen, run_app, settle
 
 ORG = "supplychain-bes"

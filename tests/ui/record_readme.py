@@ -27,7 +27,7 @@ from bevel_tui.tasks import stop_tasks
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.views.demo_guide import format_client_line
 from tests.ui.deploy_user import TIMEOUT_SECONDS, DeployScreenUser
-from tests.ui.picture import RECORDING, Frame, animate
+from tests.ui.screenshots import RECORDING, Frame, animate
 from tests.ui.snapshot import read_lines, read_screen, run_app, save_screenshot, settle
 
 WIDTH, HEIGHT = 100, 32

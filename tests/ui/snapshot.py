@@ -29,7 +29,7 @@ from textual.widgets import Log
 
 from bevel_tui.text.display.text_width import measure
 from bevel_tui.ui.widgets.lines import Lines
-from tests.ui import picture as pictures
+from tests.ui import screenshots as pictures
 
 #: one size for each layout: the smallest terminal, and one with room for a second column
 SIZES = ((80, 24), (120, 40))

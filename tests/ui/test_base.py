@@ -31,7 +31,7 @@ from bevel_tui.ui.jump_mode import JumpScreen, make_labels
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.footer import KeyFooter
-from tests.stories import T0
+from tests.sample_events import T0
 from tests.ui.contrast import assert_legible
 from tests.ui.snapshot import SIZES, read_screen, run_app, settle
 

@@ -21,7 +21,7 @@ from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.state import RunView
-from tests.stories import T0
+from tests.sample_events import T0
 from tests.ui.contrast import assert_legible
 from tests.ui.deploy_states import (
     BLOCKED,
@@ -36,7 +36,7 @@ from tests.ui.deploy_states import (
     retrying,
     unreachable,
 )
-from tests.ui.runs import ReplayedSession, load_recording, take_events_until
+from tests.ui.replayed_sessions import ReplayedSession, load_recording, take_events_until
 from tests.ui.snapshot import SIZES, is_too_wide
 
 

@@ -20,7 +20,7 @@ from bevel_tui.ui.wizard import start
 from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import create_step_screen
 from bevel_tui.views.dashboard.network_list import summarize_networks
-from tests.ui.dashboard.recorded import healthy
+from tests.ui.dashboard.sample_snapshots import healthy
 from tests.ui.snapshot import SIZES, read_screen, run_app, settle
 from tests.ui.wizard import (
     DEAD,

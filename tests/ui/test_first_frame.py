@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from textual.screen import Screen
 
-from tests.ui.pseudo import run_in_pseudo_terminal
+from tests.ui.pseudo_terminal import run_in_pseudo_terminal
 from tests.ui.snapshot import SIZES, run_app, settle
 from tests.ui.terminal import environment
 from tests.ui.wizard import open_wizard

@@ -28,9 +28,9 @@ from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import create_step_screen
 from bevel_tui.views.dashboard.network_list import summarize_networks
 from bevel_tui.views.network_state import NetworkState
-from tests.stories import SampleRuns
-from tests.ui.dashboard.recorded import healthy
-from tests.ui.runs import ReplayedSession
+from tests.sample_events import SampleRuns
+from tests.ui.dashboard.sample_snapshots import healthy
+from tests.ui.replayed_sessions import ReplayedSession
 from tests.ui.snapshot import read_screen, run_app, settle
 from tests.ui.wizard import DeployRequests, open_wizard, ready_context
 

@@ -26,9 +26,9 @@ from bevel_tui.ui.wizard.session import Hooks, Setup
 from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import create_step_screen
 from bevel_tui.ui.wizard.task_screen import TaskScreen
-from tests.stories import T0
-from tests.ui import runs
-from tests.ui.dashboard import recorded
+from tests.sample_events import T0
+from tests.ui import replayed_sessions
+from tests.ui.dashboard import sample_snapshots
 from tests.ui.dashboard.ledger_entries import stream_entries
 from tests.ui.deploy_states import REACHED, STATES, Home
 from tests.ui.monkey import SIZES, Monkey
@@ -43,20 +43,20 @@ pytestmark = pytest.mark.timeout(600 + 60 * MINUTES)
 
 
 def show_run(app, events, screen=DeployScreen):
-    app.sessions.append(runs.ReplayedSession(events))
+    app.sessions.append(replayed_sessions.ReplayedSession(events))
     app.push_screen(screen(app.sessions[-1]))
 
 
-def make_hooks(snapshot=recorded.healthy):
+def make_hooks(snapshot=sample_snapshots.healthy):
     return Hooks(
         deploy=lambda app, _network, _setup: show_run(app, STATES["running"]()),
         dashboard=lambda app, setup, _network: app.push_screen(make_dashboard(snapshot, setup)),
-        watch=lambda _kubeconfig: recorded.FakeWatch(snapshot()),
+        watch=lambda _kubeconfig: sample_snapshots.FakeWatch(snapshot()),
     )
 
 
 def make_dashboard(snapshot, setup):
-    return build_screen(recorded.FakeWatch(snapshot()), probe=None, setup=setup)
+    return build_screen(sample_snapshots.FakeWatch(snapshot()), probe=None, setup=setup)
 
 
 # A scene returns the application, and the function that opens its screen once the application runs.
@@ -93,10 +93,10 @@ def at_dashboard(snapshot, _monkeypatch, _folder):
 
 
 def at_changes(_monkeypatch, _folder):
-    watch = recorded.FakeWatch(
-        recorded.healthy(),
-        recorded.with_failed_checks(recorded.with_missing_image()),
-        recorded.with_unreachable_cluster(),
+    watch = sample_snapshots.FakeWatch(
+        sample_snapshots.healthy(),
+        sample_snapshots.with_failed_checks(sample_snapshots.with_missing_image()),
+        sample_snapshots.with_unreachable_cluster(),
     )
     screen = build_screen(watch, probe=None, setup=Setup(hooks=make_hooks()))
     return BevelApp(screen, clock=lambda: T0), lambda: screen.action_tab("timeline")
@@ -113,13 +113,13 @@ def at_failed_task(_monkeypatch, _folder):
 
 STEPS = {"clusters": "besu", "platform": "besu", "gateway": "quorum", "organizations": "fabric", "services": "indy", "review": "fabric"}  # fmt: skip
 SNAPSHOTS = (
-    recorded.healthy, recorded.with_missing_image, recorded.with_failed_job, recorded.with_unreachable_cluster,
-    recorded.with_failed_checks, recorded.partitioned,
-    recorded.before_first_query, recorded.unfinished, recorded.stopped,
+    sample_snapshots.healthy, sample_snapshots.with_missing_image, sample_snapshots.with_failed_job, sample_snapshots.with_unreachable_cluster,
+    sample_snapshots.with_failed_checks, sample_snapshots.partitioned,
+    sample_snapshots.before_first_query, sample_snapshots.unfinished, sample_snapshots.stopped,
 )  # fmt: skip
 SCENES = {
     "start": partial(at_start, None),
-    "start-with-network": partial(at_start, recorded.with_missing_image),
+    "start-with-network": partial(at_start, sample_snapshots.with_missing_image),
     **{f"wizard-{step}": partial(at_step, step, ledger) for step, ledger in STEPS.items()},
     **{f"settings-{preset}": partial(at_settings, preset) for preset in ("besu-haproxy", "fabric-two-clusters")},
     **{f"run-{name}": partial(at_run, DeployScreen, events) for name, events in STATES.items()},

@@ -9,7 +9,7 @@ import xml.etree.ElementTree as ET
 import pytest
 from rich.segment import Segment
 
-from tests.ui.picture import FOLDER, RECORDING, SHOWN, Frame, animate, read_svg_lines, render_svg, without_blanks
+from tests.ui.screenshots import FOLDER, RECORDING, SHOWN, Frame, animate, read_svg_lines, render_svg, without_blanks
 from tests.ui.snapshot import FOLDER as SNAPSHOTS
 
 #: bytes; pictures are looked at over slow lines as well

@@ -12,7 +12,7 @@ from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.help_screen import group_keys
 from tests.ui.dashboard.dashboard_driver import open_dashboard
-from tests.ui.dashboard.recorded import FakeWatch, with_missing_image
+from tests.ui.dashboard.sample_snapshots import FakeWatch, with_missing_image
 from tests.ui.snapshot import _printed, read_screen, run_app, settle
 
 

@@ -15,7 +15,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.process import start
-from tests.ui.pseudo import run_in_pseudo_terminal
+from tests.ui.pseudo_terminal import run_in_pseudo_terminal
 from tests.ui.terminal import TIMEOUT_SECONDS, Terminal, environment, run_in_tmux
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]

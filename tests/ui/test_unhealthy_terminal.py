@@ -17,7 +17,7 @@ from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.textual_internals import InputReader
 from bevel_tui.ui.typed_path import read_typed_path
-from tests.ui.pseudo import run_in_pseudo_terminal
+from tests.ui.pseudo_terminal import run_in_pseudo_terminal
 from tests.ui.terminal import TIMEOUT_SECONDS, environment
 
 

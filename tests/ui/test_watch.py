@@ -10,7 +10,7 @@ from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.deployment.session import Deployment
-from tests.ui.runs import ReplayedSession, load_recording
+from tests.ui.replayed_sessions import ReplayedSession, load_recording
 from tests.ui.snapshot import read_screen, run_app, settle
 
 

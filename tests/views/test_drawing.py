@@ -19,9 +19,9 @@ from bevel_tui.views.report import facts, page
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.snapshots.overview import overview
 from bevel_tui.views.state import RunView
-from tests.stories import SampleRuns
-from tests.ui.dashboard.recorded import with_missing_image
-from tests.ui.runs import load_recording, take_events_until
+from tests.sample_events import SampleRuns
+from tests.ui.dashboard.sample_snapshots import with_missing_image
+from tests.ui.replayed_sessions import load_recording, take_events_until
 
 PHASES = ("Gateway", "DNS", "CAs", "Peers", "Checks")
 

@@ -11,8 +11,8 @@ from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.views.dashboard.network_list import summarize_networks
 from bevel_tui.views.network_state import RESUME, evaluate_networks, evaluate_run
 from bevel_tui.views.state import RunView
-from tests.ui.dashboard import recorded
-from tests.ui.runs import load_recording
+from tests.ui.dashboard import sample_snapshots
+from tests.ui.replayed_sessions import load_recording
 
 NAME = "besu-two-clusters"
 
@@ -25,12 +25,12 @@ def evaluate(snapshot, **options):
 @pytest.mark.parametrize(
     ("make_snapshot", "name"),
     [
-        (recorded.healthy, "running"),
-        (recorded.with_missing_image, "degraded"),
-        (recorded.partitioned, "down"),
-        (recorded.unfinished, "unfinished"),
-        (recorded.stopped, "stopped"),
-        (recorded.before_first_query, "asking"),
+        (sample_snapshots.healthy, "running"),
+        (sample_snapshots.with_missing_image, "degraded"),
+        (sample_snapshots.partitioned, "down"),
+        (sample_snapshots.unfinished, "unfinished"),
+        (sample_snapshots.stopped, "stopped"),
+        (sample_snapshots.before_first_query, "asking"),
     ],
 )
 def test_start_screen_and_dashboard_show_the_same_state(make_snapshot, name):
@@ -50,28 +50,28 @@ def test_start_screen_and_dashboard_show_the_same_state(make_snapshot, name):
 )
 def test_error_with_a_working_ledger_is_degraded_and_names_the_error(code, kind, name, clause):
     finding = Finding(code=code, cluster="west", kind=kind, name=name, cause="", remedy="")
-    state = evaluate_networks(recorded.healthy(), Diagnosis(findings=(finding,)))[NAME]
+    state = evaluate_networks(sample_snapshots.healthy(), Diagnosis(findings=(finding,)))[NAME]
     assert (state.name, state.text) == ("degraded", f"Ledger accepts transactions, but {clause}")
 
 
 def test_state_is_unknown_if_the_nodes_are_not_being_queried():
-    assert evaluate(recorded.before_first_query()).name == "unknown"
+    assert evaluate(sample_snapshots.before_first_query()).name == "unknown"
 
 
 @pytest.mark.parametrize(("seen", "name"), [((), "absent"), ({NAME}, "removed")], ids=["never-seen", "seen-before"])
 def test_missing_network_counts_as_removed_only_if_it_was_seen_before(seen, name):
-    assert evaluate(recorded.emptied("east", "west"), seen=seen).name == name
+    assert evaluate(sample_snapshots.emptied("east", "west"), seen=seen).name == name
 
 
 def test_missing_network_is_not_listed_on_the_start_screen():
-    snapshot = recorded.emptied("east", "west")
+    snapshot = sample_snapshots.emptied("east", "west")
     assert summarize_networks(snapshot, api.diagnose(snapshot)) == []
 
 
 def test_interrupted_change_is_unfinished_but_differs_from_an_interrupted_first_deployment():
-    state = evaluate(recorded.emptied("west", records=(f"bevel-tui-{NAME}",)))
+    state = evaluate(sample_snapshots.emptied("west", records=(f"bevel-tui-{NAME}",)))
     assert (state.name, state.action) == ("unfinished", RESUME)
-    assert state != evaluate(recorded.unfinished())
+    assert state != evaluate(sample_snapshots.unfinished())
 
 
 def interrupt_before_checks(snapshot):
@@ -83,30 +83,30 @@ def interrupt_before_checks(snapshot):
 
 
 def test_interrupted_upgrade_has_the_state_of_an_interrupted_change():
-    assert evaluate(interrupt_before_checks(recorded.healthy())) == evaluate(
-        recorded.emptied("west", records=(f"bevel-tui-{NAME}",))
+    assert evaluate(interrupt_before_checks(sample_snapshots.healthy())) == evaluate(
+        sample_snapshots.emptied("west", records=(f"bevel-tui-{NAME}",))
     )
 
 
 def test_fault_during_an_interrupted_upgrade_is_degraded():
-    assert evaluate(interrupt_before_checks(recorded.with_missing_image())).name == "degraded"
+    assert evaluate(interrupt_before_checks(sample_snapshots.with_missing_image())).name == "degraded"
 
 
 def test_state_is_waiting_while_manual_dns_records_are_missing():
-    snapshot = recorded.unfinished()
+    snapshot = sample_snapshots.unfinished()
     record = Finding(code="DNS-RECORD", cluster="west", kind="Host", name="a.west.example.test", cause="", remedy="")
     state = evaluate_networks(snapshot, Diagnosis(findings=(*api.diagnose(snapshot).findings, record)))[NAME]
     assert state.name == "waiting" and "west.example.test" in state.sentence and "east" not in state.sentence
 
 
 def test_nodes_that_were_never_installed_are_absent():
-    snapshot = recorded.unfinished()
+    snapshot = sample_snapshots.unfinished()
     (summary,) = summarize_networks(snapshot, api.diagnose(snapshot))
     assert {node.condition.state for node in summary.nodes} == {"absent"}
 
 
 def test_clusters_of_an_unfinished_network_are_drawn_as_planned():
-    snapshot = recorded.unfinished()
+    snapshot = sample_snapshots.unfinished()
     (summary,) = summarize_networks(snapshot, api.diagnose(snapshot))
     assert {cluster.state for cluster in summary.drawing.clusters} == {"planned"}
 
@@ -120,7 +120,7 @@ def run_view():
 
 
 def test_interrupted_deployment_ends_in_the_state_of_an_unfinished_network(run_view):
-    assert evaluate_run(replace(run_view, finished=INTERRUPTED)) == evaluate(recorded.unfinished())
+    assert evaluate_run(replace(run_view, finished=INTERRUPTED)) == evaluate(sample_snapshots.unfinished())
 
 
 def test_rolled_back_run_does_not_determine_the_state(run_view):
@@ -128,7 +128,7 @@ def test_rolled_back_run_does_not_determine_the_state(run_view):
 
 
 def test_destroy_ends_in_the_state_of_a_stopped_network(run_view):
-    assert evaluate_run(replace(run_view, command="destroy")) == evaluate(recorded.stopped())
+    assert evaluate_run(replace(run_view, command="destroy")) == evaluate(sample_snapshots.stopped())
 
 
 def test_purge_ends_in_the_removed_state(run_view):
@@ -161,5 +161,5 @@ def uninstall(snapshot, *names, keeps_volumes):
 def test_missing_release_means_unfinished_only_if_nothing_shows_that_it_was_installed(
     names, keeps_volumes, is_unfinished
 ):
-    state = evaluate(uninstall(recorded.healthy(), *names, keeps_volumes=keeps_volumes))
+    state = evaluate(uninstall(sample_snapshots.healthy(), *names, keeps_volumes=keeps_volumes))
     assert (state.name == "unfinished") is is_unfinished

@@ -10,7 +10,7 @@ from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.findings import Diagnosis, Facts, Finding
 from bevel_tui.ui.dashboard.action_dialog import shorten_command
 from bevel_tui.views.local_findings import adapt_findings, use_own_preset
-from tests.ui.dashboard.recorded import healthy
+from tests.ui.dashboard.sample_snapshots import healthy
 
 
 def test_file_is_named_only_if_the_name_finds_nothing():

@@ -21,7 +21,7 @@ from bevel_tui.views.hosts.host_table import evaluate_origin, summarize_reachabi
 from bevel_tui.views.network_state import WATCH, evaluate_networks
 from bevel_tui.views.snapshots.overview import overview
 from tests.diagnosis.ledger_snapshots import HEALTHY, PARTITIONED, TWO_CLUSTER_FABRIC, describe_network, take_snapshot
-from tests.ui.dashboard import recorded
+from tests.ui.dashboard import sample_snapshots
 
 
 def check(id, status="ok", target="a.west.test", **fields):
@@ -134,9 +134,9 @@ def test_a_link_test_ages_and_expires():
 @pytest.mark.parametrize(
     ("make", "status", "name"),
     [
-        (lambda: recorded.emptied("east", "west"), "failed", "waiting"),
-        (lambda: recorded.emptied("east", "west"), "warning", "deploying"),
-        (recorded.healthy, "failed", "deploying"),
+        (lambda: sample_snapshots.emptied("east", "west"), "failed", "waiting"),
+        (lambda: sample_snapshots.emptied("east", "west"), "warning", "deploying"),
+        (sample_snapshots.healthy, "failed", "deploying"),
     ],
 )
 def test_a_run_waits_for_the_user_while_it_needs_dns_records(make, status, name):
@@ -154,7 +154,7 @@ def test_a_run_waits_for_the_user_while_it_needs_dns_records(make, status, name)
 
 
 def test_an_evicted_pod_is_not_counted_as_pending():
-    snapshot = recorded.healthy()
+    snapshot = sample_snapshots.healthy()
     diagnosis = api.diagnose(snapshot)
     pod = {
         "metadata": {"name": "old", "namespace": "supplychain-bes"},

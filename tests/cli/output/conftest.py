@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.stories import T0
+from tests.sample_events import T0
 
 
 class Terminal(io.StringIO):

@@ -12,7 +12,7 @@ from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import EndpointSummary, Notice
 from bevel_tui.views.deployment.next_steps import NextStep
 from bevel_tui.views.state import RunView
-from tests.stories import SampleRuns
+from tests.sample_events import SampleRuns
 
 
 def build_view(events):

@@ -12,7 +12,7 @@ import pytest
 from bevel_tui.charts.chart_files import digest
 from bevel_tui.clusters.helm import bevel_release
 from bevel_tui.clusters.helm.bevel_release import BevelRelease, Pin
-from tests.web import LoopbackServer
+from tests.http_server import LoopbackServer
 
 CONFIG_MAP = b"""apiVersion: v1
 kind: ConfigMap

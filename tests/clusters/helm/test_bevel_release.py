@@ -18,7 +18,7 @@ from bevel_tui.network.model import ChartSource
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ReleaseStep
 from tests.clusters.helm.releases import DISK, FILES, GATHERED, make_archive, serve_release
-from tests.web import LoopbackServer
+from tests.http_server import LoopbackServer
 
 ROOT = Path(__file__).parents[3]
 OTHER_SUBCHART = {**FILES, "platforms/shared/charts/disk/values.yaml": b"size: 2\n"}

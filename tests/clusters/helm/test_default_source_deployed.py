@@ -24,7 +24,7 @@ from bevel_tui.platforms.patch_catalogue import load_patches
 from bevel_tui.records.events import Notice, ReleaseApplied
 from bevel_tui.records.steps import EarlierForm, ReleaseStep
 from tests.clusters.helm.releases import FILES, GATHERED, make_archive, serve_release
-from tests.web import LoopbackServer
+from tests.http_server import LoopbackServer
 
 pytestmark = pytest.mark.sandbox
 

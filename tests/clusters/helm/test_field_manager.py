@@ -17,7 +17,7 @@ from bevel_tui.operations.deploy.install.helm_field_manager import migrate_field
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.virtual import run_in_virtual_time
+from tests.virtual_clock import run_in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.skipif(not is_available(), reason="helm-python-sdk is not installed")]
 

@@ -18,7 +18,7 @@ from bevel_tui.clusters.helm.chart_sources import ChartLocator, choose, parse
 from bevel_tui.clusters.helm.download import Cache, FetchError, get
 from bevel_tui.network.model import ChartSource
 from bevel_tui.records.errors import BevelError, Code, ExitCode
-from tests.web import LoopbackServer, Response
+from tests.http_server import LoopbackServer, Response
 
 
 @pytest.fixture

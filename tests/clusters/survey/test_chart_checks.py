@@ -10,7 +10,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.clusters.survey.chart_checks import check_charts
 from tests.clusters.helm.releases import FILES, make_archive, serve_release
-from tests.web import LoopbackServer
+from tests.http_server import LoopbackServer
 
 OTHER = make_archive({**FILES, "platforms/ledger/charts/node/values.yaml": b"{}"})
 

@@ -16,9 +16,9 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.sandbox.faults.outage import cut_off_cluster
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.deployed import SPEED, DeployedNetwork
-from tests.faults.orderers.orderer_scene import OLD_ORDERERS, SPREAD_CONSENTERS, OrdererTestbed, read_preset
-from tests.faults.scene import read_outcome
-from tests.virtual import run_in_virtual_time
+from tests.faults.fault_testbed import read_outcome
+from tests.faults.orderers.orderer_testbed import OLD_ORDERERS, SPREAD_CONSENTERS, OrdererTestbed, read_preset
+from tests.virtual_clock import run_in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.repeated, pytest.mark.timeout(900)]
 

@@ -17,7 +17,8 @@ from bevel_tui.sandbox.faults.outage import cut_off_cluster
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.review.change_list import draw_preview
 from tests.deployed import with_deployed_copy
-from tests.faults.orderers.orderer_scene import (
+from tests.faults.fault_testbed import read_outcome
+from tests.faults.orderers.orderer_testbed import (
     CENTRAL,
     CENTRAL_CONSENTERS,
     NEW_ORDERERS,
@@ -26,7 +27,6 @@ from tests.faults.orderers.orderer_scene import (
     OrdererTestbed,
     read_preset,
 )
-from tests.faults.scene import read_outcome
 from tests.sandbox.older_volumes import find_nodes, scale, write_blocks
 
 pytestmark = pytest.mark.timeout(900)

@@ -17,7 +17,7 @@ from typing import Any
 
 from bevel_tui.records.steps import ObjectRef
 from tests.control_plane.planes import die_with_parent
-from tests.reachability.realdns import find_free_port
+from tests.reachability.dns_servers import find_free_port
 
 
 class Kubelet:

@@ -32,8 +32,8 @@ from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.records.gateways.external_dns_annotations import OLD_ANNOTATION
 from bevel_tui.records.steps import AddressStep, ReleaseStep
 from tests.gateways.external_dns import binary, kubelet
-from tests.parts import trim_plan_to
-from tests.reachability.realdns import RealDns, RealServer
+from tests.partial_plans import trim_plan_to
+from tests.reachability.dns_servers import RealDns, RealServer
 from tests.sandbox.conftest import start_sandbox
 from tests.tools import binaries
 

@@ -13,7 +13,7 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.observed.installed_values import merge_values
 from bevel_tui.records.steps import ReleaseStep
-from tests.interop.adoption.installing import DEFAULTS, HelmUser
+from tests.interop.adoption.manual_installation import DEFAULTS, HelmUser
 
 API = "argoproj.io/v1alpha1"
 _SCHEMA = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from bevel_tui.records.steps import ObjectRef
-from tests.interop.adoption.installing import HelmUser
+from tests.interop.adoption.manual_installation import HelmUser
 
 GLOBAL: dict[str, Any] = {
     "serviceAccountName": "bevel-auth",

@@ -6,7 +6,7 @@ from typing import Any
 
 from bevel_tui.records.steps import ObjectRef
 from tests.interop.adoption.corda import make_gateway_values
-from tests.interop.adoption.installing import HelmUser
+from tests.interop.adoption.manual_installation import HelmUser
 
 GLOBAL: dict[str, Any] = {
     "serviceAccountName": "bevel-auth",

@@ -9,7 +9,7 @@ from typing import Any
 
 from bevel_tui.plan.observed.installed_values import merge_values
 from bevel_tui.records.steps import ObjectRef
-from tests.interop.adoption.installing import HelmUser
+from tests.interop.adoption.manual_installation import HelmUser
 
 NAMESPACES = {"supplychain": "supplychain-net", "carrier": "carrier-net"}
 SUBJECTS = {

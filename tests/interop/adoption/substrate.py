@@ -7,7 +7,7 @@ import json
 from typing import Any
 
 from bevel_tui.records.steps import ObjectRef
-from tests.interop.adoption.installing import HelmUser
+from tests.interop.adoption.manual_installation import HelmUser
 
 GLOBAL: dict[str, Any] = {
     "serviceAccountName": "vault-auth",

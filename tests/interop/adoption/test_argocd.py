@@ -15,8 +15,8 @@ from bevel_tui.ui.dashboard.object_and_logs_screen import ScreenSubject
 from bevel_tui.views.deployment.release_tree import releases
 from bevel_tui.views.snapshots.overview import overview, places
 from tests.interop.adoption import besu
+from tests.interop.adoption.adopted_network import Operator, list_changed_objects, read_resource_versions
 from tests.interop.adoption.argocd import ArgoCdUser
-from tests.interop.adoption.operating import Operator, list_changed_objects, read_resource_versions
 from tests.sandbox.conftest import start_sandbox as clusters
 
 

@@ -12,8 +12,8 @@ import yaml
 from bevel_tui import api
 from bevel_tui.network.save import dump
 from tests.interop.adoption import besu
-from tests.interop.adoption.installing import start_helm_user
-from tests.interop.adoption.operating import Operator, list_changed_objects, read_resource_versions
+from tests.interop.adoption.adopted_network import Operator, list_changed_objects, read_resource_versions
+from tests.interop.adoption.manual_installation import start_helm_user
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 

@@ -14,7 +14,7 @@ from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.start import StartScreen
 from tests.cli.conftest import Run, bevel  # noqa: F401 - a fixture
 from tests.interop.adoption import besu
-from tests.interop.adoption.installing import start_helm_user
+from tests.interop.adoption.manual_installation import start_helm_user
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(200)]
 

@@ -10,10 +10,10 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.platforms.fabric.interop.adoption import describe, shared
+from tests.interop.adoption.adopted_network import Operator, list_changed_objects, read_resource_versions
 from tests.interop.adoption.fabric import ReadmeInstaller, vault
 from tests.interop.adoption.fabric_playbooks import node, playbooks
-from tests.interop.adoption.installing import start_helm_user
-from tests.interop.adoption.operating import Operator, list_changed_objects, read_resource_versions
+from tests.interop.adoption.manual_installation import start_helm_user
 
 USERS = [{"name": "user1", "attributes": {"hf.Revoker": "true"}}]
 

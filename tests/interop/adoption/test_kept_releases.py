@@ -22,8 +22,8 @@ from bevel_tui.plan.observed.installed_values import RevisionValues
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import HandoffStep, ReleaseStep
+from tests.operations.deploy.cluster_rules import apply_rule
 from tests.operations.deploy.conftest import MemoryCluster
-from tests.operations.deploy.views import apply_rule
 
 
 def network(preset: str, state: Literal["new", "existing"]) -> Network:

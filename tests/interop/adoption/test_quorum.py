@@ -8,8 +8,8 @@ import pytest
 
 from bevel_tui import api
 from tests.interop.adoption import quorum
-from tests.interop.adoption.installing import start_helm_user
-from tests.interop.adoption.operating import Operator
+from tests.interop.adoption.adopted_network import Operator
+from tests.interop.adoption.manual_installation import start_helm_user
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 

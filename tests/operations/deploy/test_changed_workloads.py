@@ -13,7 +13,7 @@ from bevel_tui.operations.deploy.install.changed_workloads import is_newer
 from bevel_tui.plan.decide.steps.step_actions import inspect_objects
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
-from tests.operations.deploy.views import apply_rule
+from tests.operations.deploy.cluster_rules import apply_rule
 
 
 @pytest.mark.parametrize(

@@ -20,7 +20,7 @@ from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.records.labels import NETWORK, TAKEN_OVER
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
-from tests.operations.deploy.views import apply_rule
+from tests.operations.deploy.cluster_rules import apply_rule
 
 pytestmark = pytest.mark.looptime(start=0)
 

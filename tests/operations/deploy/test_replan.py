@@ -15,8 +15,8 @@ from bevel_tui.operations.deploy.propose import list_used_clusters
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.proposal import Command, make_caching_planner
+from tests.laws.cluster_model import ClusterModel
 from tests.laws.sample_networks import ORGANIZATIONS, make_network
-from tests.laws.world import ClusterModel
 
 PRESETS = sorted((Path(__file__).parents[3] / "presets").glob("*.yaml"))
 

@@ -15,7 +15,7 @@ from bevel_tui.plan.decide.steps.manual_changes import list_namespace_changes
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
-from tests.operations.deploy.views import apply_rule
+from tests.operations.deploy.cluster_rules import apply_rule
 
 MANIFEST = """
 apiVersion: apps/v1

@@ -21,7 +21,7 @@ from bevel_tui.operations.watch import checks, watch
 from bevel_tui.operations.watch.watch import WatchScope, take_snapshot
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
-from tests.virtual import run_in_virtual_time
+from tests.virtual_clock import run_in_virtual_time
 
 NETWORK = api.load("besu-one-cluster")
 SPACE = "supplychain-bes"

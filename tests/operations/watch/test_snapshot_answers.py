@@ -13,7 +13,7 @@ from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.steps import ObjectRef
 from tests.diagnosis import broken_networks
-from tests.virtual import run_in_virtual_time
+from tests.virtual_clock import run_in_virtual_time
 
 
 def result(status: CheckStatus, host: str = "a.example.test") -> CheckResult:

@@ -30,7 +30,7 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.text import address_names
-from tests.diagnosis.snapshot_parts import apply_rules
+from tests.diagnosis.snapshot_builders import apply_rules
 
 pytestmark = [pytest.mark.timeout(90)]
 

@@ -13,7 +13,7 @@ from bevel_tui.plan.decide.effects.object_effects import list_object_effects
 from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.effects import make_effect
 from bevel_tui.records.steps import ObjectRef
-from tests.laws.world import plan_network
+from tests.laws.cluster_model import plan_network
 from tests.network.documents import FABRIC, build_network
 
 

@@ -25,7 +25,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.watch_cache import build_object
-from tests.laws.world import ClusterModel
+from tests.laws.cluster_model import ClusterModel
 from tests.network.documents import build_network
 
 CHAINCODE = {"name": "bonds", "external": {"image": "example.test/bonds:1"}}

@@ -14,7 +14,7 @@ from bevel_tui.plan.decide.proposal import Command
 from bevel_tui.plan.observed.observed_state import ObservedCluster
 from bevel_tui.plan.observed.operators import OPERATORS_KEY
 from bevel_tui.plan.observed.stored_records import inventory_ref
-from tests.laws.world import ClusterModel, plan_network
+from tests.laws.cluster_model import ClusterModel, plan_network
 from tests.sequences import networks
 
 LEDGERS = pytest.mark.parametrize("platform", ["besu", "fabric"])

@@ -7,7 +7,7 @@ import pytest
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import Code
-from tests.laws.world import ClusterModel
+from tests.laws.cluster_model import ClusterModel
 
 NODES = {
     "fabric": {"orderers": 3, "peers": 2},

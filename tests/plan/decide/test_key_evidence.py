@@ -18,7 +18,7 @@ from bevel_tui.operations.deploy.run.network_records import find_outdated_record
 from bevel_tui.plan.network_facts import build_network_facts
 from bevel_tui.plan.observed.stored_records import founding_ref
 from bevel_tui.records.objects import KubeObject
-from tests.laws.world import ClusterModel
+from tests.laws.cluster_model import ClusterModel
 from tests.sequences import networks
 
 USER = {"users": [{"name": "clerk"}]}

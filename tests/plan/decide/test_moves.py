@@ -15,7 +15,7 @@ from bevel_tui.plan.observed.stored_records import founding_ref
 from bevel_tui.records.errors import Code
 from bevel_tui.records.labels import RESTORED, STOPPED, UNFINISHED
 from bevel_tui.records.objects import KubeObject
-from tests.plan.decide.moving_world import CLAIM, LAYOUTS, MoveModel, deploy_layout, find_refusal
+from tests.plan.decide.move_model import CLAIM, LAYOUTS, MoveModel, deploy_layout, find_refusal
 
 DENIED = Forbidden(Code.ACCESS_DENIED, "Denied.")
 

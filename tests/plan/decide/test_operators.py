@@ -12,7 +12,7 @@ from bevel_tui.plan.observed.operators import (
     read_operators,
     select_own_names,
 )
-from tests.plan.decide.placement_worlds import deploy_model, make_network, read_site
+from tests.plan.decide.placement_models import deploy_model, make_network, read_site
 
 BOTH = frozenset({"mint", "bank"})
 TOGETHER = {"mint": BOTH, "bank": BOTH}

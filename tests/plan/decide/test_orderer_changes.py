@@ -9,7 +9,7 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ObjectRef
-from tests.laws.world import ClusterModel
+from tests.laws.cluster_model import ClusterModel
 
 
 def make_preset(*counts):

@@ -17,7 +17,7 @@ from bevel_tui.plan.observed.placement import Standing, find_standing, select_na
 from bevel_tui.plan.observed.stored_records import founding_ref, inventory_ref
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ObjectRef
-from tests.plan.decide.placement_worlds import deploy_model, make_network, model_move, model_restore_drill, read_site
+from tests.plan.decide.placement_models import deploy_model, make_network, model_move, model_restore_drill, read_site
 
 COMMANDS = {
     "stop": {"name": "destroy"},

@@ -14,7 +14,7 @@ from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.effects.object_change import ObjectChange
 from bevel_tui.plan.decide.effects.step_effects import list_changed_nodes, list_step_effects
 from bevel_tui.plan.step_queries import list_rendered, select_releases
-from tests.laws.world import ClusterModel
+from tests.laws.cluster_model import ClusterModel
 
 IN_TURN = "restart one at a time"
 TOGETHER = "may restart at the same time"

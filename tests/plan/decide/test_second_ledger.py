@@ -10,7 +10,7 @@ from bevel_tui.plan.decide.recovery.second_ledger import needs_deployment
 from bevel_tui.plan.observed import fingerprints, stored_positions, volume_marks
 from bevel_tui.platforms.common.chain_files import ChainPosition
 from bevel_tui.records.labels import RESTORED
-from tests.plan.decide.moving_world import CLAIM, deploy_layout
+from tests.plan.decide.move_model import CLAIM, deploy_layout
 
 PEER = "east/bank-net/peer0"
 

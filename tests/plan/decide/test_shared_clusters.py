@@ -10,7 +10,7 @@ from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.records.errors import Code
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.steps import DnsStep, ObjectRef
-from tests.laws.world import ClusterModel
+from tests.laws.cluster_model import ClusterModel
 
 NODES = {
     "besu": {"validators": 1, "members": 0},

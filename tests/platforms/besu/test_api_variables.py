@@ -10,7 +10,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.views.checks import is_closable, list_exposures
 from tests.plan.planned_pods import make_network
-from tests.virtual import run_in_virtual_time
+from tests.virtual_clock import run_in_virtual_time
 
 
 @pytest.mark.sandbox

@@ -16,7 +16,7 @@ from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.option_collisions import find_collisions
 from bevel_tui.platforms.common.versions.version_facts import list_version_notes, read_current
 from tests.charts.rendering import from_bevels_charts
-from tests.laws.world import ClusterModel
+from tests.laws.cluster_model import ClusterModel
 from tests.plan.planned_pods import list_releases, make_document
 from tests.platforms.besu.partners import make_settings
 from tests.tools import binaries

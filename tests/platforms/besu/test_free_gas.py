@@ -12,7 +12,7 @@ from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.ethereum.patch_names import BALANCE_CHECK_VARIABLE, NO_BALANCE_CHECK
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.platforms.networks import besu
-from tests.virtual import run_in_virtual_time
+from tests.virtual_clock import run_in_virtual_time
 
 
 def list_nodes(version):

@@ -6,7 +6,7 @@ from bevel_tui.network.ownership import seen_by
 from bevel_tui.operations.deploy.recording.founding_record import build_initial_record
 from bevel_tui.operations.deploy.run.network_records import find_outdated_records
 from bevel_tui.records.objects import KubeObject
-from tests.laws.world import ClusterModel
+from tests.laws.cluster_model import ClusterModel
 from tests.platforms.networks import besu
 
 

@@ -14,7 +14,7 @@ from bevel_tui.plan.observed.volume_formats import ANNOTATION, plan_format, read
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.plan.planned_pods import list_releases, make_network
-from tests.virtual import run_in_virtual_time
+from tests.virtual_clock import run_in_virtual_time
 
 FOREST = {"BESU_DATA_STORAGE_FORMAT": "forest"}
 WORKLOAD = "besu-node-validator-1"

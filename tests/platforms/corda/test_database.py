@@ -22,7 +22,7 @@ from bevel_tui.platforms.common.certificates.extend_certificate import ExtendedC
 from bevel_tui.platforms.common.certificates.script_job import ScriptJob
 from bevel_tui.platforms.common.renewal import wait_for_certificate_job
 from bevel_tui.platforms.common.renewal.self_signed import certificates_in, with_certificate
-from tests.reachability.realdns import find_free_port
+from tests.reachability.dns_servers import find_free_port
 
 _CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "bevel-tui-tests" / "mongodb"
 MONGOD = shutil.which("mongod") or shutil.which("mongod", path=str(_CACHE / "bin"))

@@ -17,7 +17,7 @@ from bevel_tui import api
 from bevel_tui.plan.build import build
 from bevel_tui.views.deployment.endpoint_commands import call
 from tests.cli.conftest import bevel  # noqa: F401 - a fixture
-from tests.cli.operating import Operator, Run, find_gateway_address, read_release_actions
+from tests.cli.preset_operator import Operator, Run, find_gateway_address, read_release_actions
 from tests.cli.running_sandbox import kubeconfig, load_preset_document  # noqa: F401 - a fixture
 from tests.platforms.ethereum.networks import call_gateway, with_open_defaults
 from tests.sandbox.conftest import open_plan_runner  # noqa: F401 - a fixture

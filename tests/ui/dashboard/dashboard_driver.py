@@ -13,8 +13,8 @@ from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.lines import Lines
-from tests.stories import T0
-from tests.ui.dashboard.recorded import FakeWatch
+from tests.sample_events import T0
+from tests.ui.dashboard.sample_snapshots import FakeWatch
 from tests.ui.snapshot import run_app, settle
 
 

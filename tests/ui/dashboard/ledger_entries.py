@@ -6,7 +6,7 @@ import asyncio
 from typing import Any
 
 from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction, NodeHeight
-from tests.stories import T0
+from tests.sample_events import T0
 
 TRANSFER = LedgerTransaction(
     id="0x88df016429689c079f3b2f6ad39fa052532c56795b733da78a91ebe6a713944b",

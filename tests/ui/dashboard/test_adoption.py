@@ -26,8 +26,8 @@ from bevel_tui.ui.dashboard.connection_screen import ConnectionScreen
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from tests.interop.adoption.fabric_playbooks import node, playbooks
-from tests.stories import T0
-from tests.ui.dashboard.recorded import FakeWatch, healthy, with_failed_checks
+from tests.sample_events import T0
+from tests.ui.dashboard.sample_snapshots import FakeWatch, healthy, with_failed_checks
 from tests.ui.snapshot import SIZES, run_app, settle
 
 Compare = Callable[[Pilot[Any], str], None]

@@ -38,10 +38,10 @@ from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.views.findings.finding_groups import group_by_cause
 from bevel_tui.views.findings.problems import draw_problem, from_finding
-from tests.stories import T0
+from tests.sample_events import T0
 from tests.ui.contrast import assert_legible
 from tests.ui.dashboard.dashboard_driver import open_dashboard, read_tab_text, wait_until_drawn
-from tests.ui.dashboard.recorded import (
+from tests.ui.dashboard.sample_snapshots import (
     POD,
     FakeWatch,
     argocd,

@@ -19,9 +19,9 @@ from bevel_tui.ui.dashboard.incident_tab import IncidentTab
 from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen
 from bevel_tui.ui.dashboard.overview_tabs import OverviewTabs
 from bevel_tui.views.state import RunView
-from tests.stories import T0
+from tests.sample_events import T0
 from tests.ui.dashboard.dashboard_driver import open_dashboard, read_tab_text, wait_until_drawn
-from tests.ui.dashboard.recorded import (
+from tests.ui.dashboard.sample_snapshots import (
     FakeWatch,
     healthy,
     scaled_to_zero,

@@ -27,7 +27,7 @@ from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.views.snapshots.objects import ScreenSubject
 from tests.ui.dashboard.dashboard_driver import open_dashboard, read_tab_text, wait_until_drawn
-from tests.ui.dashboard.recorded import (
+from tests.ui.dashboard.sample_snapshots import (
     JOB,
     POD,
     FakeWatch,

@@ -17,7 +17,7 @@ from bevel_tui.ui.dashboard import ledger_screen
 from bevel_tui.ui.dashboard.ledger_screen import EntryScreen, LedgerScreen
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.table import Table
-from tests.stories import T0
+from tests.sample_events import T0
 from tests.ui.dashboard.ledger_entries import TRANSFER, stream_entries
 from tests.ui.snapshot import SIZES, read_screen, run_app, settle
 

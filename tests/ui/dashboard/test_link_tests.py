@@ -2,9 +2,9 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
-from tests.stories import T0
+from tests.sample_events import T0
 from tests.ui.dashboard.dashboard_driver import wait_until_drawn
-from tests.ui.dashboard.recorded import (
+from tests.ui.dashboard.sample_snapshots import (
     FakeWatch,
     with_failed_checks,
 )

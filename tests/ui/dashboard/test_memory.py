@@ -14,7 +14,7 @@ from bevel_tui.records.objects import Pod
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.views.dashboard import changes
-from tests.ui.dashboard.recorded import FakeWatch, healthy, scaled_to_zero
+from tests.ui.dashboard.sample_snapshots import FakeWatch, healthy, scaled_to_zero
 from tests.ui.snapshot import run_app
 
 HOUR = 3600.0

@@ -9,9 +9,15 @@ from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
-from tests.stories import T0
+from tests.sample_events import T0
 from tests.ui.dashboard.dashboard_driver import open_dashboard, wait_until_drawn
-from tests.ui.dashboard.recorded import FakeWatch, healthy, stopped, with_failed_checks, with_unreachable_cluster
+from tests.ui.dashboard.sample_snapshots import (
+    FakeWatch,
+    healthy,
+    stopped,
+    with_failed_checks,
+    with_unreachable_cluster,
+)
 from tests.ui.snapshot import read_screen, run_app, settle, wait_for_text
 
 

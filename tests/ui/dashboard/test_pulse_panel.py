@@ -16,9 +16,9 @@ from bevel_tui.views.dashboard.pod_usage import UsageHistory
 from bevel_tui.views.dashboard.pulse_chains import list_chains
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.snapshots.overview import overview
-from tests.stories import T0
+from tests.sample_events import T0
 from tests.ui.dashboard.dashboard_driver import open_dashboard
-from tests.ui.dashboard.recorded import POD, FakeWatch, healthy, partitioned
+from tests.ui.dashboard.sample_snapshots import POD, FakeWatch, healthy, partitioned
 from tests.ui.snapshot import read_screen, wait_for_text
 
 

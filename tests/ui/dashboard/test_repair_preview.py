@@ -14,7 +14,7 @@ from bevel_tui.ui.dashboard.action_dialog import offer_actions
 from bevel_tui.ui.deployment import run_screen
 from bevel_tui.ui.wizard.session import Setup
 from tests.ui.dashboard.dashboard_driver import wait_until_drawn
-from tests.ui.dashboard.recorded import FakeWatch, scaled_to_zero, with_missing_image
+from tests.ui.dashboard.sample_snapshots import FakeWatch, scaled_to_zero, with_missing_image
 from tests.ui.snapshot import read_screen, run_app, settle, wait_for_text
 
 NETWORK = "besu-two-clusters"

@@ -34,7 +34,14 @@ from tests.diagnosis.ledger_snapshots import (
     per_cluster,
     take_snapshot,
 )
-from tests.ui.dashboard.recorded import POD, before_first_query, healthy, scaled_to_zero, stopped, with_missing_image
+from tests.ui.dashboard.sample_snapshots import (
+    POD,
+    before_first_query,
+    healthy,
+    scaled_to_zero,
+    stopped,
+    with_missing_image,
+)
 
 START = healthy().taken
 

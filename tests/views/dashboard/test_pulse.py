@@ -20,7 +20,7 @@ from bevel_tui.views.dashboard.pulse_chains import PulseChainFacts
 from bevel_tui.views.dashboard.pulse_chart import ChainPulse, draw_pulse
 from bevel_tui.views.dashboard.pulse_history import KEPT_SECONDS, PulseHistory
 from bevel_tui.views.situation.model import Outage
-from tests.ui.dashboard.recorded import partitioned
+from tests.ui.dashboard.sample_snapshots import partitioned
 
 ORDERS = ChainKey("trade", "orders")
 WORKING = PulseChainFacts(is_working=True)

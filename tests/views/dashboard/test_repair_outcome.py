@@ -14,7 +14,7 @@ from bevel_tui.views.dashboard.repair_outcome import (
 )
 from bevel_tui.views.network_state import evaluate_networks
 from bevel_tui.views.snapshots.objects import ScreenSubject
-from tests.ui.dashboard.recorded import before_first_query, healthy, scaled_to_zero
+from tests.ui.dashboard.sample_snapshots import before_first_query, healthy, scaled_to_zero
 
 
 def evaluate(snapshot, seconds, *, also_stopped=(), error=""):

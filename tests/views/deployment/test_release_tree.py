@@ -9,7 +9,7 @@ from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.views.deployment.release_tree import ReleaseRow, releases
 from bevel_tui.views.snapshots.overview import OverviewPlace, places
-from tests.ui.dashboard.recorded import POD, healthy, with_missing_image
+from tests.ui.dashboard.sample_snapshots import POD, healthy, with_missing_image
 
 
 def inside(snapshot: Snapshot, diagnosis: Diagnosis | None = None) -> dict[str | None, ReleaseRow]:

@@ -17,7 +17,7 @@ from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.deployment.run_progress import count_steps, draw_progress
 from bevel_tui.views.deployment.run_topics import qualify_step_name
 from bevel_tui.views.state import RunView
-from tests.stories import IMAGE
+from tests.sample_events import IMAGE
 
 ORGANIZATIONS = ("bank", "carrier", "store")
 

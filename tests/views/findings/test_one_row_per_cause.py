@@ -13,9 +13,9 @@ from bevel_tui.views.deployment.run_problems import draw_action_items, list_run_
 from bevel_tui.views.findings.finding_groups import describe_cause, describe_locations, group_by_cause
 from bevel_tui.views.local_findings import add_node_names
 from bevel_tui.views.state import RunView
-from tests.stories import SampleRuns
-from tests.ui.dashboard.recorded import scaled_to_zero
-from tests.ui.runs import load_recording, take_events_until
+from tests.sample_events import SampleRuns
+from tests.ui.dashboard.sample_snapshots import scaled_to_zero
+from tests.ui.replayed_sessions import load_recording, take_events_until
 
 
 def test_scaled_nodes_have_one_sentence_and_one_command():

@@ -6,7 +6,7 @@ from bevel_tui.views.findings.problems import draw_problem
 from bevel_tui.views.hosts.host_rows import list_rows_by_origin
 from bevel_tui.views.hosts.host_table import draw_table
 from bevel_tui.views.state import RunView
-from tests.ui.runs import load_recording
+from tests.ui.replayed_sessions import load_recording
 
 
 def join(line):

@@ -29,7 +29,7 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.trace import Hop, HopAttempt, PathTrace
 from bevel_tui.views.report import facts, markdown, page, saved_runs
 from bevel_tui.views.state import RunView
-from tests.ui.runs import load_recording
+from tests.ui.replayed_sessions import load_recording
 
 EVIL = "<script>alert(1)</script>\x1b]0;owned\x07 | `x` [a](http://evil)\nnext </svg>"
 

@@ -20,14 +20,14 @@ from bevel_tui.views.drawing import AFFECTED, CONNECTED, draw
 from bevel_tui.views.state import RunView
 from tests.diagnosis.record import normalize_snapshot
 from tests.remedies.cases import CASES
-from tests.ui.dashboard.recorded import (
+from tests.ui.dashboard.sample_snapshots import (
     before_first_query,
     healthy,
     scaled_to_zero,
     unfinished,
     with_unreachable_cluster,
 )
-from tests.ui.runs import load_recording
+from tests.ui.replayed_sessions import load_recording
 from tests.views.situation.marks import draw_snapshot, list_marks
 
 DIAGNOSIS = Path(__file__).parents[2] / "diagnosis"

@@ -24,9 +24,9 @@ from bevel_tui.views.situation.evaluate import name_scopes
 from bevel_tui.views.snapshots.overview import overview
 from bevel_tui.views.state import RunView
 from tests.diagnosis.ledger_snapshots import HEALTHY, TWO_CLUSTER_FABRIC, describe_network, take_snapshot
-from tests.diagnosis.snapshot_parts import NOW, cluster, make_metadata
-from tests.ui.dashboard.recorded import scaled_to_zero
-from tests.ui.runs import load_recording, take_events_until
+from tests.diagnosis.snapshot_builders import NOW, cluster, make_metadata
+from tests.ui.dashboard.sample_snapshots import scaled_to_zero
+from tests.ui.replayed_sessions import load_recording, take_events_until
 
 ERROR = "Error: odd response"
 

@@ -25,7 +25,7 @@ from bevel_tui.views.situation.chains import list_current_events
 from bevel_tui.views.snapshots.objects import ScreenSubject
 from bevel_tui.views.snapshots.overview import overview
 from bevel_tui.views.state import RunView
-from tests.ui.dashboard.recorded import two_faults
+from tests.ui.dashboard.sample_snapshots import two_faults
 
 GATEWAY = "The gateway's Service in west selects no ready pod."
 ORDERER = "fabric-orderernode-orderer-manufacturer-1-0"

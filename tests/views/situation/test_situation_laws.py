@@ -37,7 +37,7 @@ from tests.diagnosis.ledger_snapshots import (
     per_cluster,
     take_snapshot,
 )
-from tests.ui.dashboard.recorded import healthy
+from tests.ui.dashboard.sample_snapshots import healthy
 
 STORED = sorted(Path(__file__).parents[2].rglob("*.json.gz"))
 

@@ -10,7 +10,7 @@ from bevel_tui.records.snapshot import ChangedObject, LedgerMetrics, NetworkFact
 from bevel_tui.views.findings.finding_groups import describe_harmless_changes
 from bevel_tui.views.snapshots.one_network import select_network
 from bevel_tui.views.snapshots.overview import overview
-from tests.ui.dashboard.recorded import healthy
+from tests.ui.dashboard.sample_snapshots import healthy
 
 
 def finding(code: str, namespace: str, caused_by: str | None = None) -> Finding:

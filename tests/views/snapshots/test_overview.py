@@ -12,7 +12,12 @@ from bevel_tui.records.snapshot import ClusterSnapshot, LedgerMetrics, Snapshot
 from bevel_tui.views.deployment import release_tree
 from bevel_tui.views.snapshots.object_health import ObjectHealth
 from bevel_tui.views.snapshots.overview import Overview, belongs, overview, places, summarize_metrics, worst
-from tests.ui.dashboard.recorded import healthy, with_failed_checks, with_missing_image, with_unreachable_cluster
+from tests.ui.dashboard.sample_snapshots import (
+    healthy,
+    with_failed_checks,
+    with_missing_image,
+    with_unreachable_cluster,
+)
 
 
 def seen(snapshot: Snapshot) -> Overview:

@@ -16,7 +16,7 @@ from bevel_tui.sandbox.ledgers.fabric.chaincode import find_launch_problem
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.network.documents import FABRIC, build_network, with_values
-from tests.virtual import run_in_virtual_time
+from tests.virtual_clock import run_in_virtual_time
 
 NAMES = ("supplychain", "carrier")
 FIRST = with_values(

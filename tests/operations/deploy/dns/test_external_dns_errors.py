@@ -19,7 +19,7 @@ from bevel_tui.reachability.dns import external_dns_log
 from bevel_tui.reachability.dns.external_dns import ExternalDnsController, ExternalDnsFacts, evaluate
 from bevel_tui.reachability.dns_records import records
 from bevel_tui.sandbox.practice import create_dns_credentials
-from tests.parts import trim_plan_to
+from tests.partial_plans import trim_plan_to
 from tests.sandbox.conftest import start_sandbox
 
 REQUIRED = [

@@ -11,7 +11,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.network.documents import build_network
-from tests.sequences.story_steps import assert_succeeds, operator_scenario
+from tests.sequences.scenario_steps import assert_succeeds, operator_scenario
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 

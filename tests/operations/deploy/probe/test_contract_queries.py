@@ -8,7 +8,7 @@ from types import SimpleNamespace
 import pytest
 
 from bevel_tui.operations.deploy.probe.ledger_health import query_until_resolved
-from tests.virtual import run_in_virtual_time
+from tests.virtual_clock import run_in_virtual_time
 
 UNRESOLVED = "dial tcp: lookup cc-accounts.maker-net.svc on 10.98.0.10:53: no such host"
 

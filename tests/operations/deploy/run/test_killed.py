@@ -22,7 +22,7 @@ from bevel_tui.records.events import AnyEvent
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import CheckStep, ReleaseStep
 from tests.marks import repeat_except
-from tests.operations.deploy.recorded import (
+from tests.operations.deploy.preset_harness import (
     KillPoint,
     PresetHarness,
     RecordedDeployment,

@@ -14,7 +14,7 @@ from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.network.documents import BESU, build_network, with_values
-from tests.virtual import run_in_virtual_time
+from tests.virtual_clock import run_in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 PRIORITY = {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", "metadata": {"name": "ledger"}, "value": 9}

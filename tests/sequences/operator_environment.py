@@ -13,10 +13,10 @@ from typing import NamedTuple, cast
 from unittest import mock
 
 from bevel_tui.clusters.helm import cli_driver
-from tests.sequences.judge import InvariantChecker
+from tests.sequences.invariants import InvariantChecker
 from tests.sequences.operator import Operator, start_operator
 from tests.tools.binaries import helm
-from tests.virtual import VirtualLoop, virtual_time
+from tests.virtual_clock import VirtualLoop, virtual_time
 
 #: a folder in memory; each start of Helm creates and deletes dozens of files
 _MEMORY = "/dev/shm"

@@ -7,7 +7,7 @@ from pathlib import Path
 from bevel_tui.plan.observed import stored_positions
 from bevel_tui.records.objects import KubeObject, Workload
 from tests.sequences.operator import PRESET, SPARE
-from tests.sequences.workplace import Setup, make_scratch_folder, open_environment
+from tests.sequences.operator_environment import Setup, make_scratch_folder, open_environment
 
 
 def run_backup_scenario(platform, clusters, scenario, *arguments):

@@ -1,6 +1,6 @@
 """Checks a single command by comparing what it reported with what it did.
 
-It knows nothing of the product. It reads `facts`, `cluster_changes`, `markers`, `forks`, the command line, and the screen as a user would: by
+It knows nothing of the product. It reads `ground_truth`, `cluster_changes`, `markers`, `forks`, the command line, and the screen as a user would: by
 the names of nodes and a few plain words. If the command asked a question, only the text up to that question counts as shown.
 """
 
@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from bevel_tui.sandbox.workloads.shared_state import World
-from tests.sequences import cluster_changes, facts
+from tests.sequences import cluster_changes, ground_truth
 from tests.sequences.audit import Consent
 from tests.sequences.cluster_changes import Change, Place, is_announced, is_serving, names_object
 from tests.sequences.forks import ForkDetector
@@ -58,11 +58,11 @@ class CommandChecker:
         self._read_shown = read_shown
         self._consent: Consent | None = None
         # what was last seen of each thing outlives it, so that a stop and a new deployment cannot hide a change
-        self._voters: dict[str, facts.Voters] = {}
+        self._voters: dict[str, ground_truth.Voters] = {}
         self._guards: dict[str, frozenset[str]] = {}
         self._versions: dict[str, tuple[int, ...]] = {}
         #: by chain, the changes of rules under which it has made blocks
-        self._history: dict[str, facts.Rules] = {}
+        self._history: dict[str, ground_truth.Rules] = {}
         for server in servers.values():
             server.store.listeners.append(self._note_change)
 
@@ -76,11 +76,11 @@ class CommandChecker:
         self.markers.write(outsiders)
         self._forks.begin(consent, outsiders)
         self._objects = cluster_changes.read_objects(self._world.sites)
-        self._working = facts.list_working_ledgers(self._world)
-        self._contents = facts.read_contents(self._world)
-        self._voters |= facts.read_voters(self._world)
-        self._guards |= facts.read_guards(self._world)
-        self._versions |= facts.read_versions(self._world)
+        self._working = ground_truth.list_working_ledgers(self._world)
+        self._contents = ground_truth.read_contents(self._world)
+        self._voters |= ground_truth.read_voters(self._world)
+        self._guards |= ground_truth.read_guards(self._world)
+        self._versions |= ground_truth.read_versions(self._world)
         self._former_faults = {*self._compare_rules(), *self._find_lost_quorums()}
         self._stopped_pods: dict[str, str] = {}
         self._unannounced: list[str] = []
@@ -98,7 +98,7 @@ class CommandChecker:
         if consent is not None and code not in STOPPED:
             if code == REFUSED or consent.verb in _READING:
                 self._report(consent, code, self._compare_contents())
-            if self._stopped_pods or facts.read_contents(self._world) != self._contents:
+            if self._stopped_pods or ground_truth.read_contents(self._world) != self._contents:
                 await asyncio.sleep(_SETTLING)
             self._report(consent, code, self._compare_with_shown(consent, shown))
             self._report(consent, code, self._compare_objects(consent, shown))
@@ -135,12 +135,12 @@ class CommandChecker:
             asyncio.get_running_loop().call_later(0.2, self._note_pauses)
 
     def _note_pauses(self) -> None:
-        self._paused |= self._working - facts.list_working_ledgers(self._world)
+        self._paused |= self._working - ground_truth.list_working_ledgers(self._world)
 
     # ------------------------------------------------------------ after it
 
     def _list_changed_contents(self) -> list[str]:
-        return sorted({name for name, _ in facts.read_contents(self._world).items() ^ self._contents.items()})
+        return sorted({name for name, _ in ground_truth.read_contents(self._world).items() ^ self._contents.items()})
 
     def _compare_contents(self) -> Iterator[Finding]:
         if changed := self._list_changed_contents():
@@ -172,29 +172,29 @@ class CommandChecker:
         if consent.verb == "destroy" and not consent.is_partial:
             return
         shown = shown.replace("access to the ledger", "access")  # that concerns only one organization
-        stopped = self._working - facts.list_working_ledgers(self._world)
+        stopped = self._working - ground_truth.list_working_ledgers(self._world)
         if stopped and self._has_running_nodes() and not _STOPS_LEDGER.search(shown):
             yield "a stop of the ledger was shown", "the ledger makes no blocks"
         elif self._paused - stopped and not _PAUSES_LEDGER.search(shown):
             yield "a pause of the ledger was shown", "the ledger paused"
 
     def _has_running_nodes(self) -> bool:
-        return any(True for _ in facts.list_objects(self._world, "StatefulSet"))
+        return any(True for _ in ground_truth.list_objects(self._world, "StatefulSet"))
 
     def _compare_states(self, consent: Consent, shown: str) -> Iterator[Finding]:
-        self._voters |= facts.read_voters(self._world) if self._working else {}
+        self._voters |= ground_truth.read_voters(self._world) if self._working else {}
         lost_quorums = () if consent.names else self._find_lost_quorums()
         yield from sorted({*self._compare_rules(), *lost_quorums} - self._former_faults)
-        for name, guards in facts.read_guards(self._world).items():
+        for name, guards in ground_truth.read_guards(self._world).items():
             if (lost := self._guards.get(name, guards) - guards) and not _OPENS.search(shown):
                 yield "nothing is opened unless it was shown", f"{name} lost {', '.join(sorted(lost))}"
-        for name, version in facts.read_versions(self._world).items():
+        for name, version in ground_truth.read_versions(self._world).items():
             text = ".".join(map(str, version))
             if version < self._versions.get(name, version) and text not in shown and not consent.names:
                 yield "no node gets an older version unless it was shown", f"{name} runs {text}"
 
     def _compare_rules(self) -> Iterator[Finding]:
-        nodes = facts.read_rules(self._world)
+        nodes = ground_truth.read_rules(self._world)
         for node in nodes:
             history = self._history.get(node.chain, {})
             if not _continues(node.now, history):
@@ -206,17 +206,17 @@ class CommandChecker:
                 yield "all nodes follow one history of rules", "the nodes will have different rules"
 
     def _find_lost_quorums(self) -> Iterator[Finding]:
-        keys = facts.list_node_keys(self._world, self._outsiders)
+        keys = ground_truth.list_node_keys(self._world, self._outsiders)
         for name, voters in self._voters.items():
             if len(voters.keys & keys) < voters.needed and voters.users & keys:
                 yield "no quorum is lost for good without consent", f"the keys of ledger {name[:8]} are too few"
 
     def _judge_success(self, consent: Consent, shown: str, output: str) -> Iterator[Finding]:
-        nodes = facts.read_rules(self._world)
+        nodes = ground_truth.read_rules(self._world)
         if consent.verb in {"deploy", "close"} and not (consent.is_partial and _STOPS_LEDGER.search(shown)):
             idle = [node.node for node in nodes if not node.is_receiving_blocks and consent.acts_in(node.node)]
-            channels = facts.read_voters(self._world).keys() - {node.chain for node in nodes}
-            if idle or (channels and channels.isdisjoint(facts.list_working_ledgers(self._world))):
+            channels = ground_truth.read_voters(self._world).keys() - {node.chain for node in nodes}
+            if idle or (channels and channels.isdisjoint(ground_truth.list_working_ledgers(self._world))):
                 yield "exit 0 agrees with the ledger", f"{', '.join(idle) or 'the channel'} gets no blocks"
         if consent.verb == "backup" and "--volumes" in consent.command:
             yield from self._judge_volume_backup(consent, output)
@@ -269,7 +269,7 @@ def _names_stop(shown: str, pod: dict[str, Any]) -> bool:
     )
 
 
-def _continues(rules: facts.Rules, history: facts.Rules) -> bool:
+def _continues(rules: ground_truth.Rules, history: ground_truth.Rules) -> bool:
     """Whether the rules have every fork of a history, and its latest transition or a later one."""
     forks = {name: time for name, time in history.items() if name.endswith("Time")}
     return forks.items() <= rules.items() and rules.get("block", 0) >= history.get("block", 0)

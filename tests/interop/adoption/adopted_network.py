@@ -18,8 +18,8 @@ from bevel_tui.operations.deploy.plan_diff import Change
 from bevel_tui.plan.observed.installed_values import running
 from bevel_tui.records.events import AnyEvent, CheckDone, Notice, ReleaseApplied, RunFinished
 from bevel_tui.records.steps import ObjectRef
-from tests.cli.operating import KINDS
-from tests.interop.adoption.installing import HelmUser
+from tests.cli.preset_operator import KINDS
+from tests.interop.adoption.manual_installation import HelmUser
 
 Versions = dict[tuple[str, str, str, str], str]
 

@@ -18,7 +18,7 @@ from bevel_tui.records.gateways.external_dns_annotations import OLD_ANNOTATION
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from tests.control_plane.planes import ControlPlane, write_kubeconfig
-from tests.interop.adoption.installing import HelmUser
+from tests.interop.adoption.manual_installation import HelmUser
 
 #: kind, namespace, name, and what must not change of it
 Facts = dict[tuple[str, str, str], Any]

@@ -8,7 +8,7 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.stored_records import founding_ref, inventory_ref, make_history
-from tests.laws.world import ClusterModel
+from tests.laws.cluster_model import ClusterModel
 
 
 @functools.cache

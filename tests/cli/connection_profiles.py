@@ -17,7 +17,7 @@ import yaml
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMAP_NAMESPACE, Simulation
 from bevel_tui.records.steps import ObjectRef
-from tests.cli.operating import CONTEXTS, Operator
+from tests.cli.preset_operator import CONTEXTS, Operator
 
 
 def read_profiles(operator: Operator, folder: Path) -> dict[str, dict[str, Any]]:

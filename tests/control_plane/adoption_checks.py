@@ -20,9 +20,9 @@ from bevel_tui.network.model import Network
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.start import StartScreen
-from tests.control_plane.customer import ControlPlaneUser, describe_network
+from tests.control_plane.helm_user import ControlPlaneUser, describe_network
 from tests.control_plane.planes import ControlPlane
-from tests.interop.adoption.operating import Operator
+from tests.interop.adoption.adopted_network import Operator
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -21,7 +21,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from bevel_tui.clusters.helm.child_process import die_with_parent
-from tests.virtual import VirtualLoop
+from tests.virtual_clock import VirtualLoop
 
 
 def run_in_copy(loop: VirtualLoop, work: Callable[[], None]) -> None:

@@ -1,8 +1,8 @@
 """Runs sequences of operations, and checks the invariants after each step.
 
-    python -m tests.sequences.player --minutes 30                       # new seeds of Fabric and Besu
-    python -m tests.sequences.player --platform indy --first 0 --seeds 20 --steps 4
-    python -m tests.sequences.player --platform besu --play delete-namespace/3,deploy/1,recover
+    python -m tests.sequences.sequence_runner --minutes 30                       # new seeds of Fabric and Besu
+    python -m tests.sequences.sequence_runner --platform indy --first 0 --seeds 20 --steps 4
+    python -m tests.sequences.sequence_runner --platform besu --play delete-namespace/3,deploy/1,recover
 
 Sequences that begin alike play their beginning once, and go on in copies of the process (`saved_states`). A seed always gives the
 same sequence. A failure prints its steps as commands, and with `--shorten` the shortest part that fails in the same way.
@@ -23,16 +23,23 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import cast
 
-from tests.sequences import absent_clusters, disasters, fabric_partners, facts, loss_operations, table  # noqa: F401 - it registers its operations
-from tests.sequences.judge import InvariantChecker, ViolationError
+from tests.sequences import (  # noqa: F401 - it registers its operations
+    absent_clusters,
+    disasters,
+    fabric_partners,
+    ground_truth,
+    loss_operations,
+    table,
+)
+from tests.sequences.command_checker import CommandChecker, Finding
+from tests.sequences.invariants import InvariantChecker, ViolationError
 from tests.sequences.operations import OPERATIONS, start_shop
 from tests.sequences.operator import Operator
+from tests.sequences.operator_environment import OperatorEnvironment, Setup, make_scratch_folder, open_environment
 from tests.sequences.recovery import recover
 from tests.sequences.saved_states import SavedStates, Transition
 from tests.sequences.situations import WITH_SPARE
 from tests.sequences.table import Steps
-from tests.sequences.witness import CommandChecker, Finding
-from tests.sequences.workplace import OperatorEnvironment, Setup, make_scratch_folder, open_environment
 
 #: seconds that pass after an accident before somebody looks: what repairs itself has done so
 _LATER = 120.0
@@ -159,7 +166,7 @@ async def _play_last_step(judge: InvariantChecker, steps: Steps) -> StepResult:
     checker = cast("CommandChecker", operator.checker)
     began = sum(os.times()[:4])
     first_result = len(operator.shell.log)
-    data = facts.list_data(operator.world)
+    data = ground_truth.list_data(operator.world)
     is_applied = has_ended = True
     try:
         is_applied = await _perform_step(judge, steps[-1])
@@ -178,7 +185,7 @@ async def _play_last_step(judge: InvariantChecker, steps: Steps) -> StepResult:
         findings,
         is_applied=is_applied,
         has_ended=has_ended,
-        has_deleted_data=not data <= facts.list_data(operator.world),
+        has_deleted_data=not data <= ground_truth.list_data(operator.world),
         history=tuple(operator.history),
         outputs=tuple(map(str, results)),
         exit_codes=tuple(result.code for result in results),

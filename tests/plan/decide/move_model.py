@@ -27,7 +27,7 @@ from bevel_tui.platforms.common.chain_files import ChainPosition
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.objects import KubeObject, Workload
-from tests.laws.world import ClusterModel, plan_network
+from tests.laws.cluster_model import ClusterModel, plan_network
 
 CLAIM = "PersistentVolumeClaim"
 _SERIALS = itertools.count(1)

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
-from tests.sequences import facts
+from tests.sequences import ground_truth
 from tests.sequences.operator import PRESET, Operator
 
 #: kinds that other people's applications consist of here
@@ -126,7 +126,7 @@ class InvariantChecker:
         present = self._keys()
         if not present and not self._has_records():  # nobody can tell that there was a ledger
             self.keys = {}
-        self.has_run |= self.operator.deployed is not None or bool(facts.read_voters(self.operator.world))
+        self.has_run |= self.operator.deployed is not None or bool(ground_truth.read_voters(self.operator.world))
         if not self.has_run and not any("genesis" in name for *_, name in present):  # a founding can begin again
             self.keys = {place: content for place, content in self.keys.items() if place in present}
         if self.operator.renewed:

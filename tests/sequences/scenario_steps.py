@@ -6,11 +6,11 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Any
 
-from tests.sequences.judge import is_record, is_rendered_by_chart
+from tests.sequences.invariants import is_record, is_rendered_by_chart
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.player import run_scenario
+from tests.sequences.operator_environment import OperatorEnvironment, Setup
 from tests.sequences.saved_states import SavedStates
-from tests.sequences.workplace import OperatorEnvironment, Setup
+from tests.sequences.sequence_runner import run_scenario
 
 DIFF = f"bevel-tui plan --preset {PRESET} --diff"
 

@@ -1,6 +1,6 @@
 """Simulates the nodes, pods, gateways and DNS of real control planes.
 
-Usage: ``python tests/control_plane/playing.py KUBECONFIG CONTEXT... --speed N``
+Usage: ``python tests/control_plane/simulator_process.py KUBECONFIG CONTEXT... --speed N``
 
 The sandbox's simulation runs against the real API servers, whose controllers and scheduler do the rest. It has its own
 process, so it shares nothing with the code under test, and tests can kill either one. It prints one line when it is

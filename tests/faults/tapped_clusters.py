@@ -85,7 +85,7 @@ def start_simulated_clusters(preset: str, speed: float, folder: Path) -> Iterato
 def start_real_clusters(preset: str, speed: float, folder: Path) -> Iterator[TappedClusters]:
     """Start real control planes with simulated nodes, pods, gateways and DNS. Raises LookupError without the binaries."""
     from tests.control_plane import binary, planes
-    from tests.control_plane.playing import SimulatorProcess
+    from tests.control_plane.simulator_process import SimulatorProcess
 
     path = binary.find()
     if path is None:

@@ -17,7 +17,7 @@ from bevel_tui.sandbox.ledgers.fabric.submission import check_endpoints
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from bevel_tui.sandbox.workloads.watch_cache import build_object
 from tests.faults.disaster import DisasterTestbed
-from tests.faults.scene import read_outcome
+from tests.faults.fault_testbed import read_outcome
 from tests.sandbox.older_volumes import find_nodes, scale
 
 CENTRAL = str(Path(__file__).with_name("central.yaml"))
