@@ -2,7 +2,7 @@
 
 Only nodes, kubelets, gateways and DNS are played. With placeholder charts, each platform over two clusters and every other
 preset whose objects have fields of their own; with Bevel's charts, where BEVEL_CHARTS is set, every preset.
-tests/sandbox/test_whole.py deploys all of them on simulated clusters.
+tests/sandbox/test_shipped_presets.py deploys all of them on simulated clusters.
 """
 
 from __future__ import annotations

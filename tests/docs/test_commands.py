@@ -33,7 +33,7 @@ NOT_HERE = {
     r"curl -s http://member-carrier|printf 'Authorization": "a name in the reader's own DNS",
     r"kubectl .* port-forward |kubectl .* exec besu-node": "needs a running container",
     r"age-keygen |bevel-tui backup .*age1\.\.\.|bevel-tui restore ": (
-        "needs the reader's key: tests/backup/test_sealed_backup.py and test_restore.py generate one"
+        "needs the reader's key: tests/backup/test_backup_encryption.py and test_restore.py generate one"
     ),
     r"bevel-tui cleanup |.*(--context (spare|old-west)|west=new-west)": (
         "needs another cluster: tests/backup/test_drill_and_move.py runs the drill and the move"
@@ -56,7 +56,7 @@ NOT_HERE = {
     r"export KUBECONFIG=PATH": "tests/docs/test_tutorial.py",
     r"bevel-tui deploy \S+ --sandbox$": (
         "minutes for all platforms: tests/control_plane/test_presets.py types `--preset` for each platform, "
-        "tests/docs/test_tutorial.py `--sandbox`, and tests/sandbox/test_whole.py deploys every preset"
+        "tests/docs/test_tutorial.py `--sandbox`, and tests/sandbox/test_shipped_presets.py deploys every preset"
     ),
 }
 #: markers of blocks that other tests run verbatim

@@ -33,8 +33,8 @@ VIRTUAL = {
     "test_dns_table.py",
     "test_resolver.py",
     "test_checks.py",
-    "test_broken.py",
-    "test_gate.py",
+    "test_broken_routes.py",
+    "test_dns_gate.py",
     "test_blocks.py",
 }
 

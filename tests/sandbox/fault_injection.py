@@ -1,6 +1,6 @@
 """Injects the sandbox's faults, checks that each is diagnosed in time, and applies its remedy.
 
-`test_faults_play.py` runs this as tests, and `tests/diagnosis/record.py` uses it to record fixtures.
+`test_fault_injection.py` runs this as tests, and `tests/diagnosis/record.py` uses it to record fixtures.
 """
 
 from __future__ import annotations

@@ -11,5 +11,5 @@ Every answer is yes, no or unknown. "Yes" needs a test that passed, and "no" nee
 pure.
 
 The Ledger line, the stop rule, the recovery rules and the dashboard build its `Evidence` from whatever they have read,
-and missing evidence never causes a "no". `tests/laws/test_one_judge.py` checks that the commands agree.
+and missing evidence never causes a "no". `tests/laws/test_consistent_verdicts.py` checks that the commands agree.
 """

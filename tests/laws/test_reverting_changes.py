@@ -1,6 +1,6 @@
 """If the way back is refused, or leaves something in the ledger, the way there has said so.
 
-The edits are the cases of `test_laws`, which cover every field of Fabric and Besu, and for all ledgers the edits that
+The edits are the cases of `test_field_changes`, which cover every field of Fabric and Besu, and for all ledgers the edits that
 the schema suggests. Each is deployed to in-memory clusters, and then the previous preset is proposed there.
 """
 
