@@ -57,7 +57,13 @@ async def test_signed_by_two_of_two(preset: str, open_plan_runner: Any, without_
             assert await run.box.event(context, JOB, 'secret "admin-msp" not found') == "FailedMount"
         async with without_object(run, "east", "Service", "orderer1", NS):
             await rerun(run, first, JOB)
-            await run.logged("east", JOB, "failed to create deliver client for orderer")
+            await run.logged("east", JOB, "supplychainMSP has signed the update of allchannel.")
+            async with (
+                without_object(run, "east", "Service", "orderer2", NS),
+                without_object(run, "east", "Service", "orderer3", NS),
+            ):
+                await rerun(run, first, JOB)
+                await run.logged("east", JOB, "failed to create deliver client for orderer")
 
         handed = object_ref("ConfigMap", CARRIER, f"{JOB}-handed")
         found = await client.get(handed)
