@@ -96,6 +96,7 @@ class Handler:
         self._cluster.access.check(user, Attributes(verb="get", path=path))
         kinds = self._cluster.kinds
         accept = request.headers.get("Accept", "")
+        user_agent = request.headers.get("User-Agent", "")
         match parts:
             case ["version"]:
                 return _json_response(discovery.version_info())
@@ -117,7 +118,7 @@ class Handler:
                 return _json_response(discovery.list_resources(kinds, group, version))
             case ["openapi", "v3"]:
                 return _json_response(self._openapi.index())
-            case ["openapi", "v3", *rest] if body := self._openapi.document("/".join(rest)):
+            case ["openapi", "v3", *rest] if body := self._openapi.document("/".join(rest), user_agent):
                 return web.Response(body=body, headers={"Content-Type": "application/json"})
             case ["openapi", "v2"] if "protobuf" in accept:
                 return web.Response(body=openapi.V2_PROTOBUF, headers={"Content-Type": openapi.V2_CONTENT_TYPE})

@@ -2,7 +2,7 @@
 
 kubectl and Helm use these documents to check whether a kind supports `fieldValidation`, in which case they leave
 validation to the server. `kubectl explain` also reads them. The schemas are the reduced ones in data/, which have no
-descriptions.
+descriptions. Helm never reads the schemas, but would parse them in every operation, so it gets documents without them.
 """
 
 from __future__ import annotations
@@ -23,6 +23,7 @@ V2_CONTENT_TYPE = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
 #: keys that bevel-tui adds to the reduced schemas
 _INTERNAL_KEYS = {"x-omit-zero", "x-always"}
 _PREFIX = "#/components/schemas/"
+_HEADER = {"openapi": "3.0.0", "info": {"title": "Kubernetes", "version": "v1.34.2"}}
 
 
 class OpenApi:
@@ -30,7 +31,7 @@ class OpenApi:
 
     def __init__(self, kinds: KindTable) -> None:
         self._kinds = kinds
-        self._documents: dict[str, bytes] = {}
+        self._documents: dict[tuple[str, bool], bytes] = {}
         self._generation = -1
 
     def index(self) -> dict[str, object]:
@@ -44,18 +45,24 @@ class OpenApi:
                 paths[path] = {"serverRelativeURL": f"/openapi/v3/{path}?hash={digest}"}
         return {"paths": paths}
 
-    def document(self, path: str) -> bytes | None:
+    def document(self, path: str, user_agent: str) -> bytes | None:
         """Return the document for ``api/v1`` or ``apis/<group>/<version>``, or None if that version is not served."""
         self._drop_outdated()
-        if path not in self._documents:
+        is_helm = user_agent.startswith("Helm/")
+        key = (path, is_helm)
+        if key not in self._documents:
             version = path.rpartition("/")[2]
             group = path.split("/")[1] if path.startswith("apis/") else ""
             kinds = self._kinds.in_version(group, version) if path == _format_path(group, version) else []
             if not kinds:
                 return None
-            is_builtin = not any(kind.custom for kind in kinds)
-            self._documents[path] = _builtin_document(group, version) if is_builtin else dumps(_build_document(kinds))
-        return self._documents[path]
+            if is_helm:
+                self._documents[key] = dumps(_build_helm_document(kinds))
+            elif any(kind.custom for kind in kinds):
+                self._documents[key] = dumps(_build_document(kinds))
+            else:
+                self._documents[key] = _builtin_document(group, version)
+        return self._documents[key]
 
     def _drop_outdated(self) -> None:
         if self._generation != self._kinds.generation:
@@ -73,20 +80,39 @@ def _format_path(group: str, version: str) -> str:
     return f"apis/{group}/{version}" if group else f"api/{version}"
 
 
+def _format_collection_path(kind: Kind) -> str:
+    namespace_path = "/namespaces/{namespace}" if kind.namespaced else ""
+    return f"/{_format_path(kind.group, kind.version)}{namespace_path}/{kind.plural}"
+
+
+def _identify_kind(kind: Kind) -> dict[str, str]:
+    return {"group": kind.group, "version": kind.version, "kind": kind.kind}
+
+
+def _build_helm_document(kinds: list[Kind]) -> dict[str, object]:
+    """Return only the patch operations, which is where Helm looks for `fieldValidation`.
+
+    [k8s.io/cli-runtime: pkg/resource/query_param_verifier_v3.go]
+    """
+    paths = {}
+    for kind in kinds:
+        paths[f"{_format_collection_path(kind)}/{{name}}"] = {"patch": _build_operation("patch", _identify_kind(kind))}
+    return {**_HEADER, "paths": paths}
+
+
 def _build_document(kinds: list[Kind]) -> dict[str, object]:
     paths: dict[str, object] = {}
     schemas: dict[str, Mapping[str, object]] = {}
     pending_schemas: list[str] = []
     for kind in kinds:
-        gvk = {"group": kind.group, "version": kind.version, "kind": kind.kind}
+        gvk = _identify_kind(kind)
         name = kind.type.title or ".".join([*reversed(kind.group.split(".")), kind.version, kind.kind])
         if kind.custom or not kind.type.title:
             schemas[name] = _restore_references({**kind.type.raw}, pending_schemas)
         else:
             pending_schemas.append(name)
         schemas.setdefault(name, {})
-        namespace_path = "/namespaces/{namespace}" if kind.namespaced else ""
-        collection = f"/{_format_path(kind.group, kind.version)}{namespace_path}/{kind.plural}"
+        collection = _format_collection_path(kind)
         body = {"$ref": _PREFIX + name}
         paths[collection] = {
             "get": _build_operation("list", gvk),
@@ -114,12 +140,7 @@ def _build_document(kinds: list[Kind]) -> dict[str, object]:
         schemas[name] = (
             {**reduced, "x-kubernetes-group-version-kind": gvks_by_schema[name]} if name in gvks_by_schema else reduced
         )
-    return {
-        "openapi": "3.0.0",
-        "info": {"title": "Kubernetes", "version": "v1.34.2"},
-        "paths": paths,
-        "components": {"schemas": schemas},
-    }
+    return {**_HEADER, "paths": paths, "components": {"schemas": schemas}}
 
 
 def _build_operation(action: str, gvk: dict[str, str], body: Mapping[str, object] | None = None) -> dict[str, object]:

@@ -155,6 +155,16 @@ def _path(prefix: str, plural: str, obj: dict[str, Any]) -> str:
 
 
 @pytest.mark.parametrize("helm", ["helm", "helm3"])
+async def test_helm_leaves_validation_to_the_server(tool: Any, chart: Path, client: Any, helm: str) -> None:
+    """Helm would fetch /openapi/v2 to validate a kind itself, if its v3 document lacked `fieldValidation`."""
+    paths: list[str] = []
+    client.cluster.faults.append(lambda request: paths.append(request.path))
+    await tool(helm, "install", "demo", str(chart), "--no-hooks")
+    assert "/openapi/v3/apis/apps/v1" in paths
+    assert "/openapi/v2" not in paths
+
+
+@pytest.mark.parametrize("helm", ["helm", "helm3"])
 async def test_the_life_of_a_release(tool: Any, chart: Path, finishing: Any, helm: str) -> None:
     client = finishing
 
