@@ -36,11 +36,15 @@ sys.dont_write_bytecode = False
 os.environ.update(guard_environment(os.environ.get("PYTHONPATH")))
 
 
+def pytest_configure() -> None:
+    """Collect garbage less often, starting with the import of the tests, which leaves hardly any."""
+    gc.set_threshold(50_000, 20, 20)
+
+
 def pytest_collection_finish() -> None:
     """Freeze the imported modules, so that the garbage collector does not scan them repeatedly."""
     gc.collect()
     gc.freeze()
-    gc.set_threshold(50_000, 20, 20)
 
 
 @pytest.fixture(autouse=True, scope="session")
