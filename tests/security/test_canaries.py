@@ -39,23 +39,26 @@ VAULT = "canary-vault-51c3e8"
 CONTEXTS = ("bevel-east", "bevel-west")
 
 
+def list_processes() -> set[int]:
+    return {int(entry.name) for entry in os.scandir("/proc") if entry.name.isdigit()}
+
+
 class Watchers(threading.Thread):
-    """Reads the arguments and environments of all descendants of this process, as often as it can."""
+    """Reads the arguments and environments of all processes that start after it was created, as often as it can."""
 
     def __init__(self) -> None:
         super().__init__(daemon=True)
         self.seen: set[bytes] = set()
         self.environments: dict[int, bytes] = {}
         self.stopping = threading.Event()
+        self._earlier = list_processes()
 
     def run(self) -> None:
         while not self.stopping.wait(0.02):
-            for entry in Path("/proc").iterdir():
-                if not entry.name.isdigit() or int(entry.name) == os.getpid():
-                    continue
+            for process in list_processes() - self._earlier:
                 with contextlib.suppress(OSError):
-                    self.seen.add((entry / "cmdline").read_bytes())
-                    self.environments[int(entry.name)] = (entry / "environ").read_bytes()
+                    self.seen.add(Path(f"/proc/{process}/cmdline").read_bytes())
+                    self.environments[process] = Path(f"/proc/{process}/environ").read_bytes()
 
 
 @contextlib.contextmanager
