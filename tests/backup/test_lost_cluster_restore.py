@@ -18,7 +18,6 @@ from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.marks import repeat_except
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -40,7 +39,8 @@ def kept(backup: Backup) -> dict[tuple[str, str], Any]:
     }
 
 
-@pytest.mark.parametrize("platform", repeat_except(PLATFORMS, "fabric"))
+@pytest.mark.repeated
+@pytest.mark.parametrize("platform", PLATFORMS)
 async def test_an_emptied_cluster_comes_back_with_its_keys(platform: str, tmp_path: Path) -> None:
     network = api.load(f"{platform}-two-clusters")
     lost = network.clusters[1]

@@ -19,7 +19,6 @@ from bevel_tui.operations.deploy.remove.cleanup_cluster import clean_up, find_cl
 from bevel_tui.records.errors import Code
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.marks import repeat_except
 from tests.sequences.networks import make_preset
 
 pytestmark = pytest.mark.sandbox
@@ -84,7 +83,8 @@ def start_clusters(folder):
 
 
 # Indy cannot move to other IP addresses, because they are in its genesis.
-@pytest.mark.parametrize("platform", repeat_except(["besu", "fabric", "quorum", "substrate"], "besu"))
+@pytest.mark.repeated
+@pytest.mark.parametrize("platform", ["besu", "fabric", "quorum", "substrate"])
 async def test_a_network_moves_and_returns_without_consent(platform, tmp_path):
     async with start_clusters(tmp_path) as sandbox:
         mover = Mover(sandbox, make_preset(platform, 1), tmp_path)

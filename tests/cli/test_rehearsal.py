@@ -7,11 +7,12 @@ import json
 import pytest
 
 from tests.cli.conftest import Run
+from tests.marks import repeated
 
 pytestmark = pytest.mark.sandbox
 
 
-@pytest.mark.parametrize("preset", ["besu-one-cluster", "fabric-one-cluster"])
+@pytest.mark.parametrize("preset", ["besu-one-cluster", repeated("fabric-one-cluster")])
 def test_a_shipped_preset_is_deployed_and_checked(bevel: Run, preset: str) -> None:
     done = bevel("deploy", "--preset", preset, "--sandbox", "--speed", "50", "-o", "jsonl")
     assert done.returncode == 0, done.stdout[-3000:] + done.stderr

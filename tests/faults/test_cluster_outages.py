@@ -20,6 +20,7 @@ from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.watch_cache import build_object
 from bevel_tui.views.network_state import evaluate_networks
 from tests.faults.fault_testbed import FaultTestbed, read_outcome
+from tests.marks import repeated
 from tests.virtual_clock import run_in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
@@ -168,7 +169,7 @@ async def run_drills(platform, count, folder, drills):
             await drill(OutageDrill(testbed, sandbox, index))
 
 
-@pytest.mark.parametrize("platform", ["fabric", "besu"])
+@pytest.mark.parametrize("platform", [repeated("fabric"), "besu"])
 def test_three_clusters_survive_the_loss_of_the_founder(platform, tmp_path):
     drills = (OutageDrill.silence_api, OutageDrill.drop_traffic, OutageDrill.stop_nodes, OutageDrill.replace_cluster)
     run_in_virtual_time(run_drills(platform, 3, tmp_path, [(drill, 0) for drill in drills]))

@@ -2,13 +2,14 @@
 
 import pytest
 
+from tests.marks import repeated
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.sequence_runner import run_scenario
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
 
-@pytest.mark.parametrize("platform", ["besu", "fabric"])
+@pytest.mark.parametrize("platform", ["besu", repeated("fabric")])
 def test_names_from_the_gateways_address_need_one_yes(platform):
     async def scenario(operator: Operator) -> None:
         clusters = [{**cluster, "domain": "auto"} for cluster in operator.preset["clusters"]]

@@ -46,6 +46,8 @@ SEQUENCES = [
     ("substrate", 1, "backup/1,destroy/1"),
     ("substrate", 1, "delete-keys/15"),
 ]
+#: only run with `--all`, because another sequence has the same steps in a harder order
+REPEATED = {"add-node/2,backup/1,delete-namespace/3"}
 #: the seeds of random sequences; `python -m tests.sequences.sequence_runner --minutes N` plays new ones
 SEEDS = {"besu": range(4), "fabric": range(1)}
 
@@ -57,7 +59,8 @@ def list_cases() -> list:
         sequences += [(platform, 1, generate_steps(platform, seed, 3), f"seed-{seed}") for seed in seeds]
     cases = []
     for platform, clusters, steps, name in sequences:
-        marks = () if platform in SEEDS and clusters == 1 else pytest.mark.repeated
+        is_repeated = platform not in SEEDS or clusters > 1 or name in REPEATED
+        marks = pytest.mark.repeated if is_repeated else ()
         cases.append(
             pytest.param(platform, clusters, add_initial_steps(steps), id=f"{platform}-{clusters}:{name}", marks=marks)
         )
