@@ -16,7 +16,7 @@ from tests.sequences.operator import PRESET, SPARE
 
 def take_backup(*contexts):
     """Back up the last cluster of a network that has never moved."""
-    objects = deploy_model(*contexts).reach(contexts[-1])
+    objects = deploy_model(*contexts).objects_in(contexts[-1])
     records = tuple(objects[ref] for ref in (inventory_ref("pay"), founding_ref("pay")))
     place = {"cluster": ("east", "west")[len(contexts) - 1], "context": contexts[-1]}
     return Backup(network="pay", organization="bank", taken="2026-01-01T00:00:00Z", objects=records, **place)
@@ -77,19 +77,19 @@ def test_forgotten_cluster_is_refused(is_wiped):
     model = deploy_model("e", "w").copy()
     model.deploy(make_network("e"), forgotten=("west",), allowed=("bank",)).enforce()
     if is_wiped:
-        model.forget_records("w")
+        model.delete_records("w")
     assert choose_in(model, "e", "w") == "dropped"
 
 
 def test_live_cluster_is_found_after_its_context_was_reused():
     model = deploy_model("e", "w").copy()
-    model.ways.update({"w": "other", "renamed": "w"})
+    model.cluster_by_context.update({"w": "other", "renamed": "w"})
     assert choose_in(model, "e", "w", "renamed") == "renamed"
 
 
 def test_rebuilt_cluster_in_the_same_context_is_used():
     model = deploy_model("e", "w").copy()
-    model.ways["w"] = "rebuilt"
+    model.cluster_by_context["w"] = "rebuilt"
     assert choose_in(model, "e", "w") == "default"
 
 

@@ -67,11 +67,11 @@ def _record_of(step):
 
 
 class ClusterModel:
-    """`objects` are those of each cluster by its identity. A context leads to the cluster of its name, unless `ways` has it."""
+    """`objects` are those of each cluster by its identity. A context leads to the cluster of its name, unless `cluster_by_context` has it."""
 
     def __init__(self):
         self.objects = {}
-        self.ways = {}
+        self.cluster_by_context = {}
         #: the errors that come in place of answers, by (cluster's identity, kind)
         self.failures = {}
         #: the contexts that respond when a rule searches the kubeconfig for other clusters
@@ -86,13 +86,13 @@ class ClusterModel:
     def copy(self):
         other = copy.copy(self)
         other.objects = {uid: dict(objects) for uid, objects in self.objects.items()}
-        other.ways, other.failures = dict(self.ways), dict(self.failures)
+        other.cluster_by_context, other.failures = dict(self.cluster_by_context), dict(self.failures)
         return other
 
     def identify(self, context):
-        return self.ways.get(context, context)
+        return self.cluster_by_context.get(context, context)
 
-    def reach(self, context):
+    def objects_in(self, context):
         return self.objects.setdefault(self.identify(context), {})
 
     def find_failure(self, context, question):
@@ -149,7 +149,7 @@ class ClusterModel:
         proposal.enforce()
         self._remove(proposal)
         for cluster in proposal.running.clusters.values():
-            objects = self.reach(cluster.context)
+            objects = self.objects_in(cluster.context)
             kept = {f"stopped.{key}": text for key, text in objects.pop(inventory.ref(network.name))["data"].items()}
             founding = objects[stored_records.founding_ref(network.name)]
             objects[KubeObject(founding).ref] = {**founding, "data": founding["data"] | kept}
@@ -160,17 +160,17 @@ class ClusterModel:
         for ref, obj in self.objects[source].items():
             if ref in records:
                 metadata = {**obj["metadata"], "annotations": {RESTORED: "2026-01-01T00:00:00Z"}}
-                self.reach(context)[ref] = {**obj, "metadata": metadata}
+                self.objects_in(context)[ref] = {**obj, "metadata": metadata}
             elif obj.get("data_of") == network.name:
-                self.reach(context)[ref] = obj
+                self.objects_in(context)[ref] = obj
 
-    def forget(self, context, is_lost):
-        objects = self.reach(context)
+    def delete_objects(self, context, is_lost):
+        objects = self.objects_in(context)
         for ref in [ref for ref in objects if is_lost(ref)]:
             del objects[ref]
 
-    def forget_records(self, context):
-        self.forget(context, lambda ref: ref.namespace == HOME)
+    def delete_records(self, context):
+        self.delete_objects(context, lambda ref: ref.namespace == HOME)
 
     def list_changed_clusters(self, proposal):
         """The clusters in which the proposal may install, uninstall or delete something."""
@@ -181,7 +181,7 @@ class ClusterModel:
     def _install(self, proposal, step):
         if cluster_of(step) not in proposal.running.clusters:
             return
-        objects, name = self.reach(proposal.running.clusters[cluster_of(step)].context), proposal.network.name
+        objects, name = self.objects_in(proposal.running.clusters[cluster_of(step)].context), proposal.network.name
         data = []
         if isinstance(step, NamespaceStep):
             data = [(ObjectRef("v1", "Namespace", step.namespace), ())]
@@ -207,7 +207,7 @@ class ClusterModel:
 
     def _remove(self, proposal):
         for step in proposal.removed:
-            objects = self.reach(proposal.running.clusters[cluster_of(step)].context)
+            objects = self.objects_in(proposal.running.clusters[cluster_of(step)].context)
             if isinstance(step, ReleaseStep) and proposal.permit.allows("uninstall", step.id):
                 for ref in (_record_of(step), *(item.ref for item in step.expects if item.ref.kind == "StatefulSet")):
                     objects.pop(ref, None)
@@ -223,14 +223,14 @@ class ClusterModel:
         for name, documents in self.evaluate(list_records, proposal.network, proposal.running.clusters).items():
             for document in documents:
                 document["data"].pop(stored_records.LEAVING_KEY, None)
-                self.reach(proposal.running.clusters[name].context)[KubeObject(document).ref] = document
+                self.objects_in(proposal.running.clusters[name].context)[KubeObject(document).ref] = document
 
 
 class _Answers(dict):
     """Answers that are looked up on first use, which spares the rounds of a real observation."""
 
     def __init__(self, model, clusters):
-        self.world, self.clusters = model, clusters
+        self.model, self.clusters = model, clusters
 
     def __contains__(self, question):
         return not isinstance(question, FormerCluster)
@@ -243,42 +243,42 @@ class _Answers(dict):
         if isinstance(question, ImportedBundles):
             return BundleReports(frozenset(), {})
         if isinstance(question, ChainHeight):
-            return None if self.world.height is None else ChainHead(self.world.height)
+            return None if self.model.height is None else ChainHead(self.model.height)
         if isinstance(question, HasDnsRecords):
             return True
         if isinstance(question, ComparedBlocks):
             return {}
         if isinstance(question, LedgerMembers):
-            return self.world.ledger_lists or NoAnswer(Code.LEDGER_UNREACHABLE, "No node answers.")
+            return self.model.ledger_lists or NoAnswer(Code.LEDGER_UNREACHABLE, "No node answers.")
         if isinstance(question, NewestBlocks):
             channels = {service.channel for service in list_services(question.network)}
-            heights = {node: self.world.heights.get(node, self.world.height) for node in question.nodes}
+            heights = {node: self.model.heights.get(node, self.model.height) for node in question.nodes}
             return {
                 node: {channel: replace(UNNAMED, channel=channel, height=height) for channel in channels}
                 for node, height in heights.items()
                 if height is not None
             }
         if isinstance(question, SiteSearch):
-            return tuple(self.world.search(question.network, context) for context in self.world.responding)
+            return tuple(self.model.search(question.network, context) for context in self.model.responding)
         if isinstance(question, SiteContents):
-            observed = self.world.observe("", question.name, question.context)
+            observed = self.model.observe("", question.name, question.context)
             return replace(observed, answers={each: observed.answers[each] for each in question.list_questions()})
         context = self.clusters[question.cluster].context
-        objects, uid = self.world.reach(context), self.world.identify(context)
+        objects, uid = self.model.objects_in(context), self.model.identify(context)
         match question:
             case ReleaseValues(_, namespace, secret):
                 return objects[ObjectRef("v1", "Secret", secret, namespace)]["values"]
             case Releases(_, namespace):
                 records = [obj for ref, obj in objects.items() if ref.namespace == namespace and "values" in obj]
-                return self.world.find_failure(context, question) or group_revisions(records)
+                return self.model.find_failure(context, question) or group_revisions(records)
             case OneObject(_, ref):
                 found = {"metadata": {"uid": uid}} if ref == SYSTEM else objects.get(ref)
-                return self.world.find_failure(context, question) or found
+                return self.model.find_failure(context, question) or found
             case ObjectList(_, _, kind, namespace, labels, fields):
                 found = [obj for ref, obj in objects.items() if ref.kind == kind and namespace in (None, ref.namespace)]
                 if fields:  # all Secrets but Helm's records
                     found = [obj for obj in found if "values" not in obj]
                 if labels:
                     found = [obj for obj in found if labels.partition("=")[0] in KubeObject(obj).labels]
-                return self.world.find_failure(context, question) or tuple(found)
+                return self.model.find_failure(context, question) or tuple(found)
         raise AssertionError(question)

@@ -165,17 +165,17 @@ COMMANDS = {
 
 
 def lead_to_namesake(world, site):
-    world.ways[site] = f"production-{site}"
+    world.cluster_by_context[site] = f"production-{site}"
 
 
 def lead_to_namesake_without_records(world, site):
     lead_to_namesake(world, site)
-    world.forget_records(site)
+    world.delete_records(site)
 
 
 def swap_contexts(world, site):
     other = SITES[SITES.index(site) - 1]
-    world.ways |= {site: other, other: site}
+    world.cluster_by_context |= {site: other, other: site}
 
 
 MIX_UPS = {mix_up.__name__: mix_up for mix_up in (lead_to_namesake, lead_to_namesake_without_records, swap_contexts)}
@@ -208,10 +208,10 @@ def test_a_cluster_returns_from_an_older_backup():
     world, network = deploy_in_turn(("besu",)), make_network("besu")
     world.objects["backup"] = dict(world.objects["west"])
     for site in SITES:
-        world.ways[site] = f"second-{site}"
+        world.cluster_by_context[site] = f"second-{site}"
         world.restore(network, site, site)
     assert world.deploy(network).error is None
-    world.ways["west"] = "third-west"
+    world.cluster_by_context["west"] = "third-west"
     world.restore(network, "backup", "west")
     assert world.propose(network).error is None
 
@@ -221,7 +221,7 @@ def test_documented_operations_need_no_consent(ledger):
     world, network = deploy_in_turn((ledger,)), make_network(ledger)
     for command in COMMANDS.values():
         assert world.propose(network, **command).error is None
-    world.ways["west"] = "replacement"
+    world.cluster_by_context["west"] = "replacement"
     assert world.propose(network, "destroy").error is None
     assert world.propose(network).error.code is Code.DESTRUCTIVE  # the keys are missing
     world.restore(network, "west", "west")
@@ -314,10 +314,10 @@ def test_a_stop_deletes_no_data_and_keeps_a_shared_gateway():
 def test_a_lost_validator_begins_no_second_ledger():
     world = deploy_in_turn(("besu",))
     world.height = 100
-    world.forget("east", lambda ref: ref.kind == "PersistentVolumeClaim" or "v1.validator" in ref.name)
+    world.delete_objects("east", lambda ref: ref.kind == "PersistentVolumeClaim" or "v1.validator" in ref.name)
     for site, name in zip(SITES, ORGANIZATIONS, strict=True):
         ref = ObjectRef("v1", "ConfigMap", "besu-genesis", f"{name}-bes")
-        world.reach(site)[ref] = {"metadata": {"name": ref.name}, "data": {"genesis.json": '{"config": {}}'}}
+        world.objects_in(site)[ref] = {"metadata": {"name": ref.name}, "data": {"genesis.json": '{"config": {}}'}}
     assert [each.effect.action for each in world.propose(make_network("besu")).refusals] == ["begin-ledger"]
 
 

@@ -72,7 +72,7 @@ class Chain(ClusterModel):
         super()._install(proposal, step)
         if not isinstance(step, ReleaseStep) or step.chart != "besu-node":
             return
-        objects = self.reach(proposal.running.clusters[step.cluster].context)
+        objects = self.objects_in(proposal.running.clusters[step.cluster].context)
         status = {"observedGeneration": 1, "replicas": 1, "readyReplicas": 1, "updatedReplicas": 1}
         for obj in manifests(step):
             if obj["kind"] == "StatefulSet":
@@ -94,16 +94,16 @@ class Chain(ClusterModel):
             "data": {"genesis.json": json.dumps(genesis)},
         }
 
-    def forget_everywhere(self, is_lost):
+    def delete_everywhere(self, is_lost):
         for context in list(self.objects):
-            self.forget(context, is_lost)
+            self.delete_objects(context, is_lost)
 
     def begin(self, network):
         """Store what a run stores before its first step, and return its proposal."""
         proposal = self.propose(network)
         record = self.evaluate(lambda running: build_initial_record(proposal, running, is_changing=True), network)
         for name, documents in find_outdated_records(proposal, record, None).items():
-            self.reach(network.cluster(name).context).update({KubeObject(each).ref: each for each in documents})
+            self.objects_in(network.cluster(name).context).update({KubeObject(each).ref: each for each in documents})
         return proposal
 
 
@@ -139,7 +139,7 @@ def test_nodes_keep_their_rules_without_the_record(edits, lost):
         for uid, records in first_records.items():
             model.objects[uid] |= records
     else:
-        model.forget_everywhere(lambda ref: ref.namespace == HOME and (lost == "all" or "founding" in ref.name))
+        model.delete_everywhere(lambda ref: ref.namespace == HOME and (lost == "all" or "founding" in ref.name))
     recovered = model.deploy(chain())
     assert recovered.error is None and list_node_values(recovered) == list_node_values(last)
     assert recovered.network.platform.model_dump() == last.network.platform.model_dump()
@@ -148,7 +148,7 @@ def test_nodes_keep_their_rules_without_the_record(edits, lost):
 
 def test_lost_records_allow_no_other_genesis():
     model = Chain(chain(**LONDON), chain(evm_version="cancun"))
-    model.forget_everywhere(lambda ref: ref.namespace == HOME)
+    model.delete_everywhere(lambda ref: ref.namespace == HOME)
     assert list_refused(model.propose(chain(**LONDON))) == ["rule-is-fixed"]
     assert list_refused(model.propose(chain(chain_id=99))) == ["set-field"]
 
@@ -158,14 +158,14 @@ def test_lost_records_allow_no_other_genesis():
 )
 def test_lost_records_open_nothing_silently(closed, code):
     model = Chain(chain(**closed))
-    model.forget_everywhere(lambda ref: ref.namespace == HOME)
+    model.delete_everywhere(lambda ref: ref.namespace == HOME)
     assert code in [effect.code for effect in model.propose(chain()).effects]
     assert code not in [effect.code for effect in model.propose(chain(**closed)).effects]
 
 
 def test_lost_records_let_no_node_be_forgotten():
     model = Chain(chain((1, 1, 1)))
-    model.forget_everywhere(lambda ref: ref.namespace == HOME)
+    model.delete_everywhere(lambda ref: ref.namespace == HOME)
     for objects in model.objects.values():
         for ref in objects:
             if ref.kind == "PersistentVolumeClaim":
@@ -198,7 +198,7 @@ def test_a_stopped_chain_does_not_start_without_its_rules():
     assert not [step for step in stop.removed if step.kind == "secret" and "rules" in step.name]
     model.stop(chain())
     assert model.propose(chain()).error is None
-    model.forget_everywhere(lambda ref: ref.namespace == HOME)
+    model.delete_everywhere(lambda ref: ref.namespace == HOME)
     assert list_refused(model.propose(chain(evm_version="cancun"))) == ["rules-are-lost"]
     assert model.propose(chain(), "destroy", purge=True).error is None
 
@@ -210,7 +210,7 @@ def test_a_genesis_binds_keys_before_the_records_do():
         if step.kind != "release" or step.id == "east/mint-bes/genesis":
             model._install(begun, step)
     assert model.propose(network).error is None
-    model.forget_everywhere(lambda ref: "buyer-bes" in (ref.namespace, ref.name))
+    model.delete_everywhere(lambda ref: "buyer-bes" in (ref.namespace, ref.name))
     assert [(each.effect.action, each.effect.name) for each in model.propose(network).refusals] == [
         ("create-keys", "genesis")
     ]
@@ -219,8 +219,8 @@ def test_a_genesis_binds_keys_before_the_records_do():
 
 def test_a_sole_validator_with_a_restored_volume_needs_consent():
     model = Chain(chain((1, 0)))
-    model.forget_everywhere(lambda ref: "v1.validator" in ref.name)
-    model.forget_everywhere(lambda ref: ref.kind == "StatefulSet" and "validator" in ref.name)
+    model.delete_everywhere(lambda ref: "v1.validator" in ref.name)
+    model.delete_everywhere(lambda ref: ref.kind == "StatefulSet" and "validator" in ref.name)
     assert model.propose(chain((1, 0))).error is None
     for objects in model.objects.values():
         for ref in objects:
@@ -263,7 +263,7 @@ def test_a_purge_needs_consent_only_for_the_others_quorum():
     for name, expected in (("carrier", []), ("seller", ["quorum-lost"]), ("buyer", []), ("mint", [])):
         assert list_refused(purge(model, network, name)) == expected
         assert purge(model, network, name, allowed=("quorum",)).error is None
-        model.forget_everywhere(lambda ref, name=name: f"{name}-bes" in (ref.namespace, ref.name))
+        model.delete_everywhere(lambda ref, name=name: f"{name}-bes" in (ref.namespace, ref.name))
 
 
 @pytest.mark.parametrize(
@@ -286,7 +286,7 @@ def test_a_stop_that_halts_the_others_is_announced(validators, expected):
 def test_lost_records_do_not_hide_a_lost_quorum(ledger):
     model, network = sample_networks.deploy_in_turn((ledger,)), sample_networks.make_network(ledger)
     for site in sample_networks.SITES:
-        model.forget_records(site)
+        model.delete_records(site)
     assert list_refused(purge(model, network, "alpha" if ledger == "besu" else "beta")) == ["quorum-lost"]
 
 
@@ -359,7 +359,7 @@ def test_few_rights_allow_a_backup_but_no_swapped_contexts():
     model, forbidden = Chain(chain()), Forbidden(Code.ACCESS_DENIED, "403")
     assert propose_without_identity(model, forbidden, "operate").error is None
     east, west = (cluster.context for cluster in chain().clusters)
-    model.ways = {east: west, west: east}
+    model.cluster_by_context = {east: west, west: east}
     assert set(list_refused(propose_without_identity(model, forbidden, "destroy"))) == {"use-cluster"}
 
 
@@ -389,7 +389,7 @@ def test_a_refusal_under_the_lease_stops_the_run():
     model = Chain(chain())
     first = model.propose(chain())
     assert merge_decisions(first, model.propose(chain()), ["east", "west"]).permit.grants
-    model.forget_everywhere(lambda ref: "buyer-bes" in (ref.namespace, ref.name))
+    model.delete_everywhere(lambda ref: "buyer-bes" in (ref.namespace, ref.name))
     with pytest.raises(BevelError) as raised:
         merge_decisions(first, model.propose(chain()), ["east", "west"])
     assert raised.value.code is Code.DESTRUCTIVE
@@ -398,7 +398,7 @@ def test_a_refusal_under_the_lease_stops_the_run():
 def test_another_stored_preset_under_the_lease_stops_the_run():
     model = Chain(chain())
     first, ref = model.propose(chain()), stored_records.inventory_ref(chain().name)
-    objects = model.reach(chain().cluster("east").context)
+    objects = model.objects_in(chain().cluster("east").context)
     objects[ref] = {
         **objects[ref],
         "data": {**objects[ref]["data"], "network.yaml": objects[ref]["data"]["network.yaml"] + "\n"},

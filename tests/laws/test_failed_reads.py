@@ -31,7 +31,7 @@ def restore_beside_running_nodes(model):
 
 def restore_beside_a_stuck_pod(model):
     model.scale("old", 0)
-    model.leave_pod("old")
+    model.add_terminating_pod("old")
     return partial(model.restore_backups, model.back_up())
 
 
@@ -67,7 +67,7 @@ def deploy_the_old_cluster_beside_the_new_one(model):
 
 def resume_a_move_after_the_old_nodes_restarted(model):
     model.move()
-    model.forget("new", lambda ref: ref.kind in {"StatefulSet", CLAIM})
+    model.delete_objects("new", lambda ref: ref.kind in {"StatefulSet", CLAIM})
     model.scale("old", 1)
     return partial(model.deploy_to, allowed=("older-volume",))
 
@@ -78,14 +78,14 @@ def deploy_the_retired_cluster(model):
 
 
 def deploy_an_interrupted_restore(model):
-    model.put("old", model.select("old", CLAIM)[0], labels={UNFINISHED: "unfinished"})
+    model.put("old", model.list_objects("old", CLAIM)[0], labels={UNFINISHED: "unfinished"})
     return partial(model.deploy_to, "old")
 
 
 def deploy_over_another_networks_volumes(model):
     for context in model.responding:
-        model.forget_records(context)
-    for claim in model.select("old", CLAIM):
+        model.delete_records(context)
+    for claim in model.list_objects("old", CLAIM):
         model.put("old", claim, annotations={fingerprints.ANNOTATION: fingerprints.format_mark("other", {})})
     return partial(model.deploy_to, "old")
 
@@ -102,9 +102,9 @@ def clean_up_the_live_cluster(model):
 
 def clean_up_a_cluster_that_was_restored_in_place(model):
     backups = model.back_up()
-    model.forget("old", lambda ref: True)
+    model.delete_objects("old", lambda ref: True)
     model.restore_backups(backups, "old")
-    model.ways["third"] = "old"
+    model.cluster_by_context["third"] = "old"
     return partial(model.clean_up, "third")
 
 
@@ -123,7 +123,7 @@ def clean_up_newer_volumes(model):
 
 def clean_up_the_only_keys(model):
     model.move()
-    model.forget("new", lambda ref: ref.kind == "Secret")
+    model.delete_objects("new", lambda ref: ref.kind == "Secret")
     return model.clean_up
 
 
@@ -179,14 +179,14 @@ def vote_in_bank():
     model = deploy_layout("member")
     addresses = []
     for context, public in (("east", b"a" * 64), ("old", b"b" * 64)):
-        model.leave_pod(context)
-        (node,) = model.select(context, "StatefulSet")
+        model.add_terminating_pod(context)
+        (node,) = model.list_objects(context, "StatefulSet")
         secret = {
             "apiVersion": "v1",
             "kind": "Secret",
             "metadata": {"namespace": node.namespace, "name": f"{node.name}-keys"},
         }
-        secret = model.reach(context).get(KubeObject(secret).ref, secret)
+        secret = model.objects_in(context).get(KubeObject(secret).ref, secret)
         data = {**secret.get("data", {}), "nodekey.pub": b64encode(public.hex().encode()).decode()}
         model.put(context, {**secret, "data": data})
         addresses.append(derive_address(public))

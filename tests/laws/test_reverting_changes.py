@@ -84,7 +84,7 @@ def deploy(model, preset, **options):
     """Deploy the preset, and give the claims and StatefulSets their planned sizes."""
     proposal = model.deploy(preset, **options)
     for step in list_stateful(proposal):
-        objects = model.reach(proposal.running.clusters[step.cluster].context)
+        objects = model.objects_in(proposal.running.clusters[step.cluster].context)
         claims = list_planned_claims(step, lambda _: None)
         for planned in claims:
             templates = [each.template for each in claims if each.stateful_set == planned.stateful_set]

@@ -106,7 +106,7 @@ def test_a_running_setting_needs_no_consent_after_an_unfinished_run_or_without_r
     unfinished = replace(proposal.former_record, is_complete=False, completed=plain)
     assert list_breaking_kinds(add_option_effects(replace(proposal, former_record=unfinished))) == ["warning"]
     for cluster in network.clusters:
-        model.forget_records(cluster.context)
+        model.delete_records(cluster.context)
     assert model.propose(network).error is None
 
 

@@ -99,19 +99,19 @@ class MoveModel(ClusterModel):
     def preset(self, context):
         return use_contexts(self.network, [f"west={context}"])
 
-    def select(self, context, kind):
-        return [Workload(obj) for ref, obj in self.reach(context).items() if ref.kind == kind]
+    def list_objects(self, context, kind):
+        return [Workload(obj) for ref, obj in self.objects_in(context).items() if ref.kind == kind]
 
     def put(self, context, obj, **metadata):
-        self.reach(context)[KubeObject(obj).ref] = {**obj, "metadata": {**obj["metadata"], **metadata}}
+        self.objects_in(context)[KubeObject(obj).ref] = {**obj, "metadata": {**obj["metadata"], **metadata}}
 
     def scale(self, context, replicas):
-        for node in self.select(context, "StatefulSet"):
+        for node in self.list_objects(context, "StatefulSet"):
             self.put(context, {**node, "spec": {"replicas": replicas}}, generation=next(_SERIALS))
 
-    def leave_pod(self, context):
+    def add_terminating_pod(self, context):
         """Add a node's pod that stays in Terminating, as on a dead machine."""
-        node = self.select(context, "StatefulSet")[0]
+        node = self.list_objects(context, "StatefulSet")[0]
         name = f"{node.name}-0"
         pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "namespace": node.namespace}}
         labels = {"statefulset.kubernetes.io/pod-name": name}
@@ -157,7 +157,7 @@ class MoveModel(ClusterModel):
         proposal = self.deploy(preset or self.preset(context), **options)
         proposal.enforce()
         moves = find_moves(proposal)
-        for claim in self.select(context, CLAIM):
+        for claim in self.list_objects(context, CLAIM):
             removed = (RESTORED, data_origins.IDLE_SINCE)
             self.put(context, claim, annotations={k: text for k, text in claim.annotations.items() if k not in removed})
         for move in moves:
@@ -165,7 +165,7 @@ class MoveModel(ClusterModel):
                 successor = format_successor(
                     proposal.running.placement.predict_homes().get(move.cluster, Home(move.identity))
                 )
-                record = self.reach(old.site.context)[founding_ref("pay")]
+                record = self.objects_in(old.site.context)[founding_ref("pay")]
                 self.put(old.site.context, record, annotations={MOVED_TO: successor})
         return proposal
 

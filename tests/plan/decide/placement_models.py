@@ -52,6 +52,6 @@ def model_move(**settings):
 
 
 def read_site(model, context):
-    objects = model.reach(context)
+    objects = model.objects_in(context)
     history = make_history(objects.get(inventory_ref("pay")), objects.get(founding_ref("pay")))
     return NetworkSite("pay", context, model.identify(context), history)

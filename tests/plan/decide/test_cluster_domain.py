@@ -62,7 +62,11 @@ def make_world(**config_maps):
     model = ClusterModel()
     for name, text in config_maps.items():
         ref = ObjectRef("v1", "ConfigMap", name.replace("_", "-"), "kube-system")
-        model.reach("site")[ref] = {"kind": "ConfigMap", "metadata": {"name": ref.name}, "data": {"Corefile": text}}
+        model.objects_in("site")[ref] = {
+            "kind": "ConfigMap",
+            "metadata": {"name": ref.name},
+            "data": {"Corefile": text},
+        }
     return model
 
 
@@ -109,7 +113,7 @@ def test_an_existing_network_keeps_its_names(ledger, names, state):
         model.restore(preset, "site", "spare")
         preset = make_preset(ledger, context="spare")
     elif state == "without records":
-        model.forget_records("site")
+        model.delete_records("site")
     assert has_full_names(model.propose(preset).plan) == (names == "full")
 
 

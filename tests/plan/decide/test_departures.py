@@ -43,9 +43,9 @@ def store_wrong_owner(platform):
         record = objects[inventory_ref("trade")]
         data = {key: text for key, text in record["data"].items() if key != OPERATORS_KEY}
         objects[inventory_ref("trade")] = {**record, "data": data}
-    objects = model.reach("north")
+    objects = model.objects_in("north")
     objects[inventory_ref("trade")]["data"] |= {
-        "network.yaml": deploy_world(platform).reach("north")[inventory_ref("trade")]["data"]["network.yaml"]
+        "network.yaml": deploy_world(platform).objects_in("north")[inventory_ref("trade")]["data"]["network.yaml"]
     }
     return model
 
@@ -79,7 +79,7 @@ def test_replacement_in_the_same_edit_says_that_the_network_survives_again():
         document["organizations"][2] |= {"name": "delta", "cluster": "south"}
 
     model = deploy_world("besu").copy()
-    model.ways["north"] = "new cluster"
+    model.cluster_by_context["north"] = "new cluster"
     proposal = model.propose(make_network("besu", edit=replace_north), forgotten=("north",))
     assert proposal.error is None
     assert [effect.reason for effect in proposal.effects if effect.code == "voters-afterwards"] == [

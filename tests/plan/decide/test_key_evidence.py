@@ -44,7 +44,7 @@ def begin_deployment(platform, network):
     proposal = model.propose(network)
     record = build_initial_record(proposal, proposal.running, is_changing=True)
     for document in find_outdated_records(proposal, record, None)["east"]:
-        model.reach("east")[KubeObject(document).ref] = document
+        model.objects_in("east")[KubeObject(document).ref] = document
     return model
 
 
@@ -61,7 +61,7 @@ def test_planned_key_blocks_neither_preset_nor_the_backup(platform, nodes):
 def test_established_key_is_still_lost_during_an_unfinished_deployment():
     edited = make_network("fabric", **USER)
     model = begin_deployment("fabric", edited)
-    model.forget("east", lambda ref: (ref.namespace, ref.name) == ("beta-net", "peer0-msp"))
+    model.delete_objects("east", lambda ref: (ref.namespace, ref.name) == ("beta-net", "peer0-msp"))
     assert [loss.organization for loss in model.propose(edited).losses] == ["beta"]
     backup = select_backup(edited.organizations[1], model.propose(edited, "back-up"))
     assert [ref.name for ref in missing_objects(edited, backup)] == ["peer0-msp"]
@@ -70,16 +70,16 @@ def test_established_key_is_still_lost_during_an_unfinished_deployment():
 def test_key_of_the_installed_revision_is_lost_although_no_record_lists_it():
     edited = make_network("fabric", **USER)
     model = begin_deployment("fabric", edited)
-    records = {ref: obj for ref, obj in model.reach("east").items() if ref.namespace == "bevel-tui"}
+    records = {ref: obj for ref, obj in model.objects_in("east").items() if ref.namespace == "bevel-tui"}
     model.deploy(edited).enforce()
-    model.reach("east").update(records)
-    model.forget("east", lambda ref: ref.name == "clerk-msp")
+    model.objects_in("east").update(records)
+    model.delete_objects("east", lambda ref: ref.name == "clerk-msp")
     assert [loss.organization for loss in model.propose(edited).losses] == ["beta"]
 
 
 def test_diagnosis_is_told_which_keys_are_only_planned():
     edited = make_network("fabric", **USER)
-    founding = begin_deployment("fabric", edited).reach("east")[founding_ref("trade")]["data"]
+    founding = begin_deployment("fabric", edited).objects_in("east")[founding_ref("trade")]["data"]
     facts = build_network_facts(edited, dump(edited), founding)
     assert {key for step in facts.steps for key in step.unproven} == {
         "Secret/beta-net/clerk-msp",

@@ -105,7 +105,7 @@ def test_cleanup_of_a_member_needs_consent_if_the_validators_have_lost_their_vol
     model = stopped("member")
     model.restore_backups(model.back_up(volumes=False))
     model.deploy_to()
-    model.forget("east", lambda ref: ref.kind == CLAIM)
+    model.delete_objects("east", lambda ref: ref.kind == CLAIM)
     assert list_consents(model.clean_up) == {"bank"}
 
 
@@ -125,7 +125,9 @@ def test_restore_needs_consent_if_a_secret_has_changed_since_the_drill():
     model = deploy_layout("member")
     model.run_restore_drill(model.back_up(volumes=False))
     secret = next(
-        each for each in model.select("old", "Secret") if each.ref in model.reach("new") and "nodekey" in each.data
+        each
+        for each in model.list_objects("old", "Secret")
+        if each.ref in model.objects_in("new") and "nodekey" in each.data
     )
     model.put("old", {**secret, "data": {**secret.data, "certificate": "cmVuZXdlZA=="}})
     model.scale("old", 0)
@@ -138,13 +140,13 @@ def test_restore_replaces_the_records_of_a_drill():
     model.scale("old", 0)
     (backup,) = model.back_up()
     model.restore_backups([backup])
-    assert KubeObject(model.reach("new")[founding_ref("pay")]).annotations[RESTORED] == backup.taken
+    assert KubeObject(model.objects_in("new")[founding_ref("pay")]).annotations[RESTORED] == backup.taken
 
 
 def test_an_interrupted_restore_resumes_with_a_later_backup():
     model = deploy_layout("whole-besu")
     model.run_restore_drill(model.back_up())
-    for claim in model.select("new", CLAIM):
+    for claim in model.list_objects("new", CLAIM):
         model.put("new", claim, labels={UNFINISHED: "unfinished"}, annotations={})
     assert find_refusal(model.move) is None
 
@@ -153,7 +155,7 @@ def test_moving_back_needs_consent_until_the_stale_volumes_are_deleted():
     model = deploy_layout("whole-besu")
     model.move()
     assert list_consents(model.move, "new", "old") == {"older-volume"}
-    model.forget("old", lambda ref: ref.kind == CLAIM)
+    model.delete_objects("old", lambda ref: ref.kind == CLAIM)
     model.move("new", "old")
     assert model.clean_up("new").successor.uid == "old"
 
@@ -164,9 +166,9 @@ def test_a_restore_in_the_live_cluster_keeps_its_volumes(context):
     backups = model.back_up()
     if context == "new":
         model.move()
-    claims = model.select(context, CLAIM)
+    claims = model.list_objects(context, CLAIM)
     model.restore_backups(backups, context)
-    assert model.select(context, CLAIM) == claims
+    assert model.list_objects(context, CLAIM) == claims
 
 
 def test_the_first_of_three_clusters_can_be_cleaned_up_last():
@@ -186,13 +188,13 @@ def test_old_node_that_is_not_scaled_down_blocks_the_move_despite_consent():
 
 def test_old_node_that_a_backup_has_only_paused_blocks_the_restore():
     model = stopped("member")
-    model.put("old", model.select("old", "StatefulSet")[0], labels={STOPPED: "1"})
+    model.put("old", model.list_objects("old", "StatefulSet")[0], labels={STOPPED: "1"})
     assert list_consents(model.restore_backups, model.back_up()) == set()
 
 
 def test_pods_stuck_in_terminating_need_consent_only_during_the_move():
     model = stopped("member")
-    model.leave_pod("old")
+    model.add_terminating_pod("old")
     for command, arguments in ((model.restore_backups, [model.back_up()]), (model.deploy_to, []), (model.clean_up, [])):
         assert list_consents(command, *arguments) == {"old-nodes"}
         command(*arguments, allowed=("old-nodes",))
@@ -240,7 +242,7 @@ def test_a_user_who_cannot_read_the_old_cluster_can_accept_the_risks():
 def test_cleanup_needs_consent_to_delete_what_the_new_cluster_has_lost(kind):
     model = deploy_layout("peer")
     model.move()
-    model.forget("new", lambda ref: ref.kind == kind)
+    model.delete_objects("new", lambda ref: ref.kind == kind)
     assert list_consents(model.clean_up) == {"bank"}
 
 
@@ -248,7 +250,7 @@ def test_cleanup_needs_consent_to_delete_what_the_new_cluster_has_lost(kind):
 def test_a_named_retired_cluster_can_be_backed_up_after_the_new_cluster_has_lost_data(kind):
     model = deploy_layout("peer")
     model.move()
-    model.forget("new", lambda ref: ref.kind == kind)
+    model.delete_objects("new", lambda ref: ref.kind == kind)
     assert [backup.organization for backup in model.back_up(retired_contexts=["old"])] == ["bank"]
 
 
@@ -276,8 +278,8 @@ def test_cleanup_needs_consent_to_delete_the_only_copy_of_keystore_passwords(acc
     model = deploy_layout("corda")
     model.move()
     assert find_refusal(model.clean_up) is None
-    (secret,) = [secret for secret in model.select("new", "Secret") if secret.name == "corda-passwords"]
-    model.forget("new", lambda ref: ref == secret.ref)
+    (secret,) = [secret for secret in model.list_objects("new", "Secret") if secret.name == "corda-passwords"]
+    model.delete_objects("new", lambda ref: ref == secret.ref)
     if accident == "replaced":
         model.put("new", {**secret, "data": dict.fromkeys(secret.data, "b3RoZXI=")})
     assert list_consents(model.clean_up) == {"bank"}
@@ -288,9 +290,9 @@ def restore_drill_next_to_another_network(node_annotations):
     model = deploy_layout("whole-besu")
     staging = {"name": "staging", "organizations": model.network.organizations[:1]}
     model.deploy(model.preset("new").model_copy(update=staging)).enforce()
-    (node,) = model.select("new", "StatefulSet")
+    (node,) = model.list_objects("new", "StatefulSet")
     model.put("new", node, annotations=node_annotations)
-    model.leave_pod("new")
+    model.add_terminating_pod("new")
     model.run_restore_drill(model.back_up()[1:], allowed=("bank",))
     return model
 
@@ -344,7 +346,7 @@ def test_new_channels_after_losing_the_orderers_also_replace_the_peers():
     model = deploy_layout("all-orderers")
     backups = model.back_up(volumes=False)
     model.height = 7
-    model.forget("old", lambda ref: ref.namespace == "mint-net")
+    model.delete_objects("old", lambda ref: ref.namespace == "mint-net")
     model.restore_backups(backups, "old")
     assert list_consents(model.propose(model.network).enforce) == {"genesis"}
     proposal = model.propose(model.network, allowed=("genesis",))
@@ -385,7 +387,7 @@ def test_cleanup_does_not_count_empty_volumes_of_another_moved_cluster_as_a_copy
     model.scale("east", 0)
     model.restore_backups(model.back_up(volumes=False))
     model.restore(model.network, "east", "third")
-    model.forget("third", lambda ref: ref.kind == CLAIM)
+    model.delete_objects("third", lambda ref: ref.kind == CLAIM)
     model.deploy_to(preset=use_contexts(model.network, ["west=new", "east=third"]), allowed=("older-volume",))
     assert list_consents(model.clean_up) == {"bank"}
 
@@ -407,7 +409,7 @@ def test_other_workloads_in_the_old_cluster_do_not_block_a_deployment():
 def test_another_network_with_the_same_node_names_in_the_old_cluster_does_not_block_a_deployment():
     model = move_and_add_database_to_old_cluster()
     model.deploy_to()
-    model.forget_records("old")
+    model.delete_records("old")
     model.scale("old", 1)
     assert find_refusal(model.deploy_to) is None
 
@@ -433,6 +435,6 @@ def test_a_user_who_cannot_read_cluster_uids_moves_without_consent():
 def test_preset_with_the_old_context_is_offered_no_consent_to_replace_moved_keys():
     model = deploy_layout("all-orderers")
     model.move()
-    model.forget("old", lambda ref: ref.namespace == "mint-net")
+    model.delete_objects("old", lambda ref: ref.namespace == "mint-net")
     assert list_consents(model.deploy_to, "old") == set()
     assert list_consents(model.deploy_to, "old", allowed=("genesis",)) == set()

@@ -105,7 +105,7 @@ def test_old_context_is_disputed_after_an_unrecorded_move():
 
 def test_destroy_checks_the_identity_behind_a_context_name():
     model = model_move()
-    model.ways["spare"] = "w"
+    model.cluster_by_context["spare"] = "w"
     assert is_refused(model, make_network("e", "spare"), name="destroy", purge=True)
 
 
@@ -204,14 +204,14 @@ def test_purge_also_lists_data_keys_and_namespaces():
 
 def clean_up(model, network, context, reachable=("e", "w", "spare")):
     model.responding = reachable
-    model.forget(context, lambda ref: ref.kind in {"StatefulSet", "PersistentVolumeClaim"})
+    model.delete_objects(context, lambda ref: ref.kind in {"StatefulSet", "PersistentVolumeClaim"})
     rule = partial(decide_cleanup, network, Command("destroy", purge=True))
     return model.evaluate(rule, network, {"west": ObservedCluster(context)}).proposal
 
 
 def add_object(model, ref, **content):
     metadata = {"name": ref.name, "namespace": ref.namespace}
-    model.reach("w")[ref] = {"apiVersion": ref.api_version, "kind": ref.kind, "metadata": metadata, **content}
+    model.objects_in("w")[ref] = {"apiVersion": ref.api_version, "kind": ref.kind, "metadata": metadata, **content}
 
 
 @pytest.mark.parametrize("reachable", [("e", "w", "spare"), ()], ids=["all-reachable", "none-reachable"])

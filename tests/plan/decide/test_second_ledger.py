@@ -51,7 +51,7 @@ def test_a_silent_peer_needs_a_consent_that_deletes_nothing():
 
 def test_a_lost_volume_holds_nothing():
     model = recover("all-orderers")
-    model.forget("east", lambda ref: ref.kind == CLAIM and "peer0" in ref.name)
+    model.delete_objects("east", lambda ref: ref.kind == CLAIM and "peer0" in ref.name)
     assert list_dangers(model) == []
 
 
@@ -75,11 +75,11 @@ def test_validators_that_an_earlier_run_started_still_count_after_a_stop(was_res
     model.height = 9
     model.scale("old", 0)
     mark = {fingerprints.ANNOTATION: fingerprints.format_mark("pay", {})}
-    for secret in model.select("old", "Secret"):
+    for secret in model.list_objects("old", "Secret"):
         model.put("old", secret, annotations=mark)
-    for claim in model.select("old", CLAIM) if was_restored else ():
+    for claim in model.list_objects("old", CLAIM) if was_restored else ():
         model.put("old", claim, annotations={**mark, CATCHING_UP: "true"})
-    model.forget("old", lambda ref: ref.kind == CLAIM and ref.name.endswith(("-3-0", "-4-0")))
+    model.delete_objects("old", lambda ref: ref.kind == CLAIM and ref.name.endswith(("-3-0", "-4-0")))
     (verdict,) = check_voter_starts(model.propose(model.network)).verdicts
     assert [voter.volume for voter in verdict.returning] == ["replaced", "replaced", "empty", "empty"]
     assert (verdict.danger, len(verdict.stages)) == (None, 1)
@@ -89,7 +89,7 @@ def test_validators_that_an_earlier_run_started_still_count_after_a_stop(was_res
 def test_a_repair_does_not_bypass_the_stages(lost, is_refused):
     model = deploy_layout("all-validators")
     model.height = 9
-    model.forget("old", lambda ref: ref.kind == CLAIM and lost in ref.name)
+    model.delete_objects("old", lambda ref: ref.kind == CLAIM and lost in ref.name)
     assert needs_deployment("west/mint-bes/validator-1", model.propose(model.network, "operate")) == is_refused
 
 
@@ -98,11 +98,11 @@ def test_a_replaced_volume_resumes_without_consent_only_if_its_node_could_catch_
     model = deploy_layout(layout)
     model.height = 9
     model.stop(model.network)
-    for secret in model.select("old", "Secret"):
+    for secret in model.list_objects("old", "Secret"):
         model.put("old", secret, annotations={fingerprints.ANNOTATION: fingerprints.format_mark("pay", {})})
     assert model.propose(model.network).error is not None
     opened = volume_marks.format_mark(volume_marks.VolumeMark(frozenset({("tool", "tool:1")})))
-    for claim in model.select("old", CLAIM):
+    for claim in model.list_objects("old", CLAIM):
         model.put("old", claim, annotations={volume_marks.ANNOTATION: opened})
     error = model.propose(model.network).error
     assert (error is None) == (layout == "all-validators")
@@ -113,7 +113,7 @@ def test_a_replaced_volume_resumes_without_consent_only_if_its_node_could_catch_
 def test_a_run_only_waits_for_silent_validators_whose_pods_are_ready(ready, dangers):
     model = recover("half-of-the-validators")
     model.height = None
-    for node in model.select("east", "StatefulSet"):
+    for node in model.list_objects("east", "StatefulSet"):
         model.put("east", {**node, "status": {"readyReplicas": ready}})
     assert list_dangers(model) == dangers
 
@@ -131,9 +131,9 @@ def grow(layout, **nodes):
 
 
 def restore_first_orderer(model, position):
-    (node,) = [node for node in model.select("old", "StatefulSet") if node.name.endswith("orderer1")]
-    model.forget("old", lambda ref: ref == node.ref)
-    (claim,) = [claim for claim in model.select("old", CLAIM) if "orderer1" in claim.name]
+    (node,) = [node for node in model.list_objects("old", "StatefulSet") if node.name.endswith("orderer1")]
+    model.delete_objects("old", lambda ref: ref == node.ref)
+    (claim,) = [claim for claim in model.list_objects("old", CLAIM) if "orderer1" in claim.name]
     time = "2027-03-01T18:00:00Z"
     positions = stored_positions.format_positions({"main": position}, time)
     model.put("old", claim, annotations={RESTORED: time, stored_positions.ANNOTATION: positions})
@@ -159,7 +159,7 @@ def test_an_outdated_orderer_is_refused_despite_consent_until_its_volume_is_empt
     restore_first_orderer(model, ChainPosition(6, consenters=name_consenters(1)))
     error = model.propose(model.network, allowed=("older-volume",)).error
     assert "-n mint-net delete pvc data-fabric-orderernode-orderer1-0" in error.remedy
-    model.forget("old", lambda ref: ref.kind == CLAIM and "orderer1" in ref.name)
+    model.delete_objects("old", lambda ref: ref.kind == CLAIM and "orderer1" in ref.name)
     assert model.propose(model.network).error is None
 
 
@@ -174,7 +174,7 @@ def test_a_torn_log_is_refused_despite_consent():
 @pytest.mark.parametrize(("lost", "dangers"), [("validator-1", ["former-quorum"]), ("validator-2", [])])
 def test_only_the_founder_of_a_grown_chain_needs_consent_for_an_empty_volume(lost, dangers):
     model = grow("only-validator", validators=4)
-    model.forget("old", lambda ref: ref.kind == CLAIM and lost in ref.name)
+    model.delete_objects("old", lambda ref: ref.kind == CLAIM and lost in ref.name)
     assert [refusal.effect.code for refusal in model.propose(model.network).refusals] == dangers
 
 
@@ -187,7 +187,7 @@ def test_the_records_of_a_backup_show_whether_a_founder_has_seen_the_others_join
     model.restore_backups(backups)
     if not is_later:  # the volumes come from another backup than the records
         time = "1969-12-31T18:00:00Z"
-        for claim in model.select("new", CLAIM):
+        for claim in model.list_objects("new", CLAIM):
             positions = stored_positions.format_positions({"": ChainPosition(3)}, time)
             model.put("new", claim, annotations={RESTORED: time, stored_positions.ANNOTATION: positions})
     model.height = 9
@@ -196,7 +196,7 @@ def test_the_records_of_a_backup_show_whether_a_founder_has_seen_the_others_join
 
 def test_later_validators_of_a_grown_chain_start_one_at_a_time():
     model = grow("only-validator", validators=6)
-    model.forget("old", lambda ref: ref.kind == CLAIM and ref.name.endswith(("-2-0", "-3-0")))
+    model.delete_objects("old", lambda ref: ref.kind == CLAIM and ref.name.endswith(("-2-0", "-3-0")))
     (verdict,) = check_voter_starts(model.propose(model.network)).verdicts
     assert verdict.danger is None
     assert [voter.node.release for stage in verdict.stages for voter in stage.voters] == ["validator-3"]
@@ -204,11 +204,11 @@ def test_later_validators_of_a_grown_chain_start_one_at_a_time():
 
 def test_a_founder_needs_no_consent_once_it_gets_the_chain_of_a_stopped_member():
     model = grow("only-validator", validators=4)
-    model.forget("old", lambda ref: ref.kind in {CLAIM, "StatefulSet"} and "validator-1" in ref.name)
+    model.delete_objects("old", lambda ref: ref.kind in {CLAIM, "StatefulSet"} and "validator-1" in ref.name)
     assert "--release member-bank-1 " in model.propose(model.network).error.remedy
     model.scale("east", 0)
-    (claim,) = model.select("east", CLAIM)
-    token = stored_positions.read_idle_token(claim, model.select("east", "StatefulSet"))
+    (claim,) = model.list_objects("east", CLAIM)
+    token = stored_positions.read_idle_token(claim, model.list_objects("east", "StatefulSet"))
     positions = stored_positions.format_positions({"": ChainPosition(8)}, token)
     model.put("east", claim, annotations={stored_positions.ANNOTATION: positions})
     proposal = model.propose(model.network)

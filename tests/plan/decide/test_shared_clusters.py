@@ -131,7 +131,11 @@ def test_network_is_refused_if_the_only_external_dns_ignores_its_domain():
     model = deploy_all(with_dns("dev"))
     ref = ObjectRef("apps/v1", "Deployment", "external-dns", "external-dns")
     pod = {"containers": [{"name": "external-dns", "image": "registry.k8s.io/external-dns/external-dns:v0.21.0"}]}
-    model.reach("east")[ref] = {"kind": ref.kind, "metadata": {"name": ref.name}, "spec": {"template": {"spec": pod}}}
+    model.objects_in("east")[ref] = {
+        "kind": ref.kind,
+        "metadata": {"name": ref.name},
+        "spec": {"template": {"spec": pod}},
+    }
     assert model.propose(make_network("stage", dns={"mode": "external-dns"})).error.code is Code.GATEWAY_SHARED
 
 
@@ -196,7 +200,7 @@ def test_purging_either_network_leaves_what_the_other_one_needs(leaving):
 def test_last_network_removes_the_shared_releases():
     model = deploy_all(with_dns("dev"), with_dns("stage"))
     model.stop(with_dns("dev"))
-    assert any(ref.namespace == HOME and "stage" in ref.name for ref in model.reach("east"))
+    assert any(ref.namespace == HOME and "stage" in ref.name for ref in model.objects_in("east"))
     assert list_uninstalled(model.propose(with_dns("stage"), "destroy")) >= {"haproxy", "external-dns"}
 
 

@@ -24,7 +24,7 @@ def interrupt_deployment(model, network):
     proposal = model.propose(network)
     record = model.evaluate(lambda running: build_initial_record(proposal, running, is_changing=True), network)
     for name, documents in find_outdated_records(proposal, record, None).items():
-        model.reach(network.cluster(name).context).update({KubeObject(each).ref: each for each in documents})
+        model.objects_in(network.cluster(name).context).update({KubeObject(each).ref: each for each in documents})
 
 
 def start_chain(*outsiders):
