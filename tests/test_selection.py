@@ -27,6 +27,7 @@ def test_every_quick_entry_exists() -> None:
 @pytest.mark.parametrize("package", PACKAGES)
 def test_quick_set_covers_every_package(package: str) -> None:
     sources = "".join(map(read_source, QUICK_SET[package]))
+    # The tests listed for the package import it, or name one of its modules in a string.
     assert re.search(rf'bevel_tui(\.| import ){package}\b|"{package}\.', sources)
 
 

@@ -24,6 +24,7 @@ def test_deployed_network_is_reachable_and_accepts_a_transaction(preset: str) ->
     assert {event["action"] for event in events if event["type"] == "release-applied"} == {"install"}
     assert [event["outcome"] for event in events if event["type"] == "run-finished"] == ["ok"]
     results = [event["result"] for event in events if event["type"] == "check-done"]
+    # The vantage is where a check ran: in a cluster, or "here" on this machine.
     passed = {(result["id"], result["vantage"]) for result in results if result["status"] == "ok"}
     assert passed >= {(check, "here") for check in CHECKS_FROM_THIS_MACHINE}
     assert passed >= {("cluster-path", "east"), ("cluster-path", "west")}

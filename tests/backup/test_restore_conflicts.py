@@ -19,6 +19,7 @@ from bevel_tui.backup.decide.restore_conflicts import (
 )
 from bevel_tui.records.objects import KubeObject
 
+#: what identifies the organization: its genesis ConfigMap, and the private key in its Secret node-keys
 IDENTITY = OrganizationIdentity(genesis=("net-genesis",), private={"node-keys": ("nodekey",)})
 
 
@@ -44,7 +45,7 @@ def make_certificate(key: ec.EllipticCurvePrivateKey, days: int) -> bytes:
     return builder.not_valid_after(valid_from + timedelta(days)).sign(key, SHA256()).public_bytes(Encoding.PEM)
 
 
-@pytest.mark.parametrize("name", ["node-keys", "user-of-mine"])
+@pytest.mark.parametrize("name", ["node-keys", "unlisted-secret"])
 def test_different_private_key_is_a_conflict(name: str) -> None:
     assert contradicts(make_secret(name, nodekey="old"), make_secret(name, nodekey="new"), IDENTITY)
 
@@ -58,29 +59,30 @@ def test_different_peer_list_is_not_a_conflict() -> None:
 
 
 def test_newer_inventory_is_not_a_conflict() -> None:
-    old, new = (make_config_map("bevel-tui-net", text, "bevel-tui") for text in ("members: 1", "members: 2"))
-    assert not contradicts(old, new, IDENTITY) and not contradicts(old, new, None)
+    """The inventory is bevel-tui's own record of what it has deployed."""
+    old, new = (make_config_map("bevel-tui-net", text, namespace="bevel-tui") for text in ("members: 1", "members: 2"))
+    assert not contradicts(old, new, IDENTITY) and not contradicts(old, new, identity=None)
 
 
 def test_renewed_certificate_is_not_a_conflict() -> None:
     key = ec.generate_private_key(ec.SECP256R1())
-    saved = make_secret("any", pem=make_certificate(key, 365) + b"key")
-    present = make_secret("any", pem=make_certificate(key, 730) + b"key")
+    saved = make_secret("any", pem=make_certificate(key, days=365) + b"key")
+    present = make_secret("any", pem=make_certificate(key, days=730) + b"key")
     assert not contradicts(saved, present, IDENTITY)
 
 
 def test_old_certificate_kept_by_a_renewal_is_not_a_conflict() -> None:
     key = ec.generate_private_key(ec.SECP256R1())
-    original, renewed = make_certificate(key, 365), make_certificate(key, 730)
+    original, renewed = make_certificate(key, days=365), make_certificate(key, days=730)
     saved = make_secret("any", pem=original + b"key")
     present = make_secret("any", pem=renewed + b"key", **{"pem.before-renewal": original})
-    assert not contradicts(saved, present, None)
+    assert not contradicts(saved, present, identity=None)
 
 
 def test_certificate_for_a_different_key_is_a_conflict() -> None:
     key, other_key = (ec.generate_private_key(ec.SECP256R1()) for _ in range(2))
-    saved = make_secret("any", pem=make_certificate(key, 365) + b"key")
-    present = make_secret("any", pem=make_certificate(other_key, 730) + b"key")
+    saved = make_secret("any", pem=make_certificate(key, days=365) + b"key")
+    present = make_secret("any", pem=make_certificate(other_key, days=730) + b"key")
     assert contradicts(saved, present, IDENTITY)
 
 
@@ -95,4 +97,4 @@ def test_certificate_for_a_different_key_is_a_conflict() -> None:
 def test_object_managed_by_a_controller_is_not_a_conflict(metadata: dict[str, Any]) -> None:
     present = make_config_map("istio-ca-root-cert", "new root", **metadata)
     assert is_controller_managed(present)
-    assert not contradicts(make_config_map("istio-ca-root-cert", "old root"), present, None)
+    assert not contradicts(make_config_map("istio-ca-root-cert", "old root"), present, identity=None)

@@ -30,7 +30,7 @@ def test_problem_has_a_remedy_and_gives_exit_code_7(bevel, write_snapshot) -> No
     assert process.returncode == 7, process.stderr
     assert "[POD-CRASH]" in process.stdout and "Affects  Pod node-0 in east/org" in process.stdout
     assert "Inspect  kubectl --context east -n org logs node-0 -c main --previous" in process.stdout
-    assert "\x1b[" not in process.stdout
+    assert "\x1b[" not in process.stdout  # NO_COLOR leaves no escape sequences
 
 
 def test_warnings_alone_and_nothing_at_all_end_with_zero(bevel, write_snapshot) -> None:

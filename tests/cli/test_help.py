@@ -18,6 +18,9 @@ from tests.docs.argument_parsing import parse_arguments
 
 #: commands that are too simple to need an example
 WITHOUT_EXAMPLES = ("bevel-tui completion", "bevel-tui paths")
+#: limits that keep `bevel-tui --help` short; `help all` lists the other commands
+EVERYDAY_COMMAND_COUNT = 18
+MAX_HELP_LINES = 42
 
 
 def render_help(path: str) -> list[str]:
@@ -31,7 +34,8 @@ def list_examples(path: str) -> list[str]:
 
 @pytest.mark.parametrize("path", COMMANDS)
 def test_help_fits_in_80_columns(path: str) -> None:
-    assert not [line for line in render_help(path) if len(line) > 80 and not line.startswith("  -")]
+    lines_without_options = [line for line in render_help(path) if not line.startswith("  -")]
+    assert not [line for line in lines_without_options if len(line) > 80]
 
 
 @pytest.mark.parametrize("path", COMMANDS)
@@ -41,7 +45,7 @@ def test_examples_in_help_are_valid_command_lines(path: str) -> None:
         command, *arguments = shlex.split(command_line)
         while arguments and f"{command} {arguments[0]}" in COMMANDS:
             command += f" {arguments.pop(0)}"
-        parse_arguments(COMMANDS[command], click.Context(cli), arguments)
+        parse_arguments(COMMANDS[command], click.Context(cli), arguments)  # raises if they are invalid
 
 
 @pytest.mark.parametrize("path", [path for path in COMMANDS if path.count(" ") <= 1 and path not in WITHOUT_EXAMPLES])
@@ -60,7 +64,8 @@ def test_help_all_groups_every_command_and_option() -> None:
 def test_help_shows_only_the_everyday_commands() -> None:
     lines = render_help("bevel-tui")
     listed = {line.split()[0] for line in lines if line.startswith("  ") and line.split()}
-    assert len([name for name in listed if f"bevel-tui {name}" in COMMANDS]) == 18 and len(lines) <= 42
+    assert len([name for name in listed if f"bevel-tui {name}" in COMMANDS]) == EVERYDAY_COMMAND_COUNT
+    assert len(lines) <= MAX_HELP_LINES
     assert {"dns", "connect", "sandbox"} <= listed  # other commands and the tutorial refer to them
 
 

@@ -32,7 +32,8 @@ def test_healthy_status_has_a_row_for_each_organization(tmp_path: Path) -> None:
     rows = {line.split()[0]: line for line in result.output.splitlines() if line.startswith("  ")}
     assert list(rows) == ["ORGANIZATION", "supplychain", "carrier"]
     assert rows["ORGANIZATION"].split() == ["ORGANIZATION", "CLUSTER", "STATE", "PODS", "BLOCK", "GATEWAY"]
-    assert rows["supplychain"].split()[5] == "120"
+    block_height = rows["supplychain"].split()[5]
+    assert block_height == "120"  # as its validator reports in the sample
     assert "✓ ok" in rows["carrier"]
     assert result.output.splitlines()[0].endswith("Healthy. No problems found.")
 
@@ -42,12 +43,13 @@ def test_wide_status_adds_gateways_releases_and_clusters(tmp_path: Path) -> None
     short = run_status("--snapshot", path).output
     wide = run_status("--snapshot", path, "-o", "wide").output
     for text in ("(gateway)", "RELEASES", "CONNECTIONS", "Cluster east", "Kubernetes v"):
-        assert (text in short, text in wide) == (False, True), text
+        assert text in wide and text not in short, text
 
 
 def test_default_status_fits_in_an_80_by_24_terminal(tmp_path: Path) -> None:
     output = run_status("--snapshot", save_snapshot(sample_snapshots.healthy(), tmp_path)).output
-    assert sum(len(line) // 80 + 1 for line in output.splitlines()) < 24
+    rows_after_wrapping = sum(len(line) // 80 + 1 for line in output.splitlines())
+    assert rows_after_wrapping < 24
 
 
 def test_status_shows_a_problem_and_exits_with_code_7(tmp_path: Path) -> None:
@@ -65,7 +67,10 @@ def test_json_status_has_the_problem_count_and_the_states(tmp_path: Path) -> Non
     document = json.loads(run_status("--snapshot", path, "-o", "json").output)
     assert document["problems"] == 1
     assert document["network_states"] == {"besu-two-clusters": "degraded"}
-    assert [cluster["state"] for cluster in document["clusters"]] == ["failed", "ok"]
+    assert [cluster["state"] for cluster in document["clusters"]] == [
+        "failed",
+        "ok",
+    ]  # the image is missing in the first
 
 
 def test_status_reports_an_unreachable_cluster_and_exits_with_code_7(tmp_path: Path) -> None:

@@ -35,17 +35,19 @@ class RacingClient:
 
 @pytest.mark.parametrize("is_taken_over", [False, True], ids=["still-held", "taken-over"])
 async def test_a_run_deletes_only_its_own_lease(client, is_taken_over):
-    lease = Lease(client, "east", "trade", "first", lost=pytest.fail)
+    lease = Lease(client, "east", network="trade", run="first", lost=pytest.fail)
     await lease.acquire()
-    await client.patch(lease_ref("trade"), TAKEOVER if is_taken_over else {"metadata": {"labels": {"a": "b"}}})
+    unrelated_edit = {"metadata": {"labels": {"a": "b"}}}
+    await client.patch(lease_ref("trade"), TAKEOVER if is_taken_over else unrelated_edit)
     await lease.release()
-    assert (await client.get(lease_ref("trade")) is not None) == is_taken_over
+    is_kept = await client.get(lease_ref("trade")) is not None
+    assert is_kept == is_taken_over
 
 
 async def test_dead_lease_is_not_deleted_if_it_is_taken_over_after_the_read(client):
-    lease = Lease(client, "east", "trade", "first", lost=pytest.fail)
+    lease = Lease(client, "east", network="trade", run="first", lost=pytest.fail)
     await lease.acquire()
-    await client.patch(lease_ref("trade"), {"spec": {"holderIdentity": ""}})
+    await client.patch(lease_ref("trade"), {"spec": {"holderIdentity": ""}})  # without a holder, it is dead
     await delete_dead_lease(RacingClient(client), "trade")
     await lease.release()
     assert (await client.get(lease_ref("trade")))["spec"]["holderIdentity"] == TAKEOVER["spec"]["holderIdentity"]
@@ -61,7 +63,7 @@ async def test_dead_lease_is_not_deleted_if_it_is_taken_over_after_the_read(clie
 async def test_release_checks_the_holder_again_if_the_lease_changes_before_the_delete(
     client, monkeypatch, late_change, is_kept
 ):
-    lease = Lease(client, "east", "trade", "first", lost=pytest.fail)
+    lease = Lease(client, "east", network="trade", run="first", lost=pytest.fail)
     await lease.acquire()
     delete, late_changes = client.delete, [late_change]
 

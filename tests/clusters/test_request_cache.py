@@ -1,4 +1,8 @@
-"""When a client may use its request cache, and when it must query the cluster again."""
+"""When a client may use its request cache, and when it must query the cluster again.
+
+An observation is a `share_connections` block, in which callers share their clients and cached responses. `other_client`
+changes the cluster without the cache noticing, so a stale result shows that the cache was used.
+"""
 
 import asyncio
 import json
@@ -83,7 +87,7 @@ async def test_callers_of_one_observation_share_a_connection(cluster):
             async with await connect_client("east", kubeconfig) as second:
                 await second.get(REF)
         assert second is first
-        assert len(paths) == 2
+        assert len(paths) == 2  # one version request and one read, instead of two of each
 
 
 async def test_connection_is_not_reused_after_a_nested_observation_ends(cluster):
@@ -135,9 +139,9 @@ async def test_dry_run_keeps_the_cache(cluster):
     with share_connections():
         async with await connect_client("east", kubeconfig) as client:
             assert await client.get(REF) is None
-            await client.try_create(SETTINGS)
+            await client.try_create(SETTINGS)  # a dry run
             await other_client.create(SETTINGS)
-            assert await client.get(REF) is None
+            assert await client.get(REF) is None  # still the cached response
 
 
 async def test_cache_is_dropped_when_the_observation_ends(cluster):
@@ -146,7 +150,7 @@ async def test_cache_is_dropped_when_the_observation_ends(cluster):
         client = await connect_client("east", kubeconfig)
         assert await client.get(REF) is None
         await other_client.create(SETTINGS)
-        assert await client.get(REF) is None
+        assert await client.get(REF) is None  # still the cached response
     async with client:
         assert await client.get(REF) is not None
 
@@ -172,7 +176,7 @@ async def test_run_keeps_the_cache_until_a_step_waits(cluster):
             await client.get(REF)
             await other_client.create(SETTINGS)
             run.warn("A notice does not end the observation.")
-            assert await client.get(REF) is None
+            assert await client.get(REF) is None  # still the cached response
             run.emit(StepWaiting(step="a", cluster="east", waiting_for=("settings",)))
             assert await client.get(REF) is not None
 
@@ -214,7 +218,7 @@ async def test_forbidden_response_is_cached_but_a_conflict_is_not(serve, tmp_pat
         async with await connect_client(
             "default", write_single_context(tmp_path / "k", server=await serve(handler))
         ) as client:
-            for expected in (409, 403, 403):
+            for expected in (409, 403, 403):  # the server has only one 403, so the second is from the cache
                 with pytest.raises(ApiError) as raised:
                     await client.get(REF)
                 assert raised.value.status == expected

@@ -89,27 +89,27 @@ def test_missing_image_is_terminal_once_the_kubelet_backs_off() -> None:
 
 
 def test_missing_image_is_recognized_from_the_event_of_an_older_kubelet() -> None:
-    node = make_pod(**make_waiting_status("ImagePullBackOff", 'Back-off pulling image "example/node:1"'))
-    failure = make_event(node, "Pod", "Failed", f'Failed to pull image "example/node:1": {NOT_FOUND}', count=2)
-    assert get_only(apply_rules(make_snapshot(Pod=[node], Event=[failure]))).code == "POD-IMG-NOTFOUND"
+    pod = make_pod(**make_waiting_status("ImagePullBackOff", 'Back-off pulling image "example/node:1"'))
+    failure = make_event(pod, "Pod", "Failed", f'Failed to pull image "example/node:1": {NOT_FOUND}', count=2)
+    assert get_only(apply_rules(make_snapshot(Pod=[pod], Event=[failure]))).code == "POD-IMG-NOTFOUND"
 
 
 def test_denied_image_pull_is_a_terminal_authorization_error() -> None:
-    node = make_pod(
+    pod = make_pod(
         **make_waiting_status(
             "ImagePullBackOff", "pull access denied, repository does not exist or may require authorization"
         )
     )
-    finding = get_only(apply_rules(make_snapshot(Pod=[node])))
+    finding = get_only(apply_rules(make_snapshot(Pod=[pod])))
     assert (finding.code, finding.terminal) == ("POD-IMG-AUTH", True)
 
 
 def test_registry_timeout_is_only_a_warning() -> None:
-    node = make_pod(
+    pod = make_pod(
         **make_waiting_status("ImagePullBackOff", "Back-off pulling image: dial tcp 203.0.113.1:443: i/o timeout")
     )
-    failure = make_event(node, "Pod", "Failed", 'Failed to pull image "example/node:1": i/o timeout', count=9)
-    finding = get_only(apply_rules(make_snapshot(Pod=[node], Event=[failure])))
+    failure = make_event(pod, "Pod", "Failed", 'Failed to pull image "example/node:1": i/o timeout', count=9)
+    finding = get_only(apply_rules(make_snapshot(Pod=[pod], Event=[failure])))
     assert (finding.code, finding.terminal, finding.severity) == ("POD-IMG-TIMEOUT", False, "warning")
 
 
@@ -132,35 +132,40 @@ def test_starting_running_and_finished_pods_give_no_image_finding() -> None:
 # ---------------------------------------------------------------- container configuration
 
 
-def make_misconfigured_pod(ago: float, message: str = 'secret "keys" not found') -> dict[str, Any]:
-    conditions = [{"type": "PodScheduled", "status": "True", "lastTransitionTime": format_time_ago(ago)}]
+def make_misconfigured_pod(age: float, message: str = 'secret "keys" not found') -> dict[str, Any]:
+    """A pod that was scheduled `age` seconds ago. By default, it needs the missing Secret org/keys."""
+    conditions = [{"type": "PodScheduled", "status": "True", "lastTransitionTime": format_time_ago(age)}]
     return make_pod(**make_waiting_status("CreateContainerConfigError", message), conditions=conditions)
 
 
 def test_missing_secret_is_terminal() -> None:
-    finding = get_only(apply_rules(make_snapshot(Pod=[make_misconfigured_pod(30)])))
+    finding = get_only(apply_rules(make_snapshot(Pod=[make_misconfigured_pod(age=30)])))
     assert (finding.code, finding.terminal) == ("POD-CFG", True)
     assert finding.blames == ("Secret/org/keys",)
 
 
 def test_missing_secret_is_only_a_warning_if_a_step_will_create_it() -> None:
     pending = frozenset({ObjectRef("v1", "Secret", "keys", "org")})
-    finding = get_only(apply_rules(make_snapshot(Pod=[make_misconfigured_pod(30)]), pending))
+    finding = get_only(apply_rules(make_snapshot(Pod=[make_misconfigured_pod(age=30)]), pending))
     assert (finding.terminal, finding.severity) == (False, "warning")
 
 
 def test_missing_secret_is_terminal_if_pending_objects_only_share_its_name() -> None:
     pending = frozenset({ObjectRef("v1", "Secret", "keys", "other"), ObjectRef("v1", "ConfigMap", "keys", "org")})
-    assert get_only(apply_rules(make_snapshot(Pod=[make_misconfigured_pod(30)]), pending)).terminal
+    assert get_only(apply_rules(make_snapshot(Pod=[make_misconfigured_pod(age=30)]), pending)).terminal
 
 
 def test_missing_secret_is_not_terminal_right_after_scheduling() -> None:
-    assert not get_only(apply_rules(make_snapshot(Pod=[make_misconfigured_pod(3)]))).terminal
+    assert not get_only(apply_rules(make_snapshot(Pod=[make_misconfigured_pod(age=3)]))).terminal
 
 
 def test_finding_names_the_missing_key_of_a_secret() -> None:
     finding = get_only(
-        apply_rules(make_snapshot(Pod=[make_misconfigured_pod(30, "couldn't find key token in Secret org/roottoken")]))
+        apply_rules(
+            make_snapshot(
+                Pod=[make_misconfigured_pod(age=30, message="couldn't find key token in Secret org/roottoken")]
+            )
+        )
     )
     assert finding.blames == ("Secret/org/roottoken",) and " token" in finding.cause
 
@@ -220,7 +225,7 @@ def test_retrying_and_completed_jobs_give_no_finding() -> None:
 # ---------------------------------------------------------------- scheduling
 
 
-def make_unschedulable_pod(ago: float, message: str) -> dict[str, Any]:
+def make_unschedulable_pod(waited: float, message: str) -> dict[str, Any]:
     return make_pod(
         conditions=[
             {
@@ -228,7 +233,7 @@ def make_unschedulable_pod(ago: float, message: str) -> dict[str, Any]:
                 "status": "False",
                 "reason": "Unschedulable",
                 "message": message,
-                "lastTransitionTime": format_time_ago(ago),
+                "lastTransitionTime": format_time_ago(waited),
             }
         ]
     )
@@ -255,8 +260,8 @@ def make_unschedulable_pod(ago: float, message: str) -> dict[str, Any]:
     ],
 )
 def test_unschedulable_pod_becomes_terminal_after_a_minute_without_an_autoscaler(message: str, code: str) -> None:
-    early = get_only(apply_rules(make_snapshot(Pod=[make_unschedulable_pod(59, message)])))
-    late = get_only(apply_rules(make_snapshot(Pod=[make_unschedulable_pod(60, message)])))
+    early = get_only(apply_rules(make_snapshot(Pod=[make_unschedulable_pod(waited=59, message=message)])))
+    late = get_only(apply_rules(make_snapshot(Pod=[make_unschedulable_pod(waited=60, message=message)])))
     assert (early.code, early.terminal) == (code, False)
     assert (late.code, late.terminal) == (code, True)
 
@@ -268,6 +273,7 @@ _AT_MAXIMUM = ("NotTriggerScaleUp", "pod didn't trigger scale-up: 1 max node gro
 _BACKOFF = ("NotTriggerScaleUp", "pod didn't trigger scale-up: 1 in backoff after failed scale-up")
 
 
+# Each event ends with its age in seconds. `waited` is how long the pod has been unschedulable.
 @pytest.mark.parametrize(
     ("events", "waited", "severity"),
     [
@@ -284,17 +290,17 @@ _BACKOFF = ("NotTriggerScaleUp", "pod didn't trigger scale-up: 1 in backoff afte
 def test_severity_of_an_unschedulable_pod_depends_on_autoscaler_events(
     events: list[tuple[str, str, float]], waited: float, severity: str
 ) -> None:
-    node = make_unschedulable_pod(waited, "0/3 nodes are available: 3 Insufficient cpu.")
-    autoscaler_events = [make_event(node, "Pod", reason, message, ago=ago) for reason, message, ago in events]
-    finding = get_only(apply_rules(make_snapshot(Pod=[node], Event=autoscaler_events)))
+    pod = make_unschedulable_pod(waited, "0/3 nodes are available: 3 Insufficient cpu.")
+    autoscaler_events = [make_event(pod, "Pod", reason, message, ago=ago) for reason, message, ago in events]
+    finding = get_only(apply_rules(make_snapshot(Pod=[pod], Event=autoscaler_events)))
     assert (finding.severity, finding.terminal) == (severity, severity == "error")
 
 
 def make_pod_for_scheduler(scheduler: str, age: float) -> dict[str, Any]:
-    node = make_pod()
-    node["spec"]["schedulerName"] = scheduler
-    node["metadata"]["creationTimestamp"] = format_time_ago(age)
-    return node
+    pod = make_pod()
+    pod["spec"]["schedulerName"] = scheduler
+    pod["metadata"]["creationTimestamp"] = format_time_ago(age)
+    return pod
 
 
 def test_pod_that_its_scheduler_ignores_for_under_a_minute_gives_no_finding() -> None:
@@ -307,7 +313,7 @@ def test_pod_that_its_scheduler_ignores_for_a_minute_names_the_scheduler() -> No
 
 
 @pytest.mark.parametrize(
-    ("image", "field"),
+    ("image", "advice"),
     [
         ("ghcr.io/hyperledger/bevel-fabric-peer:2.5.99", "platform.version"),
         ("ghcr.io/hyperledger/bevel-fabric-ca:latest", "registry mirror"),
@@ -316,17 +322,21 @@ def test_pod_that_its_scheduler_ignores_for_a_minute_names_the_scheduler() -> No
         ("quay.io/jcmoraisjr/haproxy-ingress:v0.14.6", "registry mirror"),
     ],
 )
-def test_missing_image_names_the_field_that_sets_it(image: str, field: str) -> None:
+def test_remedy_for_a_missing_image_names_the_version_field_or_the_mirror(image: str, advice: str) -> None:
     message = f'failed to pull and unpack image "{image}": not found'
     finding = get_only(
         apply_rules(make_snapshot(Pod=[make_pod(**make_waiting_status("ImagePullBackOff", message, image))]))
     )
-    assert finding.code == "POD-IMG-NOTFOUND" and field in finding.remedy
+    assert finding.code == "POD-IMG-NOTFOUND" and advice in finding.remedy
 
 
 def test_new_pod_with_an_unbound_claim_gives_no_finding() -> None:
     assert (
-        apply_rules(make_snapshot(Pod=[make_unschedulable_pod(4, "pod has unbound immediate PersistentVolumeClaims")]))
+        apply_rules(
+            make_snapshot(
+                Pod=[make_unschedulable_pod(waited=4, message="pod has unbound immediate PersistentVolumeClaims")]
+            )
+        )
         == ()
     )
 
@@ -363,7 +373,7 @@ def make_storage_class(name: str, default: bool = False) -> dict[str, Any]:
 
 def test_claim_for_a_missing_storage_class_is_terminal() -> None:
     snapshot = make_snapshot(
-        PersistentVolumeClaim=[make_claim("storage-node")], StorageClass=[make_storage_class("fast", True)]
+        PersistentVolumeClaim=[make_claim("storage-node")], StorageClass=[make_storage_class("fast", default=True)]
     )
     finding = get_only(apply_rules(snapshot))
     assert (finding.code, finding.terminal) == ("PVC-NOSC", True)
@@ -373,7 +383,7 @@ def test_claim_for_a_missing_storage_class_is_terminal() -> None:
 
 def test_missing_storage_class_is_not_terminal_if_a_step_will_create_it() -> None:
     snapshot = make_snapshot(
-        PersistentVolumeClaim=[make_claim("storage-node")], StorageClass=[make_storage_class("fast", True)]
+        PersistentVolumeClaim=[make_claim("storage-node")], StorageClass=[make_storage_class("fast", default=True)]
     )
     pending = frozenset({ObjectRef("storage.k8s.io/v1", "StorageClass", "storage-node")})
     assert not get_only(apply_rules(snapshot, pending)).terminal
@@ -381,14 +391,21 @@ def test_missing_storage_class_is_not_terminal_if_a_step_will_create_it() -> Non
 
 def test_claim_without_a_class_is_terminal_if_there_is_no_default_class() -> None:
     assert get_only(
-        apply_rules(make_snapshot(PersistentVolumeClaim=[make_claim(None)], StorageClass=[make_storage_class("a")]))
+        apply_rules(
+            make_snapshot(
+                PersistentVolumeClaim=[make_claim(storage_class=None)], StorageClass=[make_storage_class("a")]
+            )
+        )
     ).terminal
 
 
 def test_claim_without_a_class_gives_no_finding_if_there_is_a_default_class() -> None:
     assert (
         apply_rules(
-            make_snapshot(PersistentVolumeClaim=[make_claim(None)], StorageClass=[make_storage_class("a", True)])
+            make_snapshot(
+                PersistentVolumeClaim=[make_claim(storage_class=None)],
+                StorageClass=[make_storage_class("a", default=True)],
+            )
         )
         == ()
     )
@@ -396,16 +413,19 @@ def test_claim_without_a_class_gives_no_finding_if_there_is_a_default_class() ->
 
 def test_new_claim_without_a_class_is_not_terminal_yet() -> None:
     assert not get_only(
-        apply_rules(make_snapshot(PersistentVolumeClaim=[make_claim(None, ago=2)], StorageClass=[]))
+        apply_rules(make_snapshot(PersistentVolumeClaim=[make_claim(storage_class=None, ago=2)], StorageClass=[]))
     ).terminal
 
 
 def test_bound_and_waiting_claims_give_no_finding() -> None:
-    claims = [make_claim("gone", "Bound"), make_claim(""), make_claim("here")]
+    bound, waiting_for_provisioner = make_claim("gone", phase="Bound"), make_claim("here")
+    waiting_for_static_volume = make_claim(storage_class="")
+    claims = [bound, waiting_for_static_volume, waiting_for_provisioner]
     assert apply_rules(make_snapshot(PersistentVolumeClaim=claims, StorageClass=[make_storage_class("here")])) == ()
 
 
 def test_pending_claim_gives_no_finding_if_storage_classes_cannot_be_listed() -> None:
+    # A kind that the snapshot omits could not be listed.
     assert apply_rules(make_snapshot(PersistentVolumeClaim=[make_claim("storage-node")])) == ()
 
 
@@ -417,9 +437,9 @@ def test_event_reveals_a_missing_storage_class_if_classes_cannot_be_listed() -> 
 
 
 def test_an_unschedulable_pod_is_explained_by_its_claim() -> None:
-    node = make_unschedulable_pod(60, "pod has unbound immediate PersistentVolumeClaims")
-    node["spec"]["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "data-node-0"}}]
-    snapshot = make_snapshot(Pod=[node], PersistentVolumeClaim=[make_claim("gone")], StorageClass=[])
+    pod = make_unschedulable_pod(waited=60, message="pod has unbound immediate PersistentVolumeClaims")
+    pod["spec"]["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "data-node-0"}}]
+    snapshot = make_snapshot(Pod=[pod], PersistentVolumeClaim=[make_claim("gone")], StorageClass=[])
     assert [f.code for f in apply_rules(snapshot)] == ["PVC-NOSC"]
 
 
@@ -434,22 +454,23 @@ def test_an_unschedulable_pod_is_explained_by_its_claim() -> None:
 def test_pod_waiting_for_its_volume_is_reported_only_if_provisioning_takes_too_long(
     phase: str, waited: int, codes: list[str]
 ) -> None:
-    node = make_unschedulable_pod(waited, "0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims.")
-    node["spec"]["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "data-node-0"}}]
+    pod = make_unschedulable_pod(waited, "0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims.")
+    pod["spec"]["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "data-node-0"}}]
     claim = make_claim("gp3", phase)
     classes = [{"metadata": {"name": "gp3"}, "provisioner": "ebs.csi.aws.com"}]
-    snapshot = make_snapshot(Pod=[node], PersistentVolumeClaim=[claim], StorageClass=classes)
+    snapshot = make_snapshot(Pod=[pod], PersistentVolumeClaim=[claim], StorageClass=classes)
     assert [f.code for f in apply_rules(snapshot)] == codes
 
 
 # ---------------------------------------------------------------- quota, mounts
 
 
-def make_stateful_set(replicas: int) -> dict[str, Any]:
+def make_stateful_set(existing_pods: int) -> dict[str, Any]:
+    """The StatefulSet `node`, which wants one pod and has the claim template `data`."""
     return {
         "metadata": {"name": "node", "namespace": "org", "uid": "uid-s"},
         "spec": {"replicas": 1, "volumeClaimTemplates": [{"metadata": {"name": "data"}}]},
-        "status": {"replicas": replicas},
+        "status": {"replicas": existing_pods},
     }
 
 
@@ -457,26 +478,30 @@ QUOTA_EXCEEDED = 'create Pod node-0 failed error: pods "node-0" is forbidden: ex
 
 
 def test_exceeded_quota_is_terminal_while_pods_are_missing() -> None:
-    failure = make_event(make_stateful_set(0), "StatefulSet", "FailedCreate", QUOTA_EXCEEDED, count=3)
+    failure = make_event(make_stateful_set(existing_pods=0), "StatefulSet", "FailedCreate", QUOTA_EXCEEDED, count=3)
     quota = {
         "metadata": {"name": "q", "namespace": "org"},
         "status": {"hard": {"pods": "1"}, "used": {"pods": "1"}},
     }
     finding = get_only(
-        apply_rules(make_snapshot(StatefulSet=[make_stateful_set(0)], Event=[failure], ResourceQuota=[quota]))
+        apply_rules(
+            make_snapshot(StatefulSet=[make_stateful_set(existing_pods=0)], Event=[failure], ResourceQuota=[quota])
+        )
     )
     assert (finding.code, finding.terminal) == ("QUOTA", True)
     assert "quota q: pods 1 of 1" in finding.evidence
 
 
 def test_quota_event_is_ignored_once_the_pod_exists() -> None:
-    failure = make_event(make_stateful_set(0), "StatefulSet", "FailedCreate", QUOTA_EXCEEDED, count=3)
-    assert apply_rules(make_snapshot(StatefulSet=[make_stateful_set(1)], Event=[failure])) == ()
+    failure = make_event(make_stateful_set(existing_pods=0), "StatefulSet", "FailedCreate", QUOTA_EXCEEDED, count=3)
+    assert apply_rules(make_snapshot(StatefulSet=[make_stateful_set(existing_pods=1)], Event=[failure])) == ()
 
 
 def test_other_create_failure_is_not_reported_as_an_exceeded_quota() -> None:
-    failure = make_event(make_stateful_set(0), "StatefulSet", "FailedCreate", 'serviceaccount "vault-auth" not found')
-    assert apply_rules(make_snapshot(StatefulSet=[make_stateful_set(0)], Event=[failure])) == ()
+    failure = make_event(
+        make_stateful_set(existing_pods=0), "StatefulSet", "FailedCreate", 'serviceaccount "vault-auth" not found'
+    )
+    assert apply_rules(make_snapshot(StatefulSet=[make_stateful_set(existing_pods=0)], Event=[failure])) == ()
 
 
 ADMISSION_ERRORS = [
@@ -501,24 +526,25 @@ ADMISSION_ERRORS = [
 
 @pytest.mark.parametrize(("message", "code"), ADMISSION_ERRORS)
 def test_finding_names_the_admission_plugin_that_refused_a_pod(message: str, code: str) -> None:
-    failure = make_event(make_stateful_set(0), "StatefulSet", "FailedCreate", message)
-    findings = apply_rules(make_snapshot(StatefulSet=[make_stateful_set(0)], Event=[failure]))
-    assert [(f.code, f.terminal) for f in findings] == [(code, code != "WL-CREATE")]
+    failure = make_event(make_stateful_set(existing_pods=0), "StatefulSet", "FailedCreate", message)
+    findings = apply_rules(make_snapshot(StatefulSet=[make_stateful_set(existing_pods=0)], Event=[failure]))
+    is_terminal = code != "WL-CREATE"  # a webhook may recover
+    assert [(f.code, f.terminal) for f in findings] == [(code, is_terminal)]
 
 
 @pytest.mark.parametrize(("message", "code"), ADMISSION_ERRORS)
 def test_admission_error_is_ignored_once_the_pod_exists(message: str, code: str) -> None:
-    failure = make_event(make_stateful_set(0), "StatefulSet", "FailedCreate", message)
-    assert apply_rules(make_snapshot(StatefulSet=[make_stateful_set(1)], Event=[failure])) == ()
+    failure = make_event(make_stateful_set(existing_pods=0), "StatefulSet", "FailedCreate", message)
+    assert apply_rules(make_snapshot(StatefulSet=[make_stateful_set(existing_pods=1)], Event=[failure])) == ()
 
 
 MOUNT_FAILED = 'MountVolume.SetUp failed for volume "genesis" : configmap "besu-genesis" not found'
 
 
 def make_failed_mount_snapshot(**other_objects: Any) -> ClusterSnapshot:
-    node = make_pod(**make_waiting_status("ContainerCreating"))
-    failure = make_event(node, "Pod", "FailedMount", MOUNT_FAILED, count=30)
-    return make_snapshot(Pod=[node], Event=[failure], **other_objects)
+    pod = make_pod(**make_waiting_status("ContainerCreating"))
+    failure = make_event(pod, "Pod", "FailedMount", MOUNT_FAILED, count=30)
+    return make_snapshot(Pod=[pod], Event=[failure], **other_objects)
 
 
 def test_missing_volume_source_is_a_warning() -> None:
@@ -541,10 +567,10 @@ def test_failed_mount_is_ignored_once_the_volume_source_exists() -> None:
 
 
 def test_event_of_a_deleted_pod_with_the_same_name_is_ignored() -> None:
-    node = make_pod(**make_waiting_status("ContainerCreating"))
-    failure = make_event(node, "Pod", "FailedMount", MOUNT_FAILED)
+    pod = make_pod(**make_waiting_status("ContainerCreating"))
+    failure = make_event(pod, "Pod", "FailedMount", MOUNT_FAILED)
     failure["involvedObject"]["uid"] = "another"
-    assert apply_rules(make_snapshot(Pod=[node], Event=[failure])) == ()
+    assert apply_rules(make_snapshot(Pod=[pod], Event=[failure])) == ()
 
 
 def test_deployment_of_a_pod_is_found_through_its_replica_set() -> None:
@@ -560,10 +586,8 @@ def test_deployment_of_a_pod_is_derived_from_the_name_of_an_unlisted_replica_set
 
 
 def test_stateful_set_of_a_claim_is_found_through_its_claim_template() -> None:
-    assert workload_of(make_snapshot(StatefulSet=[make_stateful_set(1)]), make_claim("x"), "PersistentVolumeClaim") == (
-        "StatefulSet",
-        "node",
-    )
+    snapshot = make_snapshot(StatefulSet=[make_stateful_set(existing_pods=1)])
+    assert workload_of(snapshot, make_claim("x"), "PersistentVolumeClaim") == ("StatefulSet", "node")
 
 
 def test_claim_without_a_stateful_set_is_its_own_workload() -> None:
@@ -605,24 +629,36 @@ def test_no_rule_crashes_on_an_object_without_spec_and_status(kind: str, extra: 
 
 
 def test_every_rule_is_registered_once() -> None:
-    assert len(set(RULES)) == len(RULES) >= 6
+    assert len(set(RULES)) == len(RULES)
+    assert len(RULES) >= 6  # an empty registry must not pass
 
 
 FORBIDDEN_KINDS = {"Node": "nodes is forbidden", "Pod": "pods is forbidden"}
+#: Neither kind can be listed in the whole cluster, but listing the pods of namespace org has worked.
+PODS_READABLE_IN_ONE_NAMESPACE = ClusterSnapshot(
+    "east", NOW, objects={"Pod": ()}, unreadable=FORBIDDEN_KINDS, namespaces=("org",)
+)
+NAMESPACE_OPTION = "-n"
 
 
 def test_partly_readable_kinds_are_not_reported_as_unreadable() -> None:
-    (finding,) = apply_rules(ClusterSnapshot("east", NOW, {"Pod": ()}, unreadable=FORBIDDEN_KINDS, namespaces=("org",)))
-    assert finding.code == "RBAC-READ" and "-n" not in finding.remedy
+    (finding,) = apply_rules(PODS_READABLE_IN_ONE_NAMESPACE)
+    assert finding.code == "RBAC-READ"
     assert (
         finding.cause
         == "In cluster east, you cannot read these kinds: Node; you can read these kinds only in some namespaces: Pod."
     )
 
 
+def test_remedy_does_not_suggest_naming_a_namespace_if_one_was_named() -> None:
+    (finding,) = apply_rules(PODS_READABLE_IN_ONE_NAMESPACE)
+    assert NAMESPACE_OPTION not in finding.remedy
+
+
 def test_remedy_for_unreadable_kinds_suggests_naming_a_namespace() -> None:
     (finding,) = apply_rules(ClusterSnapshot("east", NOW, unreadable=FORBIDDEN_KINDS))
-    assert finding.cause.endswith("cannot read these kinds: Node, Pod.") and "(-n)" in finding.remedy
+    assert finding.cause.endswith("cannot read these kinds: Node, Pod.")
+    assert f"({NAMESPACE_OPTION})" in finding.remedy
 
 
 @pytest.mark.parametrize(
@@ -634,6 +670,7 @@ def test_remedy_for_unreadable_kinds_suggests_naming_a_namespace() -> None:
     ],
 )
 def test_broken_webhook_is_only_a_warning_if_it_affects_only_third_party_kinds(group: str, severity: str) -> None:
+    # An admission webhook and a conversion webhook both call a Service that does not exist.
     hook = {"name": "a", "service": {"namespace": "else", "name": "gone"}, "rules": [{"apiGroups": [group]}]}
     config = {"metadata": {"name": "c", "creationTimestamp": format_time_ago(900)}, "webhooks": [hook]}
     spec = {"group": group, "conversion": {"strategy": "Webhook", "service": hook["service"]}}
@@ -642,6 +679,9 @@ def test_broken_webhook_is_only_a_warning_if_it_affects_only_third_party_kinds(g
         make_snapshot(ValidatingWebhookConfiguration=[config], CustomResourceDefinition=[definition], Service=[], EndpointSlice=[])
     )  # fmt: skip
     assert [(f.code, f.severity) for f in findings] == [("CRD-CONVERSION", severity), ("WH-DOWN", severity)]
+
+
+EXIT_SIGILL, EXIT_SIGKILL = 132, 137
 
 
 def make_crashing_pod(exit_code):
@@ -663,29 +703,31 @@ def make_crashing_pod(exit_code):
     ],
 )
 def test_restart_is_explained_by_the_probe_that_caused_it(probe, result, setting):
-    node = make_crashing_pod(137)
+    pod = make_crashing_pod(EXIT_SIGKILL)
     events = [
-        make_event(node, "Pod", "Killing", f"Container main failed {probe} probe, will be restarted", ago=30),
-        make_event(node, "Pod", "Unhealthy", f"{probe.title()} probe failed: {result}", ago=31),
-        make_event(node, "Pod", "Unhealthy", "Readiness probe failed: no peers", ago=5),
+        make_event(pod, "Pod", "Killing", f"Container main failed {probe} probe, will be restarted", ago=30),
+        make_event(pod, "Pod", "Unhealthy", f"{probe.title()} probe failed: {result}", ago=31),
+        make_event(pod, "Pod", "Unhealthy", "Readiness probe failed: no peers", ago=5),
     ]
-    (finding,) = apply_rules(make_snapshot(Pod=[node], Event=events))
+    (finding,) = apply_rules(make_snapshot(Pod=[pod], Event=events))
     assert finding.code == "POD-LIVENESS" and probe in finding.cause and finding.cause.endswith(f": {result}.")
     assert setting in finding.remedy
 
 
 def test_terminating_pod_quotes_why_it_cannot_be_stopped():
-    node = make_pod(phase="Running")
-    node["metadata"]["deletionTimestamp"] = format_time_ago(300)
-    failure = make_event(node, "Pod", "FailedKillPod", "unable to signal init: permission denied", ago=30)
-    (finding,) = apply_rules(make_snapshot(Pod=[node], Event=[failure]))
+    pod = make_pod(phase="Running")
+    pod["metadata"]["deletionTimestamp"] = format_time_ago(300)
+    failure = make_event(pod, "Pod", "FailedKillPod", "unable to signal init: permission denied", ago=30)
+    (finding,) = apply_rules(make_snapshot(Pod=[pod], Event=[failure]))
     assert finding.code == "POD-TERMINATING" and failure["message"] in finding.cause
 
 
 def test_sidecar_restarted_by_its_startup_probe_is_reported():
-    node = make_pod(phase="Pending", initContainerStatuses=make_crashing_pod(137)["status"]["containerStatuses"])
-    killed = make_event(node, "Pod", "Killing", "Init container main failed startup probe", ago=30)
-    assert [finding.code for finding in apply_rules(make_snapshot(Pod=[node], Event=[killed]))] == ["POD-INIT"]
+    pod = make_pod(
+        phase="Pending", initContainerStatuses=make_crashing_pod(EXIT_SIGKILL)["status"]["containerStatuses"]
+    )
+    killed = make_event(pod, "Pod", "Killing", "Init container main failed startup probe", ago=30)
+    assert [finding.code for finding in apply_rules(make_snapshot(Pod=[pod], Event=[killed]))] == ["POD-INIT"]
 
 
 @pytest.mark.parametrize(
@@ -697,5 +739,5 @@ def test_sidecar_restarted_by_its_startup_probe_is_reported():
     ],
 )
 def test_crash_is_explained_by_its_signal_unless_the_log_has_an_error(log, ending):
-    (finding,) = apply_rules(make_snapshot({"org/node-0/main": log}, Pod=[make_crashing_pod(132)]))
+    (finding,) = apply_rules(make_snapshot({"org/node-0/main": log}, Pod=[make_crashing_pod(EXIT_SIGILL)]))
     assert finding.cause.endswith(ending)

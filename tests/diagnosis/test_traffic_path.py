@@ -1,4 +1,8 @@
-"""The diagnosis explains a failed check with faults between the client and the pod: in network plugins, gateways and routes."""
+"""The diagnosis explains a failed check with faults between the client and the pod: in network plugins, gateways and routes.
+
+`describe_cluster` returns the first root cause and its remedy as text. Log lines with the word "odd" are made up, so that
+no rule knows their wording.
+"""
 
 import pytest
 
@@ -17,13 +21,23 @@ from tests.diagnosis.root_causes import describe_cluster, find_first_code
 from tests.diagnosis.traffic_symptoms import GATEWAY_LOG, TIMED_OUT_PROBE
 
 NO_BACKEND = failed_probe("protocol", "backend", "the component is not responding (HTTP 503)")
+#: reasons of events on an Ingress. Only the first shows that a controller serves it
+INGRESS_CONTROLLER_EVENT, CERT_MANAGER_EVENT = "Sync", "CreateCertificate"
 
 
-@pytest.mark.parametrize("check", [NO_PEERS, CONNECTION_REFUSED, NO_BACKEND, NO_ROUTE], ids=lambda check: check.code)
-def test_failing_network_plugin_explains_lost_traffic(check):
+@pytest.mark.parametrize(
+    ("check", "is_lost_traffic"),
+    [
+        pytest.param(NO_PEERS, True, id="no-peers"),
+        pytest.param(CONNECTION_REFUSED, True, id="connection-refused"),
+        pytest.param(NO_BACKEND, True, id="no-backend"),
+        pytest.param(NO_ROUTE, False, id="gateway-responds-without-a-route"),
+    ],
+)
+def test_failing_network_plugin_explains_only_lost_traffic(check, is_lost_traffic):
     objects = build.merge(build.behind_gateway(), build.crashing_agent("calico-node", "calico-system", "calico/node"))
     logs = {"calico-system/calico-node-x7k2p/calico-node": ("Error: odd dataplane",)}
-    assert ("odd dataplane" in describe_cluster(objects, logs=logs, checks=(check,))) == (check is not NO_ROUTE)
+    assert ("odd dataplane" in describe_cluster(objects, logs=logs, checks=(check,))) == is_lost_traffic
 
 
 @pytest.mark.parametrize(
@@ -39,14 +53,23 @@ def test_kube_proxy_error_is_a_cause_only_if_its_rules_are_stale(error, is_cause
     assert (error in describe_cluster(objects, logs=logs, checks=(CONNECTION_REFUSED,))) == is_cause
 
 
+def describe_503_with_access_log(status_and_flags):
+    logs = {GATEWAY_LOG: (f'ACCESS [2025-12-31T23:59:21.214Z] "POST / HTTP/1.1" {status_and_flags} 0 0 0 -',)}
+    return describe_cluster(build.behind_gateway(), logs=logs, checks=(NO_BACKEND,))
+
+
 @pytest.mark.parametrize(
     ("status_and_flags", "meaning"),
-    [("503 UAEX", "authorization service"), ("503 UF,URX", "all retries"), ("404 NR", ""), ("200 -", "")],
+    [("503 UAEX", "authorization service"), ("503 UF,URX", "all retries")],
 )
 def test_flags_in_envoys_access_log_are_explained(status_and_flags, meaning):
-    logs = {GATEWAY_LOG: (f'ACCESS [2025-12-31T23:59:21.214Z] "POST / HTTP/1.1" {status_and_flags} 0 0 0 -',)}
-    description = describe_cluster(build.behind_gateway(), logs=logs, checks=(NO_BACKEND,))
-    assert meaning in description and ("ACCESS" in description) == bool(meaning)
+    description = describe_503_with_access_log(status_and_flags)
+    assert meaning in description and "ACCESS" in description
+
+
+@pytest.mark.parametrize("status_and_flags", ["404 NR", "200 -"])
+def test_access_log_line_that_cannot_explain_a_503_is_not_quoted(status_and_flags):
+    assert "ACCESS" not in describe_503_with_access_log(status_and_flags)
 
 
 def test_unavailable_haproxy_backend_quotes_its_failed_health_check():
@@ -58,19 +81,20 @@ def test_unavailable_haproxy_backend_quotes_its_failed_health_check():
 
 
 @pytest.mark.parametrize(
-    ("check", "event_reason", "is_ignored"),
+    ("check", "event_reason", "is_blamed"),
     [
-        pytest.param(NO_ROUTE, "CreateCertificate", True, id="no-route"),
-        pytest.param(NO_ROUTE, "Sync", False, id="synced-by-a-controller"),
-        pytest.param(NO_BACKEND, "", False, id="no-backend"),
-        pytest.param(TIMED_OUT_PROBE, "", False, id="no-response"),
+        pytest.param(NO_ROUTE, CERT_MANAGER_EVENT, True, id="no-route-and-no-controller"),
+        pytest.param(NO_ROUTE, INGRESS_CONTROLLER_EVENT, False, id="synced-by-a-controller"),
+        pytest.param(NO_BACKEND, "", False, id="route-exists-without-a-backend"),
+        pytest.param(TIMED_OUT_PROBE, "", False, id="timeout-says-nothing-about-routes"),
     ],
 )
-def test_ingress_without_an_address_is_blamed_only_if_no_controller_serves_it(check, event_reason, is_ignored):
+def test_ingress_without_an_address_is_blamed_only_if_no_controller_serves_it(check, event_reason, is_blamed):
     objects = build.behind_gateway()
     objects["Ingress"][0]["status"] = {}
     objects["Event"] = [build.normal_event(event_reason, "done", "Ingress/node")] if event_reason else []
-    assert (find_first_code(objects, checks=(check,)) == "ING-IGNORED") == is_ignored
+    blames_the_ingress = find_first_code(objects, checks=(check,)) == "ING-IGNORED"
+    assert blames_the_ingress == is_blamed
 
 
 def test_mapping_to_a_missing_service_explains_a_503():
@@ -79,7 +103,7 @@ def test_mapping_to_a_missing_service_explains_a_503():
         "spec": {"hostname": "node.east.example.test", "service": "typo:80"},
     }
     objects = build.merge(build.behind_gateway(), {"Mapping": [mapping]})
-    logs = {GATEWAY_LOG: ("ERROR odd upstream",)}
+    logs = {GATEWAY_LOG: ("ERROR odd upstream",)}  # a symptom, which must not be taken for the cause
     assert find_first_code(objects, logs=logs, checks=(NO_BACKEND,)) == "GW-BACKEND"
 
 
@@ -161,11 +185,13 @@ def test_timeout_is_located_behind_the_gateway_if_another_host_works_on_that_por
     timeout = failed_check("tls-handshake", "tls-timeout", "no response within 5 s", "node.east.example.test:443")
     passed = timeout.model_copy(update={"status": "ok", "target": f"other.east.example.test:{port}"})
     description = describe_cluster(build.behind_gateway(), checks=(timeout, passed))
-    assert ("directly to the pod" in description) == is_behind_gateway
+    suggests_testing_the_pod = "directly to the pod" in description
+    assert suggests_testing_the_pod == is_behind_gateway
 
 
 @pytest.mark.parametrize(("reason", "is_cause"), [("ConntrackFull", True), ("ImageGCFailed", False)])
 def test_full_conntrack_table_explains_a_timeout(reason, is_cause):
     warning = build.event(reason, "nf_conntrack: table full", "Node/worker-1", namespace=None)
     description = describe_cluster(build.merge(build.behind_gateway(), {"Event": [warning]}), checks=(TIMED_OUT_PROBE,))
-    assert ("conntrack.maxPerCore" in description) == is_cause
+    suggests_a_larger_table = "conntrack.maxPerCore" in description
+    assert suggests_a_larger_table == is_cause

@@ -19,38 +19,43 @@ def make_block(number, organization="supplychain", *transactions, age=0.0):
 def test_node_height_is_compared_only_within_its_channel():
     view = LedgerView()
     view.apply(make_height(5, channel="small"))
-    view.apply(make_height(90, "carrier", "large"))
-    view.apply(make_height(100, "store", "large"))
+    view.apply(make_height(90, "carrier", channel="large"))
+    view.apply(make_height(100, "store", channel="large"))
     assert [view.count_missing(entry) for entry in view.heights.values()] == [0, 10, 0]
 
 
 def test_organization_filter_keeps_only_its_blocks_and_transactions():
     own, other = (LedgerTransaction(id=name, kind="call", organization=name) for name in ("carrier", "store"))
-    view = LedgerView("carrier")
-    assert view.apply(make_height(7)) is None
+    view = LedgerView(organization="carrier")
+    # `apply` returns the part of an entry that is shown. A block's organization is the one that proposed it.
+    assert view.apply(make_height(7, "supplychain")) is None
     assert view.apply(make_block(5, "carrier", other)).transactions == (other,)
     assert view.apply(make_block(6, "supplychain", own, other)).transactions == (own,)
     assert view.apply(make_block(7, "supplychain", other)) is None
-    assert "block 6" in view.describe_state(NOW)
+    assert "block 6" in view.describe_state(NOW)  # the newest one that is shown
 
 
 @pytest.mark.parametrize(
     ("minutes", "activity"),
     [
-        pytest.param(30, [Activity(2, 2), Activity(), Activity(1, 1)], id="from-the-oldest-block"),
-        pytest.param(1, [Activity(1, 1)], id="last-minute-only"),
+        pytest.param(
+            30,
+            [Activity(blocks=2, transactions=2), Activity(), Activity(blocks=1, transactions=1)],
+            id="from-the-oldest-block",
+        ),
+        pytest.param(1, [Activity(blocks=1, transactions=1)], id="last-minute-only"),
     ],
 )
 def test_activity_counts_blocks_and_transactions_per_minute(minutes, activity):
     view = LedgerView()
     call = LedgerTransaction(id="", kind="call")
-    for number, age in enumerate((130.0, 125.0, 10.0)):
+    for number, age in enumerate((130.0, 125.0, 10.0)):  # seconds
         view.apply(make_block(number, "supplychain", call, age=age))
     assert view.measure_activity(NOW, minutes) == activity
 
 
 def test_view_without_blocks_shows_the_latest_block_number():
-    view = LedgerView("carrier")
+    view = LedgerView(organization="carrier")
     view.apply(make_height(7))
     assert view.describe_state(NOW) == "no blocks to show yet; the latest is 7"
 

@@ -15,6 +15,7 @@ from bevel_tui import api
 from bevel_tui.operations.deploy.probe.failed_step_paths import list_needed_endpoints
 from bevel_tui.plan.observed.stored_records import FAILED_CHECKS, inventory_ref
 from bevel_tui.platforms.common.versions.version_facts import list_version_notes
+from bevel_tui.records.errors import ExitCode
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.faults.inject import activate_fault
@@ -60,10 +61,12 @@ def test_failed_check_is_repeated_until_the_path_works(tmp_path, monkeypatch):
             return [*runs, await user.deploy("", on_question=lambda: questions.append("asked"))]
 
     runs = run_in_virtual_time(deploy_four_times())
-    assert ([run.code for run in runs], questions) == ([5, 5, 0, 0], [])
+    assert [run.code for run in runs] == [ExitCode.UNREACHABLE, ExitCode.UNREACHABLE, ExitCode.OK, ExitCode.OK]
     for run in runs[:2]:
         assert find_first_problem(run.events).trace.stops_at == "address"
-    assert_failure_is_reported(runs[0], 5)
+    assert_failure_is_reported(runs[0], ExitCode.UNREACHABLE)
+    # The fourth run changes nothing, so it needs no --yes, and it checks only from this machine.
+    assert questions == []
     assert {event.result.vantage for event in runs[-1].events if event.type == "check-done"} == {"here"}
 
 

@@ -96,6 +96,7 @@ def test_mounted_secrets_are_part_of_the_same_release(name: str, edition: str) -
 
 @pytest.mark.parametrize(("name", "edition"), GATEWAY_EDITIONS)
 def test_chart_behaviours_describe_exactly_the_containers_in_the_manifests(name: str, edition: str) -> None:
+    """A chart's behaviours tell the sandbox how to simulate each of its containers."""
     behaviours = gateway(name).behaviours
     for step, manifests in plan_releases(name, edition):
         assert behaviours[step.chart].version == step.chart_version
@@ -123,10 +124,10 @@ def collect_crd_specs(edition: str) -> dict[str, Any]:
     }
 
 
-@pytest.mark.parametrize(("edition", "count"), [("emissary", 14), ("edge-stack", 19)])
-def test_crds_follow_the_validation_rules_of_the_api_server(edition: str, count: int) -> None:
+@pytest.mark.parametrize(("edition", "crd_count"), [("emissary", 14), ("edge-stack", 19)])
+def test_crds_follow_the_validation_rules_of_the_api_server(edition: str, crd_count: int) -> None:
     specs = collect_crd_specs(edition)
-    assert len(specs) == count
+    assert len(specs) == crd_count
     for name, spec in specs.items():
         # the rules that the API server checks for apiextensions.k8s.io/v1
         assert name == f"{spec['names']['plural']}.{spec['group']}"
@@ -145,6 +146,7 @@ def test_crds_follow_the_validation_rules_of_the_api_server(edition: str, count:
 @pytest.mark.parametrize("edition", ["emissary", "edge-stack"])
 def test_every_route_that_a_ledger_chart_renders_has_its_crd(edition: str) -> None:
     kinds = {spec["names"]["kind"]: spec["versions"][0]["name"] for spec in collect_crd_specs(edition).values()}
+    # the kinds and the API version that Bevel's charts use
     for kind in ("Mapping", "TCPMapping", "Listener", "Host", "TLSContext", "Module"):
         assert kinds[kind] == "v3alpha1"
 

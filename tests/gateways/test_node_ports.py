@@ -26,7 +26,10 @@ from bevel_tui.records.survey import SurveyRow
 from tests.gateways.networks import EAST
 from tests.network import documents
 
+#: the kind of an effect that no consent can allow
+REFUSED = "never"
 ADDRESS = "203.0.113.7"
+#: cluster settings: a load balancer behind a public address, and node ports behind that address
 NAT = {"gateway_address": ADDRESS}
 NODE_PORTS = {**NAT, "gateway_service": "NodePort"}
 SOURCE_RANGES = {"exposure": {"source_ranges": ["198.51.100.0/24"]}}
@@ -36,11 +39,11 @@ INDY = {
 }
 
 
-def make_network(gateway, cluster=None, /, **more):
+def make_network(gateway, cluster=None, /, **preset_fields):
     """A network in one cluster: Fabric behind HAProxy, or Besu behind Emissary."""
     document = documents.FABRIC if gateway == "haproxy" else documents.BESU
-    single = {"name": "n", "clusters": [EAST | (cluster or {})], "organizations": document["organizations"][:1]}
-    return documents.build_network(document | single | more)
+    single = {"name": "own", "clusters": [EAST | (cluster or {})], "organizations": document["organizations"][:1]}
+    return documents.build_network(document | single | preset_fields)
 
 
 def plan_address(cluster, gateway="haproxy"):
@@ -74,10 +77,11 @@ def test_custom_node_ports_survive_saving_and_loading(port_key):
 def test_gateway_chart_gets_the_node_ports_and_the_public_address(gateway):
     plan = build(make_network(gateway, NODE_PORTS))
     values = plan.step("east/gateway").values
-    service = values.get("controller", values)["service"]
+    service = values.get("controller", values)["service"]  # only HAProxy's chart nests it
     ports = [port for key in ("ports", "httpPorts", "httpsPorts", "extraPorts") for port in service.get(key, ())]
     assert service["type"] == "NodePort"
-    assert {port["port"]: port["nodePort"] for port in ports} == plan.step("east/address").node_ports != {}
+    assert ports
+    assert {port["port"]: port["nodePort"] for port in ports} == plan.step("east/address").node_ports
     assert service["annotations"]["external-dns.alpha.kubernetes.io/target"] == ADDRESS
 
 
@@ -102,13 +106,14 @@ def test_plan_says_which_kubernetes_nodes_to_forward_to(gateway, targets):
     ],
 )
 def test_haproxy_does_not_publish_a_service_without_an_address(defaults, argument):
+    """A NodePort Service has no address that HAProxy could copy into the status of an Ingress."""
     controller = build(make_network("haproxy", NODE_PORTS, defaults=defaults)).step("east/gateway").values["controller"]
     assert controller["publishService"] == {"enabled": False}
     assert argument in controller["extraArgs"].items()
 
 
 @pytest.mark.parametrize(
-    ("cluster", "more", "code"),
+    ("cluster", "preset_fields", "code"),
     [
         pytest.param({"gateway_service": "NodePort"}, {}, "gateway-address-missing", id="node-ports-without-address"),
         pytest.param(NODE_PORTS, SOURCE_RANGES, "source-ranges-node-ports", id="node-ports-with-source-ranges"),
@@ -140,8 +145,8 @@ def test_haproxy_does_not_publish_a_service_without_an_address(defaults, argumen
         ),
     ],
 )
-def test_invalid_gateway_settings_are_refused(cluster, more, code):
-    problems = rules.problems(make_network("ambassador", cluster, **more))
+def test_invalid_gateway_settings_are_refused(cluster, preset_fields, code):
+    problems = rules.problems(make_network("ambassador", cluster, **preset_fields))
     assert [problem.code for problem in problems if problem.severity == "error"] == [code]
 
 
@@ -174,25 +179,27 @@ def test_node_port_in_use_is_refused_and_a_free_one_is_suggested(other_service):
     with pytest.raises(BevelError) as refusal:
         refuse_taken_node_ports(plan_address(NODE_PORTS), [other_service, make_service("blog", 32000)])
     assert refusal.value.details == ("node port 30443 (for port 443) is used by Service web/shop",)
-    assert refusal.value.remedy.endswith("gateway_node_ports: {443: 32001}")
+    assert refusal.value.remedy.endswith("gateway_node_ports: {443: 32001}")  # blog has 32000
 
 
 @pytest.mark.parametrize("other_service", SERVICES_ON_PORT_30443)
 def test_custom_node_port_avoids_the_one_in_use(other_service):
-    refuse_taken_node_ports(plan_address({**NODE_PORTS, "gateway_node_ports": {"443": 32001}}), [other_service])
+    address_step = plan_address({**NODE_PORTS, "gateway_node_ports": {"443": 32001}})
+    refuse_taken_node_ports(address_step, [other_service])  # does not raise
 
 
 def test_two_ports_cannot_share_a_node_port():
+    """31010 is the default node port of the first validator's P2P port, 15010."""
     with pytest.raises(BevelError) as refusal:
         refuse_taken_node_ports(plan_address({**NODE_PORTS, "gateway_node_ports": {"80": 31010}}, "ambassador"), [])
     assert refusal.value.details == ("node port 31010 (for port 15010) is used by port 80 of the same gateway",)
 
 
 def compare_with_neighbour(own, other, owner):
-    """Return the notice codes for deploying network `n` next to network `other`, whose shared gateway `owner` installed."""
+    """Return the notice codes for deploying network `own` next to network `other`, whose shared gateway `owner` installed."""
     neighbours = {"east": (Neighbour("other", build(other).steps),)}
     shared = OtherNetworks(neighbours, {("east", "ingress-controller", "haproxy"): owner})
-    return [notice.code for notice in compare_shared_gateways(build(own).steps, shared, "n")]
+    return [notice.code for notice in compare_shared_gateways(build(own).steps, shared, "own")]
 
 
 def test_shared_gateway_with_the_same_settings_gives_no_notice():
@@ -201,7 +208,7 @@ def test_shared_gateway_with_the_same_settings_gives_no_notice():
 
 
 def test_owner_of_a_shared_gateway_can_change_its_settings_with_a_warning():
-    notices = compare_with_neighbour(make_network("haproxy", NODE_PORTS), make_network("haproxy"), owner="n")
+    notices = compare_with_neighbour(make_network("haproxy", NODE_PORTS), make_network("haproxy"), owner="own")
     assert notices == ["gateway-settings-differ"]
 
 
@@ -211,28 +218,28 @@ def test_only_the_owner_of_a_shared_gateway_can_change_its_settings():
 
 
 def test_shared_gateway_cannot_change_an_address_that_another_ledger_contains():
-    other = make_network("haproxy", {"domain": "192-0-2-1.sslip.io"})
+    other = make_network("haproxy", {"domain": "192-0-2-1.sslip.io"})  # its host names contain the address 192.0.2.1
     with pytest.raises(BevelError, match="ledger of network other contains the address"):
-        compare_with_neighbour(make_network("haproxy", NODE_PORTS), other, owner="n")
+        compare_with_neighbour(make_network("haproxy", NODE_PORTS), other, owner="own")
 
 
-@pytest.mark.parametrize("owner", ["n", "other"], ids=["deploy-node-ports", "deploy-source-ranges"])
+@pytest.mark.parametrize("owner", ["own", "other"], ids=["deploy-node-ports", "deploy-source-ranges"])
 def test_network_with_source_ranges_cannot_share_a_gateway_on_node_ports(owner):
     node_ports, restricted = make_network("haproxy", NODE_PORTS), make_network("haproxy", **SOURCE_RANGES)
-    own, other = (node_ports, restricted) if owner == "n" else (restricted, node_ports)
+    own, other = (node_ports, restricted) if owner == "own" else (restricted, node_ports)
     with pytest.raises(BevelError, match="has source ranges") as refusal:
         compare_with_neighbour(own, other, owner)
     assert "your own firewall" in refusal.value.remedy
 
 
 @pytest.mark.parametrize(
-    ("before", "after", "more", "kinds"),
+    ("before", "after", "preset_fields", "effect_kinds"),
     [
         pytest.param({}, NAT, {}, ["warning"], id="add-public-address"),
         pytest.param(NODE_PORTS, {}, {}, ["warning"], id="leave-node-ports"),
         pytest.param({"domain": "auto"}, {**NODE_PORTS, "domain": "auto"}, {}, ["warning"], id="automatic-domain"),
         pytest.param(
-            {"domain": "192-0-2-1.sslip.io"}, {**NAT, "domain": "auto"}, {}, ["never"], id="domain-contains-old-address"
+            {"domain": "192-0-2-1.sslip.io"}, {**NAT, "domain": "auto"}, {}, [REFUSED], id="domain-contains-old-address"
         ),
         pytest.param(
             {"domain": "203-0-113-7.sslip.io"},
@@ -241,16 +248,18 @@ def test_network_with_source_ranges_cannot_share_a_gateway_on_node_ports(owner):
             ["warning"],
             id="domain-contains-new-address",
         ),
-        pytest.param({}, NODE_PORTS, INDY, ["never"], id="indy-gets-an-address"),
-        pytest.param(NAT, {"gateway_address": "203.0.113.8"}, INDY, ["never"], id="indy-changes-its-address"),
+        pytest.param({}, NODE_PORTS, INDY, [REFUSED], id="indy-gets-an-address"),
+        pytest.param(NAT, {"gateway_address": "203.0.113.8"}, INDY, [REFUSED], id="indy-changes-its-address"),
         pytest.param(NAT, NODE_PORTS, INDY, [], id="indy-keeps-its-address"),
     ],
 )
-def test_gateway_address_can_change_unless_the_ledger_contains_it(before, after, more, kinds):
-    recorded_state = RecordedState.of(make_network("ambassador", before, **more))
+def test_gateway_address_can_change_unless_the_ledger_contains_it(before, after, preset_fields, effect_kinds):
+    """A ledger contains the address if its domain is an sslip.io name, or if it is Indy, whose genesis lists addresses."""
+    recorded_state = RecordedState.of(make_network("ambassador", before, **preset_fields))
     assert [
-        effect.kind for effect in list_gateway_effects(recorded_state, make_network("ambassador", after, **more))
-    ] == kinds
+        effect.kind
+        for effect in list_gateway_effects(recorded_state, make_network("ambassador", after, **preset_fields))
+    ] == effect_kinds
 
 
 def test_indy_can_get_node_ports_before_its_genesis():

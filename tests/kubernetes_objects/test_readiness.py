@@ -210,6 +210,7 @@ def test_external_ips_are_the_addresses_without_a_load_balancer() -> None:
 
 
 def make_job_pod(*exit_codes, owner="job", deleted=None, **status):
+    """A pod with one container for each exit code. None stands for a container that is still running."""
     states = [{"running": {}} if code is None else {"terminated": {"exitCode": code}} for code in exit_codes]
     return {
         "metadata": {"ownerReferences": [{"uid": owner}], "deletionTimestamp": deleted},

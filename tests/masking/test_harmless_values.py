@@ -13,7 +13,9 @@ from bevel_tui.records.snapshot import ChangedObject
 
 CONTAINER = ("spec", "template", "spec", "containers", "[node]")
 ENV_VALUE_PATH = (*CONTAINER, "env", "[SETTING]", "value")
-PASSWORD = "tulipbridge"
+#: secrets that look like a plain word and a plain number
+PASSWORD, PIN = "tulipbridge", "4711"
+PLAIN_WORD = "tulipbridge"
 
 
 @pytest.mark.parametrize(
@@ -31,7 +33,7 @@ def test_value_in_a_harmless_format_is_shown(text):
     "text",
     [
         PASSWORD, f"admin:{PASSWORD}", f"node:{PASSWORD}@stats.test:3000", f"https://hooks.test/{PASSWORD}", f"team/{PASSWORD}:{PASSWORD}", "ab" * 32,
-        "0x" + "12" * 32, "12" * 32, f"level={PASSWORD}", f"--stats={PASSWORD}", "--password=4711", f"25 # {PASSWORD}", f"25\n{PASSWORD}", "dHVsaXA=",
+        "0x" + "12" * 32, "12" * 32, f"level={PASSWORD}", f"--stats={PASSWORD}", f"--password={PIN}", f"25 # {PASSWORD}", f"25\n{PASSWORD}", "dHVsaXA=",
     ],
 )  # fmt: skip
 def test_value_in_any_other_format_is_masked(text):
@@ -40,12 +42,12 @@ def test_value_in_any_other_format_is_masked(text):
 
 @pytest.mark.parametrize("path", ["spec.selector.app", "spec.ingressClassName"])
 def test_plain_word_is_shown_in_a_field_that_holds_a_name(path):
-    assert is_harmless(PASSWORD, tuple(path.split(".")))
+    assert is_harmless(PLAIN_WORD, tuple(path.split(".")))
 
 
 @pytest.mark.parametrize("path", ["data.name", "metadata.annotations.type"])
 def test_plain_word_is_masked_in_a_free_text_field(path):
-    assert not is_harmless(PASSWORD, tuple(path.split(".")))
+    assert not is_harmless(PLAIN_WORD, tuple(path.split(".")))
 
 
 @pytest.mark.parametrize(
@@ -61,7 +63,7 @@ def test_plain_word_is_masked_in_a_free_text_field(path):
         pytest.param(
             (*CONTAINER, "env"),
             None,
-            [{"name": "DB_PASS", "value": "4711"}],
+            [{"name": "DB_PASS", "value": PIN}],
             "containers[node].env (added)",
             id="added-variable-list",
         ),
@@ -69,7 +71,7 @@ def test_plain_word_is_masked_in_a_free_text_field(path):
             (*CONTAINER, "args"), ["run"], ["run", "-u", PASSWORD], "containers[node].args", id="added-argument"
         ),
         pytest.param(
-            (*CONTAINER, "args"), ["--token", "1234"], ["--token", "4711"], "containers[node].args", id="changed-token"
+            (*CONTAINER, "args"), ["--token", "1234"], ["--token", PIN], "containers[node].args", id="changed-token"
         ),
         pytest.param(
             (*CONTAINER, "args"),
@@ -98,7 +100,7 @@ def test_plain_word_is_masked_in_a_free_text_field(path):
 def test_recorded_manual_change_contains_no_secret(path, old, new, expected):
     change = record_changes(ChangedObject("StatefulSet", "org", "node", "node", 1, ()), [FieldChange(path, old, new)])
     assert describe_fields(change) == expected
-    assert PASSWORD not in repr(change) and "4711" not in repr(change)
+    assert PASSWORD not in repr(change) and PIN not in repr(change)
 
 
 def test_values_set_by_helm_are_shown_and_third_party_values_are_masked():

@@ -1,4 +1,7 @@
-"""Loading a preset from a file or by name returns a Network, or reports all of its problems at once."""
+"""Loading a preset from a file or by name returns a Network, or reports all of its problems at once.
+
+`with_values` edits a valid preset by dotted paths. The value `...` removes a key.
+"""
 
 from __future__ import annotations
 
@@ -34,13 +37,13 @@ def list_problems(document: Json) -> tuple[str, ...]:
 def test_preset_is_loaded_from_a_file_without_an_extension(tmp_path: Path) -> None:
     file = tmp_path / "mine"
     file.write_text(yaml.safe_dump(BESU), encoding="utf-8")
-    assert load(str(file)).name == "net"
+    assert load(str(file)).name == BESU["name"]
 
 
 @pytest.mark.parametrize(
     ("argument", "network_name"),
     [
-        pytest.param("besu-one-cluster", "net", id="same-name"),
+        pytest.param("besu-one-cluster", BESU["name"], id="same-name"),
         pytest.param("besu-one-cluster.yaml", "besu-one-cluster", id="other-extension"),
     ],
 )
@@ -101,7 +104,7 @@ def test_invalid_utf8_is_reported_with_its_line_and_column(tmp_path: Path) -> No
 def test_byte_order_mark_is_ignored(tmp_path: Path) -> None:
     file = tmp_path / "p.yaml"
     file.write_bytes(b"\xef\xbb\xbf" + yaml.safe_dump(BESU).encode())
-    assert load(str(file)).name == "net"
+    assert load(str(file)).name == BESU["name"]
 
 
 def test_preset_is_loaded_from_a_pipe(tmp_path: Path) -> None:
@@ -109,7 +112,7 @@ def test_preset_is_loaded_from_a_pipe(tmp_path: Path) -> None:
     os.write(write, yaml.safe_dump(BESU).encode())
     os.close(write)
     try:
-        assert load(f"/dev/fd/{read}").name == "net"
+        assert load(f"/dev/fd/{read}").name == BESU["name"]
     finally:
         os.close(read)
 
@@ -271,7 +274,7 @@ def test_invalid_organization_name_does_not_hide_other_problems() -> None:
 
 def test_stored_preset_is_not_checked_against_the_validation_rules() -> None:
     stored = yaml.safe_dump(with_values(BESU, ("gateway.type", "istio")))
-    parse_invalid(stored)
+    parse_invalid(stored)  # as a new preset, it breaks a rule: Besu does not support Istio
     assert parse_stored(stored, source="founding.yaml").gateway.type == "istio"
 
 
@@ -285,14 +288,15 @@ def test_long_list_of_problems_is_truncated_and_counted() -> None:
     error = parse_invalid("kind: Network\n" + "\n".join(f"k{i}: 1" for i in range(100)))
     assert error.details[-1].startswith("... and ")
     assert error.message.endswith(" problems")
-    assert int(error.message.split()[-2]) >= 100
+    problem_count = int(error.message.split()[-2])
+    assert problem_count >= 100
 
 
 def test_valid_preset_is_returned_with_its_warnings() -> None:
     document = parse_document(yaml.safe_dump(with_values(FABRIC, ("organizations.0.fabric.orderers", 2))), source="x")
     (warning,) = document.warnings
     assert warning.startswith("organizations[0].fabric.orderers (line ")
-    assert "odd" in warning
+    assert "odd" in warning  # it recommends an odd number of orderers
 
 
 def test_secret_references_are_not_resolved(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -335,6 +339,7 @@ UNSUPPORTED_CLIQUE = with_values(BESU, ("platform.version", "26.8.0"), ("platfor
 
 def test_unsupported_version_is_only_a_warning_for_a_running_network() -> None:
     document = parse_document(yaml.safe_dump(UNSUPPORTED_CLIQUE))
+    # The warning names the range of versions that work with Clique.
     assert any("23.10.0" in warning and "26.2.0" in warning for warning in document.warnings)
     assert build(document.network).steps
 
@@ -347,7 +352,8 @@ def test_unsupported_version_is_refused_for_a_new_network() -> None:
 
 
 def test_unsupported_version_is_listed_with_the_errors_of_an_invalid_preset() -> None:
-    assert len(list_problems(with_values(UNSUPPORTED_CLIQUE, ("organizations.1.cluster", "nowhere")))) > 1
+    problems = list_problems(with_values(UNSUPPORTED_CLIQUE, ("organizations.1.cluster", "nowhere")))
+    assert {"platform.version", "organizations[1].cluster"} <= {line.split(" ")[0] for line in problems}
 
 
 def test_domains_from_the_command_line_are_applied_before_validation() -> None:

@@ -42,8 +42,9 @@ def test_reading_an_unknown_preset_returns_none() -> None:
 
 @pytest.mark.parametrize("name", ["besu-one-cluster", "besu-consortium", "fabric-multi-orderer"])
 def test_running_networks_keep_the_block_settings_they_have(name: str) -> None:
-    earlier = resolve_defaults(parse(shipped.remove_new_settings(shipped.read(name).decode())))
-    new = resolve_defaults(load(name))
-    assert new.platform != earlier.platform
-    assert resolve_defaults(load(name), earlier).platform == earlier.platform
-    assert resolve_defaults(load(name), new).platform == new.platform
+    """The shipped preset has gained block settings since the old network was deployed from it."""
+    old_network = resolve_defaults(parse(shipped.remove_new_settings(shipped.read(name).decode())))
+    new_network = resolve_defaults(load(name))
+    assert new_network.platform != old_network.platform
+    for running in (old_network, new_network):
+        assert resolve_defaults(load(name), running).platform == running.platform

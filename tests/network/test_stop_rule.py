@@ -1,4 +1,8 @@
-"""The stop rule decides whether a node can be stopped without breaking a quorum, on all platforms."""
+"""The stop rule decides whether a node can be stopped without breaking a quorum, on all platforms.
+
+`BESU` has four validators, of which three are a quorum. `fabric(2, 1)` has the organizations a and b, with two peers and
+one peer, and a chaincode that a majority of the organizations must endorse.
+"""
 
 from __future__ import annotations
 
@@ -31,13 +35,13 @@ def find_blocking_service(document, name, **names_by_state):
 @pytest.mark.parametrize(
     ("document", "tolerated_failures"),
     [
-        pytest.param(besu(3), 1, id="qbft-3"),
-        pytest.param(besu(4), 1, id="qbft-4"),
-        pytest.param(besu(5), 1, id="qbft-5"),
-        pytest.param(besu(6), 2, id="qbft-6"),
-        pytest.param(besu(7), 2, id="qbft-7"),
-        pytest.param(besu(9), 3, id="qbft-9"),
-        pytest.param(besu(5, "clique"), 2, id="clique-5"),
+        pytest.param(besu(validators=3), 1, id="qbft-3"),
+        pytest.param(besu(validators=4), 1, id="qbft-4"),
+        pytest.param(besu(validators=5), 1, id="qbft-5"),
+        pytest.param(besu(validators=6), 2, id="qbft-6"),
+        pytest.param(besu(validators=7), 2, id="qbft-7"),
+        pytest.param(besu(validators=9), 3, id="qbft-9"),
+        pytest.param(besu(validators=5, consensus="clique"), 2, id="clique-5"),
         pytest.param(QUORUM, 1, id="goquorum"),
         pytest.param(fabric(1, orderers=3), 1, id="raft-3"),
         pytest.param(fabric(1, orderers=4), 1, id="raft-4"),
@@ -52,8 +56,9 @@ def find_blocking_service(document, name, **names_by_state):
 @pytest.mark.parametrize("state", ["down", "unknown", "cut_off", "missing_turns"])
 def test_voter_can_stop_only_if_a_quorum_remains(document, tolerated_failures, state):
     first, *others = map(str, list_services(build_network(document))[0].quorum.parts)
-    assert find_blocking_service(document, first, **{state: others[: tolerated_failures - 1]}) is None
-    assert find_blocking_service(document, first, **{state: others[:tolerated_failures]}) == "consensus"
+    one_to_spare, none_to_spare = others[: tolerated_failures - 1], others[:tolerated_failures]
+    assert find_blocking_service(document, first, **{state: one_to_spare}) is None
+    assert find_blocking_service(document, first, **{state: none_to_spare}) == "consensus"
 
 
 def test_down_voter_can_stop_after_the_quorum_is_lost():
@@ -88,16 +93,18 @@ def test_shortfall_names_the_quorum_and_the_missing_nodes():
     )
 
 
-@pytest.mark.parametrize(("other_state", "service"), [("working", None), ("unknown", None), ("down", "consensus")])
-def test_one_of_two_orderers_can_stop_unless_the_other_is_down(other_state, service):
-    assert find_blocking_service(fabric(1, orderers=2), "orderer1", **{other_state: ["orderer2"]}) == service
+@pytest.mark.parametrize(
+    ("other_state", "blocking_service"), [("working", None), ("unknown", None), ("down", "consensus")]
+)
+def test_one_of_two_orderers_can_stop_unless_the_other_is_down(other_state, blocking_service):
+    assert find_blocking_service(fabric(1, orderers=2), "orderer1", **{other_state: ["orderer2"]}) == blocking_service
 
 
 ANY_ORGANIZATION = "OR('aMSP.peer','bMSP.peer','cMSP.peer')"
 
 
 @pytest.mark.parametrize(
-    ("document", "states", "service"),
+    ("document", "states", "blocking_service"),
     [
         pytest.param(fabric(2, 2), {"down": ["b/peer0"]}, None, id="peer-of-another-organization-down"),
         pytest.param(fabric(2, 2), {"down": ["a/peer1"]}, "endorsement", id="own-second-peer-down"),
@@ -108,15 +115,15 @@ ANY_ORGANIZATION = "OR('aMSP.peer','bMSP.peer','cMSP.peer')"
         pytest.param(fabric(2, 1, 1, policy=ANY_ORGANIZATION), {"down": ["a/peer1"]}, "access", id="own-last-peer"),
     ],
 )
-def test_peer_can_stop_unless_endorsement_or_access_depends_on_it(document, states, service):
-    assert find_blocking_service(document, "a/peer0", **states) == service
+def test_peer_can_stop_unless_endorsement_or_access_depends_on_it(document, states, blocking_service):
+    assert find_blocking_service(document, "a/peer0", **states) == blocking_service
 
 
 @pytest.mark.parametrize(
     ("document", "name", "paused"),
     [
         pytest.param(BESU, "validator-1", [], id="one-of-four-validators"),
-        pytest.param(besu(1), "validator-1", ["the ledger"], id="only-validator"),
+        pytest.param(besu(validators=1), "validator-1", ["the ledger"], id="only-validator"),
         pytest.param(fabric(2, orderers=2), "orderer2", ["channel allchannel"], id="one-of-two-orderers"),
         pytest.param(fabric(2, 1), "a/peer0", [], id="one-of-two-peers"),
         pytest.param(
@@ -158,4 +165,8 @@ def test_nodes_of_the_same_quorum_restart_in_one_lane(document, last_lane):
 
 def test_down_nodes_restart_first_and_leaders_last():
     leader, follower, down = list_ledger_nodes(build_network(FABRIC))[:3]
-    assert sort_lane([leader, follower, down], {down}, {leader: 1, down: 2}) == [down, follower, leader]
+    assert sort_lane([leader, follower, down], idle={down}, led_channels={leader: 1, down: 2}) == [
+        down,
+        follower,
+        leader,
+    ]

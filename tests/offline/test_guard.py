@@ -43,5 +43,6 @@ def test_loopback_is_allowed() -> None:
 
 def test_python_subprocesses_are_guarded() -> None:
     program = "import sys; sys.audit('socket.connect', None, ('192.0.2.1', 443))"
-    assert subprocess.run([sys.executable, "-c", program], capture_output=True, check=False).returncode == 1
+    process = subprocess.run([sys.executable, "-c", program], capture_output=True, check=False)
+    assert process.returncode == 1  # the guard has raised an error
     assert "192.0.2.1:443" in take_attempts()[0]

@@ -1,4 +1,8 @@
-"""What the plan builder adds to the steps of platforms and gateways: lanes, barriers, checks and validation."""
+"""What the plan builder adds to the steps of platforms and gateways: lanes, barriers, checks and validation.
+
+The releases of a lane are installed one at a time. A barrier is a gateway step that ledger releases wait for, such as
+`east/dns`. It is empty if the plan does not have that step.
+"""
 
 from __future__ import annotations
 
@@ -51,7 +55,9 @@ TWO_CLUSTERS: dict[str, Any] = {
 }
 
 
-def make_release(name: str, *needs: str, lane: str | None = None, cluster: str = "east") -> ReleaseStep:
+def make_release(
+    name: str, *, needs: tuple[str, ...] = (), lane: str | None = None, cluster: str = "east"
+) -> ReleaseStep:
     return ReleaseStep(
         id=name, cluster=cluster, namespace="ns", needs=needs, release=name, chart="x", chart_version="1", lane=lane
     )
@@ -66,7 +72,7 @@ def test_releases_of_one_lane_run_in_their_declared_order() -> None:
 
 
 def test_lane_order_respects_needs_without_cycles() -> None:
-    declared = [make_release("a", "b", lane="l"), make_release("b", lane="l"), make_release("c", lane="l")]
+    declared = [make_release("a", needs=("b",), lane="l"), make_release("b", lane="l"), make_release("c", lane="l")]
     serial = order_lanes(declared)
     assert [s.id for s in sort_steps(serial)] == ["b", "a", "c"]
     assert {s.id: s.needs for s in serial} == {"b": (), "a": ("b",), "c": ("a",)}
@@ -86,17 +92,19 @@ def test_lanes_do_not_wait_for_one_another() -> None:
 
 
 def test_dependencies_on_unplanned_gateway_steps_are_dropped() -> None:
-    steps: list[Step] = [make_release("a", "east/crds", "east/gateway", "east/address", "east/dns")]
+    steps: list[Step] = [make_release("a", needs=("east/crds", "east/gateway", "east/address", "east/dns"))]
     assert without_empty_barriers(make_network(), steps)[0].needs == ()
 
 
-def test_dependencies_on_planned_gateway_steps_are_kept() -> None:
-    steps: list[Step] = [make_release("east/crds"), make_release("a", "east/crds", "east/dns")]
-    assert without_empty_barriers(make_network(), steps)[1].needs == ("east/crds",)
+def test_only_dependencies_on_planned_gateway_steps_are_kept() -> None:
+    planned, unplanned = "east/crds", "east/dns"
+    steps: list[Step] = [make_release(planned), make_release("node", needs=(planned, unplanned))]
+    _, node = without_empty_barriers(make_network(), steps)
+    assert node.needs == (planned,)
 
 
 def test_dependency_on_an_unknown_cluster_is_an_error() -> None:
-    steps: list[Step] = [make_release("a", "south/dns")]
+    steps: list[Step] = [make_release("a", needs=("south/dns",))]
     with pytest.raises(PlanError, match="south/dns"):
         sort_steps(without_empty_barriers(make_network(), steps))
 
@@ -114,14 +122,15 @@ def test_check_waits_for_all_releases_of_its_cluster_only() -> None:
     )
     steps: list[Step] = [
         NamespaceStep(id="ns", cluster="east", namespace="ns"),
-        make_release("a", "ns"),
-        make_release("b", "a"),
-        make_release("c", "a"),
+        make_release("a", needs=("ns",)),
+        make_release("b", needs=("a",)),
+        make_release("c", needs=("a",)),
         handoff,
-        make_release("w", "h", cluster="west"),
+        make_release("w", needs=("h",), cluster="west"),
     ]
     endpoints = {"east": [make_endpoint("e")], "west": [make_endpoint("w", "west")]}
     checks = plan_checks(make_network(**TWO_CLUSTERS), steps, endpoints)
+    # East's check waits for "a" through "b" and "c".
     assert [(c.id, c.needs) for c in checks] == [("east/check", ("b", "c")), ("west/check", ("w",))]
 
 
@@ -170,7 +179,7 @@ def test_only_handoffs_create_dependencies_between_clusters() -> None:
         assert all(plan.step(n).kind == "handoff" for n in crossing), item.id
 
 
-def test_gateway_opens_exactly_the_ports_of_its_endpoints() -> None:
+def test_gateway_gets_exactly_the_ports_and_host_names_of_its_endpoints() -> None:
     plan = build(make_network(**TWO_CLUSTERS))
     for cluster in ("east", "west"):
         address = plan.step(f"{cluster}/address")
@@ -204,7 +213,8 @@ def test_an_existing_gateway_is_used_and_not_installed() -> None:
 
 def test_invalid_network_is_refused_with_all_problems() -> None:
     with pytest.raises(BevelError) as caught:
-        build(make_network(platform={"type": "fabric"}, **{k: v for k, v in TWO_CLUSTERS.items() if k == "clusters"}))
+        # The network keeps Besu's gateway and node counts, which Fabric does not accept.
+        build(make_network(platform={"type": "fabric"}, clusters=TWO_CLUSTERS["clusters"]))
     assert caught.value.code is Code.PRESET_INVALID
     assert caught.value.details
     assert any("gateway" in line for line in caught.value.details)
@@ -257,5 +267,6 @@ def test_preset_fully_controls_only_the_monitoring_release_of_an_adopted_organiz
     steps = [
         step for step in build(adopted).steps if isinstance(step, ReleaseStep) and step.organization == "supplychain"
     ]
-    decided = {step.release: step.decided for step in steps}
-    assert decided.pop("ledger-monitoring") is None and all(paths is not None for paths in decided.values())
+    controlled_paths = {step.release: step.decided for step in steps}  # None means that it controls all values
+    assert controlled_paths.pop("ledger-monitoring") is None
+    assert all(paths is not None for paths in controlled_paths.values())

@@ -1,4 +1,7 @@
-"""Find the corrections that an installed release is missing, and plan the release without them."""
+"""Find the corrections that an installed release is missing, and plan the release without them.
+
+A correction is a fix to a chart's values or patches that a running network gets only on request.
+"""
 
 from __future__ import annotations
 
@@ -22,6 +25,8 @@ from bevel_tui.plan.decide.steps.release_digests import release_digest
 from bevel_tui.platforms.patch_catalogue import load_patches
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
 
+#: the stored revisions of a release that was installed without any correction
+NONE_INSTALLED: dict[str, int] = {}
 UNCORRECTED = ReleaseStep(id="a", cluster="a", release="a", chart="a", chart_version="1", values={"pod": {"size": 1}})
 FASTER, SAFER = Correction("faster", "It is slow."), Correction("safer", "It is open.", is_security=True)
 CASES = Path(__file__).with_name("cases")
@@ -38,7 +43,7 @@ def list_releases(case):
 def test_only_missing_corrections_are_reverted():
     first = apply_correction(UNCORRECTED, FASTER, size=2)
     second = apply_correction(first, SAFER, size=3, locks={"door": True})
-    assert revert_missing_corrections(second, {}) == UNCORRECTED
+    assert revert_missing_corrections(second, NONE_INSTALLED) == UNCORRECTED
     assert revert_missing_corrections(second, list_revisions(first)) == first
     assert revert_missing_corrections(second, list_revisions(second)) is second
 
@@ -46,19 +51,20 @@ def test_only_missing_corrections_are_reverted():
 def test_reverting_a_correction_keeps_values_that_were_set_later():
     step = apply_correction(UNCORRECTED, FASTER, size=2, cache=True)
     edited = replace(step, values={"pod": {**step.values["pod"], "size": 9}, "storage": "5Gi"})
-    assert revert_missing_corrections(edited, {}).values == {"pod": {"size": 9}, "storage": "5Gi"}
+    assert revert_missing_corrections(edited, NONE_INSTALLED).values == {"pod": {"size": 9}, "storage": "5Gi"}
 
 
 def test_correction_without_effect_is_stored_but_not_offered():
     step = apply_correction(UNCORRECTED, FASTER)
-    assert (list_revisions(step), list_missing_corrections(step, {})) == ({"faster": 1}, ())
+    assert list_revisions(step) == {"faster": 1}
+    assert list_missing_corrections(step, NONE_INSTALLED) == ()
 
 
 @pytest.mark.parametrize(
     ("stored", "missing"),
     [
-        pytest.param({}, (Correction("revised", "It leaks.", 3),), id="no-revision-means-1"),
-        pytest.param({"revised": 2}, (Correction("revised", "It leaks.", 3),), id="older-revision"),
+        pytest.param({}, (Correction("revised", "It leaks.", revision=3),), id="no-revision-means-1"),
+        pytest.param({"revised": 2}, (Correction("revised", "It leaks.", revision=3),), id="older-revision"),
         pytest.param({"revised": 3}, (), id="current-revision"),
     ],
 )
@@ -78,11 +84,14 @@ def test_patch_is_offered_only_if_its_stored_revision_is_older(monkeypatch, stor
     ],
 )
 def test_genesis_jobs_and_adopted_releases_get_no_corrections(fields):
-    assert list_missing_corrections(replace(apply_correction(UNCORRECTED, SAFER, size=2), **fields), {}) == ()
+    assert (
+        list_missing_corrections(replace(apply_correction(UNCORRECTED, SAFER, size=2), **fields), NONE_INSTALLED) == ()
+    )
 
 
 def test_security_corrections_are_listed_first():
-    available = group_corrections({"a": [FASTER], "b": [FASTER, SAFER]})
+    corrections_by_step = {"a": [FASTER], "b": [FASTER, SAFER]}
+    available = group_corrections(corrections_by_step)
     assert [(correction.name, correction.steps) for correction in available] == [
         ("safer", ("b",)),
         ("faster", ("a", "b")),
@@ -98,7 +107,8 @@ def test_releases_use_only_patches_for_their_own_chart():
     patches = load_patches()
     for case in RELEASED_DIGESTS:
         for step in list_releases(case):
-            assert [name for name in step.patches if step.chart not in (patches[name].charts or [step.chart])] == []
+            chart_specific = [name for name in step.patches if patches[name].charts]
+            assert [name for name in chart_specific if step.chart not in patches[name].charts] == []
 
 
 #: digests of the values and patches of all releases of Bevel's charts, as version 0.3.0 planned them
@@ -111,7 +121,9 @@ RELEASED_DIGESTS = {
 
 @pytest.mark.parametrize("case", RELEASED_DIGESTS)
 def test_releases_without_corrections_keep_their_released_digests(case):
-    steps = [revert_missing_corrections(step, {}) for step in list_releases(case) if step.origin == "ledger"]
+    steps = [
+        revert_missing_corrections(step, NONE_INSTALLED) for step in list_releases(case) if step.origin == "ledger"
+    ]
     digests = sorted(release_digest(step, "", {}) for step in steps)
     assert hashlib.sha256("".join(digests).encode()).hexdigest()[:16] == RELEASED_DIGESTS[case], (
         "mark the change as a correction"

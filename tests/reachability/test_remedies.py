@@ -17,7 +17,8 @@ def test_log_command_selects_pods_through_the_endpoints_service(preset: str) -> 
     """Each chart labels its pods differently, but its Service always selects them."""
     endpoint = next(e for s in build(load(preset)).steps if isinstance(s, CheckStep) for e in s.endpoints)
     name, _, namespace = endpoint.service.partition(":")[0].partition(".")
-    command = Remedies(None, (), 60, "gw/gw", "east").command("answer", endpoint)
+    remedies = Remedies(domain=None, addresses=(), ttl=60, service="gw/gw", context="east")
+    command = remedies.command("answer", endpoint)  # for a node whose response is wrong
     assert (
         command.for_context("east").render().startswith(f"kubectl --context east -n {namespace} logs service/{name} ")
     )

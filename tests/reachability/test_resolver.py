@@ -47,7 +47,7 @@ async def east_server(name_server):
 
 async def test_unknown_name_is_nxdomain_with_its_negative_ttl(east_server):
     lookup = await make_resolver(east_server).lookup("no.east.test")
-    assert (lookup.outcome, lookup.negative_ttl) == ("nxdomain", 60)
+    assert (lookup.outcome, lookup.negative_ttl) == ("nxdomain", 60)  # from the SOA record of every test zone
 
 
 async def test_name_without_addresses_is_nodata(east_server):
@@ -136,7 +136,10 @@ async def test_queries_use_the_dialers_address_map(name_server):
 
 @contextlib.asynccontextmanager
 async def start_dns_hierarchy(name_server):
-    """Start a recursive resolver, a TLD and a zone on two servers. The dialer maps their addresses to loopback."""
+    """Start a recursive resolver, a TLD and a zone on two servers. The dialer maps their addresses to loopback.
+
+    Yield the resolver under test and those four servers. `one` and `two` are authoritative for example.test.
+    """
     recursive = await name_server(recursive=True)
     tld, one, two = await name_server(), await name_server(), await name_server()
     recursive.zone("test", "ns1 300 IN A 192.0.2.1\n")
@@ -220,7 +223,8 @@ async def test_internal_resolver_that_hosts_the_zone_is_queried_as_its_authority
     resolver = Resolver(Dialer(), recursive=(Server.parse(company.where),), timeout=5.0)
     lookup = await resolver.lookup("rpc.east.corp.internal")
     assert (lookup.zone.name, lookup.addresses) == ("corp.internal", ("192.0.2.7",))
-    assert not any(recursion for name, _, recursion, _ in company.asked if name.endswith("corp.internal"))
+    recursive_queries = [name for name, _, wants_recursion, _ in company.asked if wants_recursion]
+    assert not any(name.endswith("corp.internal") for name in recursive_queries)
 
 
 async def test_without_an_authority_a_name_is_queried_recursively_only_if_its_wildcard_exists(name_server):
@@ -229,7 +233,8 @@ async def test_without_an_authority_a_name_is_queried_recursively_only_if_its_wi
     resolver = Resolver(Dialer(), recursive=(Server.parse(recursive.where),), timeout=5.0)
     assert (await resolver.lookup("rpc.east.example.test")).addresses == ("192.0.2.7",)
     assert not (await resolver.lookup("rpc.west.example.test")).addresses
-    assert not any(name == "rpc.west.example.test" and recursion for name, _, recursion, _ in recursive.asked)
+    recursive_queries = [name for name, _, wants_recursion, _ in recursive.asked if wants_recursion]
+    assert "rpc.west.example.test" not in recursive_queries
 
 
 @pytest.mark.parametrize("address", ["192.0.2.1", "2001:db8::1"])
@@ -264,7 +269,7 @@ async def test_system_resolvers_use_port_53():
 
 async def test_choose_lists_each_resolver_once(monkeypatch):
     monkeypatch.setattr("bevel_tui.reachability.dns.resolver.system_servers", lambda: (Server("192.0.2.1"),))
-    chosen = Resolver.choose(Dialer(), resolvers=("192.0.2.1", "192.0.2.2:5353"))
+    chosen = Resolver.choose(Dialer(), resolvers=("192.0.2.1", "192.0.2.2:5353"))  # the first is also the system's
     assert [server.label for server in chosen.recursive] == ["192.0.2.1", "192.0.2.2:5353"]
 
 
@@ -298,7 +303,8 @@ async def test_a_child_zone_on_its_parents_servers_is_found_after_the_parent(nam
 
 async def test_waiting_zone_searches_run_concurrently_after_the_first_one_fails(name_server):
     recursive = await name_server(recursive=True)
-    resolver = Resolver(Dialer(), recursive=(Server.parse(recursive.where),), timeout=5.0)
+    resolver = Resolver(Dialer(), recursive=(Server.parse(recursive.where),), timeout=5.0)  # it knows no zones
     zones = await gather_or_stop(*(resolver.zone(f"node-{number}.example.test") for number in range(4)))
     assert {zone.code for zone in zones} == {"dns-no-resolver"}
-    assert [kind for _, kind, *_ in recursive.asked] == ["NS", "SOA", *["NS"] * 3, *["SOA"] * 3]
+    first_search_alone, other_three_together = ["NS", "SOA"], ["NS"] * 3 + ["SOA"] * 3
+    assert [kind for _, kind, *_ in recursive.asked] == first_search_alone + other_three_together

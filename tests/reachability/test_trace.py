@@ -1,4 +1,8 @@
-"""The cause and remedy that follow from a trace's hops."""
+"""The cause and remedy that follow from a trace's hops.
+
+A trace tests each hop between a client and the node peer0: DNS, the public address, the node port, the gateway, the
+Service and the pod.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +25,12 @@ FACTS = PathFacts(
     gateway_machines=("west-1 (10.0.0.1)",), probe_machine="west-3",
 )  # fmt: skip
 FAILURE = CheckResult(
-    id="tls-handshake", cluster="west", target="peer0.test:443", status="failed", summary="error", remedy="Own."
+    id="tls-handshake",
+    cluster="west",
+    target="peer0.test:443",
+    status="failed",
+    summary="error",
+    remedy="Check the certificate.",
 )
 
 
@@ -41,11 +50,12 @@ def to_node(outcome):
     return HopAttempt("forward", "peer0-0:7051", outcome, "west-2")
 
 
-def make_trace(outcome, ports=(), gateways=(), service=(), pod=None, retries=(), **facts):
+def make_trace(outcome, node_ports=(), gateways=(), service=(), pod=None, retries=(), **facts):
+    """`outcome` is what the client got at the public address. The lists are the attempts at each hop."""
     hops = (
         evaluate_hop("dns", "DNS", [from_client("ok")]),
         evaluate_hop("address", "203.0.113.7:443", [from_client(outcome), *retries]),
-        evaluate_hop("node-port", "node port 30443", ports, "no pod"),
+        evaluate_hop("node-port", "node port 30443", node_ports, "no pod"),
         evaluate_hop("gateway", "gateway", gateways, "forbidden"),
         evaluate_hop("service", "Service", service, "no pod"),
         evaluate_hop("pod", "peer0", [to_node("ok")] if pod is None else pod, "forbidden"),
@@ -57,42 +67,42 @@ WORKING = [to_gateway("ok")]
 CLOSING = [to_gateway("closed")]
 CASES = {
     "one bad target": (
-        make_trace("closed", [from_client("ok")], WORKING, retries=[from_client("ok")]), "address",
+        make_trace("closed", node_ports=[from_client("ok")], gateways=WORKING, retries=[from_client("ok")]), "address",
         "The gateway in west responds on its node port, but only some requests to 203.0.113.7:443 succeed."),
     "changed node port": (
-        make_trace("closed", [from_client("ok")], WORKING, planned_node_ports={443: 31443}), "address",
+        make_trace("closed", node_ports=[from_client("ok")], gateways=WORKING, planned_node_ports={443: 31443}), "address",
         "The gateway in west serves port 443 on node port 30443 instead of 31443."),
     "a hung node does not refuse connections at the address": (
-        make_trace("refused", [from_probe_pod("silent")], [to_gateway("silent")], pod=[to_node("silent")]), "address",
+        make_trace("refused", node_ports=[from_probe_pod("silent")], gateways=[to_gateway("silent")], pod=[to_node("silent")]), "address",
         "The gateway in west responds in its pod, but its public address 203.0.113.7:443 refuses connections."),
     "a node that does not listen on localhost still works": (
-        make_trace("closed", (), WORKING, pod=[to_node("closed")]), "address",
+        make_trace("closed", gateways=WORKING, pod=[to_node("closed")]), "address",
         "The gateway in west responds in its pod, but its public address 203.0.113.7:443 closes the connection."),
     "firewall for outside traffic": (
-        make_trace("silent", [from_client("timeout"), from_probe_pod("ok")], WORKING), "node-port",
+        make_trace("silent", node_ports=[from_client("timeout"), from_probe_pod("ok")], gateways=WORKING), "node-port",
         "The gateway in west responds in its pod, but node port 30443 on west-1 times out."),
     "policy for the gateway": (
-        make_trace("closed", (), WORKING, policies_before_gateway=("ingress/deny",)), "address",
+        make_trace("closed", gateways=WORKING, policies_before_gateway=("ingress/deny",)), "address",
         "The gateway in west responds in its pod, but NetworkPolicy ingress/deny restricts who can connect to it."),
     "hung gateway": (
-        make_trace("silent", (), [to_gateway("silent", is_serving=False)]), "gateway",
+        make_trace("silent", gateways=[to_gateway("silent", is_serving=False)]), "gateway",
         "The gateway's pod on west-1 accepts the connection and then hangs on port 443, even for a direct request."),
     "ignored route": (
-        make_trace("route", (), [to_gateway("route")]), "gateway",
+        make_trace("route", gateways=[to_gateway("route")]), "gateway",
         "peer0 responds, but the gateway in west returns HTTP 404 for peer0.test."),
     "split pod network": (
-        make_trace("closed", [from_probe_pod("ok")], [*CLOSING, to_gateway("ok", "west-2")]), "gateway",
+        make_trace("closed", node_ports=[from_probe_pod("ok")], gateways=[*CLOSING, to_gateway("ok", "west-2")]), "gateway",
         "peer0 on west-2 responds, but the gateway on west-1 cannot connect to it."),
     "policy for the node": (
-        make_trace("closed", (), CLOSING, policies_behind_gateway=("carrier/deny",)), "gateway",
+        make_trace("closed", gateways=CLOSING, policies_behind_gateway=("carrier/deny",)), "gateway",
         "peer0 responds, but NetworkPolicy carrier/deny blocks the gateway's connections to it."),
     "kube-proxy": (
-        make_trace("closed", (), CLOSING, [from_probe_pod("timeout")], [to_node("ok"), from_probe_pod("ok")]), "service",
+        make_trace("closed", gateways=CLOSING, service=[from_probe_pod("timeout")], pod=[to_node("ok"), from_probe_pod("ok")]), "service",
         "peer0 responds on its pod's address, but Service carrier/peer0 times out."),
     "untested node": (
-        make_trace("closed", (), CLOSING, pod=()), "gateway", "The gateway on west-1 gets no response from peer0."),
+        make_trace("closed", gateways=CLOSING, pod=()), "gateway", "The gateway on west-1 gets no response from peer0."),
     "hung node": (
-        make_trace("silent", (), [to_gateway("silent")], pod=[to_node("silent")]), "pod",
+        make_trace("silent", gateways=[to_gateway("silent")], pod=[to_node("silent")]), "pod",
         "peer0 is not responding on port 7051, even to a direct request to its pod."),
 }  # fmt: skip
 
@@ -112,19 +122,22 @@ def test_the_cause_is_at_the_failing_hop_nearest_to_the_node(trace, stop, cause)
     ],
 )
 def test_the_path_marks_only_the_faulty_hop_as_failed_and_omits_hops_without_a_result(outcome, path):
-    trace = make_trace(outcome, [from_client(outcome)], [to_gateway(outcome)], pod=[to_node(outcome)])
+    trace = make_trace(
+        outcome, node_ports=[from_client(outcome)], gateways=[to_gateway(outcome)], pod=[to_node(outcome)]
+    )
     assert strip_styles(draw_hops(attach_trace(FAILURE, trace, "west").trace)) == path
 
 
 def test_untested_hops_keep_the_checks_own_remedy():
     result = attach_trace(FAILURE, make_trace("closed", pod=[from_probe_pod("timeout")]), "west")
-    assert (result.remedy, result.trace.cause, result.trace.get_hop("pod").status) == ("Own.", "", "untested")
+    assert result.trace.get_hop("pod").status == "untested"  # the probe pod's request may have been lost on the way
+    assert (result.remedy, result.trace.cause) == (FAILURE.remedy, "")
 
 
 @pytest.fixture
 def tls_failure():
     """A check that failed at the public address, although the node port and the gateway work."""
-    return attach_trace(FAILURE, make_trace("not-tls", [from_client("ok")], WORKING), "west")
+    return attach_trace(FAILURE, make_trace("not-tls", node_ports=[from_client("ok")], gateways=WORKING), "west")
 
 
 @pytest.fixture
@@ -178,5 +191,6 @@ def test_remedy_for_a_failing_public_address_gives_the_forwarding_rule(stored_fa
 def test_a_policy_blocks_connections_that_none_of_its_rules_allow(rule, is_blocked):
     policy = KubeObject({"metadata": {"namespace": "carrier", "name": "only"}, "spec": {"ingress": [rule]}})
     source = Pod({"metadata": {"namespace": "ingress"}, "status": {"podIP": "10.1.0.5"}})
-    blocking = PolicySet([policy]).list_blocking(source, Pod({"metadata": {"namespace": "carrier"}}), 7051)
+    target = Pod({"metadata": {"namespace": "carrier"}})
+    blocking = PolicySet([policy]).list_blocking(source, target, 7051)
     assert blocking == (("carrier/only",) if is_blocked else ())

@@ -28,7 +28,7 @@ def test_a_view_of_a_view_wraps_the_same_json():
 
 def test_zero_differs_from_a_missing_number():
     assert Workload({"spec": {"replicas": 0}}).replicas == 0
-    assert Workload({"spec": {}}).replicas == 1
+    assert Workload({"spec": {}}).replicas == 1  # the default in Kubernetes
     assert JsonView({"port": 0}).text("port") == "0"
 
 
@@ -44,7 +44,7 @@ def test_owner_falls_back_to_a_reference_that_is_not_a_controller():
 def test_event_series_overrides_the_count_and_last_timestamp():
     series = {"count": 7, "lastObservedTime": "1970-01-01T00:01:00Z"}
     event = KubeEvent({"count": 2, "lastTimestamp": "1970-01-01T00:00:10Z", "series": series})
-    assert (event.count, event.last_seen_at) == (7, 60)
+    assert (event.count, event.last_seen_at) == (7, 60)  # seconds since 1970
 
 
 def test_a_snapshot_gives_one_view_for_each_object():

@@ -27,8 +27,9 @@ async def test_all_copies_are_replaced_and_those_managed_by_flux_are_reported() 
     meta = {"namespace": "mill-net"}
     own = {"metadata": {**meta, "name": "own"}, "data": {"ca": old.decode()}}
     flux = {"metadata": {**meta, "name": "flux", "labels": {FLUX_NAME: "peer0"}}, "data": {"ca": old.decode()}}
-    other = {"metadata": {**meta, "name": "other", "labels": {FLUX_NAME: "peer0"}}, "data": {"ca": "text"}}
-    client = FakeClient(own, flux, other)
+    without_copy = {"metadata": {**meta, "name": "other", "labels": {FLUX_NAME: "peer0"}}, "data": {"ca": "text"}}
+    client = FakeClient(own, flux, without_copy)
     cluster = ConnectedCluster("east", "east", None, client)  # type: ignore[arg-type]
-    assert await replace_copies(cluster, "mill-net", ["ConfigMap"], old, new) == ("ConfigMap mill-net/flux",)
+    managed_by_flux = await replace_copies(cluster, "mill-net", ["ConfigMap"], old, new)
+    assert managed_by_flux == ("ConfigMap mill-net/flux",)
     assert client.changes == {"own": {"ca": new.decode()}, "flux": {"ca": new.decode()}}

@@ -26,9 +26,9 @@ async def server() -> AsyncIterator[NameServer]:
 
 
 async def send_query(
-    server: NameServer, name: str, rdtype: str = "A", *, tcp: bool = False, edns: int = 0
+    server: NameServer, name: str, rdtype: str = "A", *, tcp: bool = False, edns: bool = True
 ) -> dns.message.Message:
-    query = dns.message.make_query(name, rdtype, use_edns=edns if edns >= 0 else False, payload=1232)
+    query = dns.message.make_query(name, rdtype, use_edns=0 if edns else False, payload=1232)
     host, _, port = server.address.rpartition(":")
     send = dns.asyncquery.tcp if tcp else dns.asyncquery.udp
     return await send(query, host, port=int(port), timeout=2)
@@ -105,7 +105,7 @@ async def test_record_changes_take_effect_immediately(server: NameServer) -> Non
 async def test_long_response_is_truncated_over_udp_and_complete_over_tcp(server: NameServer) -> None:
     for number in range(1, 120):
         server.add("many.east.example.com", "A", f"127.101.1.{number}")
-    udp_reply = await send_query(server, "many.east.example.com", edns=-1)
+    udp_reply = await send_query(server, "many.east.example.com", edns=False)
     assert udp_reply.flags & dns.flags.TC and not udp_reply.answer
     assert len(list_records(await send_query(server, "many.east.example.com", tcp=True))) == 119
 
@@ -126,21 +126,21 @@ def updater(server: NameServer) -> Updater:
 
 
 async def test_dynamic_updates_create_replace_and_remove_records(server: NameServer, updater: Updater) -> None:
-    assert (await updater.publish("east.test", FIRST_RECORDS, "n1")).outcome == "created"
+    assert (await updater.publish("east.test", FIRST_RECORDS, network="trade")).outcome == "created"
     assert server.addresses("rpc.east.test") == ["203.0.113.1"]
-    assert (await updater.publish("east.test", SECOND_RECORDS, "n1")).outcome == "replaced"
-    assert (await updater.withdraw("east.test", "n1")).outcome == "removed"
+    assert (await updater.publish("east.test", SECOND_RECORDS, network="trade")).outcome == "replaced"
+    assert (await updater.withdraw("east.test", network="trade")).outcome == "removed"
     assert server.addresses("rpc.east.test") == []
 
 
 async def test_dynamic_update_of_another_networks_records_is_refused(server: NameServer, updater: Updater) -> None:
-    await updater.publish("east.test", SECOND_RECORDS, "n1")
-    with pytest.raises(UpdateError, match="belongs to network n1"):
-        await updater.publish("east.test", FIRST_RECORDS, "n2")
+    await updater.publish("east.test", SECOND_RECORDS, network="trade")
+    with pytest.raises(UpdateError, match="belongs to network trade"):
+        await updater.publish("east.test", FIRST_RECORDS, network="staging")
     assert server.addresses("rpc.east.test") == ["203.0.113.2"]
 
 
 async def test_dynamic_update_outside_the_zones_is_refused(updater: Updater) -> None:
     with pytest.raises(UpdateError) as caught:
-        await updater.publish("west.test", SECOND_RECORDS, "n1")
+        await updater.publish("west.test", SECOND_RECORDS, network="trade")
     assert caught.value.problem.code == "update-not-authoritative"

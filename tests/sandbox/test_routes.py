@@ -30,14 +30,14 @@ def test_host_pattern_matches_by_name_or_wildcard(pattern: str, host: str, match
     [
         ("http://besu-node-v.ns:8545", RouteBackend("ns", "besu-node-v", 8545)),
         ("besu-node-v.ns:8546", RouteBackend("ns", "besu-node-v", 8546)),
-        ("svc", RouteBackend("here", "svc", 80)),
+        ("svc", RouteBackend("default-namespace", "svc", 80)),
         ("https://svc.other", RouteBackend("other", "svc", 443, tls=True)),
         ("svc.other.svc.cluster.local:1", RouteBackend("other", "svc", 1)),
     ],
     ids=["http-url", "no-scheme", "name-only", "https-url", "fully-qualified"],
 )
 def test_service_address_is_parsed_into_namespace_name_and_port(text: str, target: RouteBackend) -> None:
-    assert service_target(text, "here") == target
+    assert service_target(text, "default-namespace") == target
 
 
 def test_deleted_objects_are_parsed_from_a_cleanup_script() -> None:

@@ -13,6 +13,7 @@ import pytest
 from bevel_tui.text.text_files import NotTextError, TooLargeError, decode, decompress, read_bytes, replace_file
 
 TEXT = "name: Zürich\n"
+MIB = 1 << 20
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32"])
@@ -23,7 +24,7 @@ def test_every_unicode_encoding_gives_the_same_text(encoding: str) -> None:
 def test_other_encodings_are_refused_at_their_line_and_column() -> None:
     with pytest.raises(NotTextError, match="save the file with UTF-8 encoding") as caught:
         decode(("a: 1\n" + TEXT).encode("cp1252"))
-    assert (caught.value.line, caught.value.column) == (2, 8)
+    assert (caught.value.line, caught.value.column) == (2, 8)  # the ü
 
 
 def test_file_of_exactly_the_size_limit_is_read(tmp_path: Path) -> None:
@@ -47,16 +48,16 @@ def test_pipes_are_read(tmp_path: Path) -> None:
 
 @pytest.fixture(scope="module")
 def two_member_archive() -> bytes:
-    return gzip.compress(bytes(1 << 20)) + gzip.compress(b"end")
+    return gzip.compress(bytes(MIB)) + gzip.compress(b"end")
 
 
 def test_all_members_of_an_archive_are_decompressed(two_member_archive: bytes) -> None:
-    assert len(decompress(two_member_archive, 2 << 20)) == (1 << 20) + 3
+    assert len(decompress(two_member_archive, 2 * MIB)) == MIB + len(b"end")
 
 
 def test_archive_that_expands_beyond_the_limit_is_refused(two_member_archive: bytes) -> None:
     with pytest.raises(TooLargeError):
-        decompress(two_member_archive, 1 << 20)
+        decompress(two_member_archive, MIB)
 
 
 @pytest.mark.parametrize(
@@ -68,17 +69,17 @@ def test_archive_that_expands_beyond_the_limit_is_refused(two_member_archive: by
 )
 def test_damaged_archives_are_refused(damage: object) -> None:
     with pytest.raises(ValueError, match=r"incomplete|corrupted"):
-        decompress(damage(gzip.compress(os.urandom(99))), 1 << 20)  # type: ignore[operator]
+        decompress(damage(gzip.compress(os.urandom(99))), MIB)  # type: ignore[operator]
 
 
 def test_failed_write_leaves_the_original_file_intact(tmp_path: Path) -> None:
     path = tmp_path / "preset.yaml"
     path.write_text("former")
     limits = resource.getrlimit(resource.RLIMIT_FSIZE)
-    resource.setrlimit(resource.RLIMIT_FSIZE, (1 << 24, limits[1]))
+    resource.setrlimit(resource.RLIMIT_FSIZE, (16 * MIB, limits[1]))
     try:
         with pytest.raises(OSError, match="too large"):
-            replace_file(path, bytes(1 << 25))
+            replace_file(path, bytes(32 * MIB))
     finally:
         resource.setrlimit(resource.RLIMIT_FSIZE, limits)
     assert [file.read_text() for file in tmp_path.glob("*preset*")] == ["former"]

@@ -108,10 +108,10 @@ async def test_wizard_saves_and_deploys_a_new_preset(monkeypatch: pytest.MonkeyP
     app, setup = open_wizard(monkeypatch, tmp_path, hooks=Hooks(deploy=deployed))
     async with run_app(app, (120, 40)) as pilot:
         await select_two_clusters(pilot)
-        await press(pilot, "tab")
+        await press(pilot, "tab")  # name the second cluster
         await type_text(pilot, "west")
         for section in ("platform", "gateway"):
-            await press(pilot, "ctrl+n")
+            await press(pilot, "ctrl+n")  # next step
             assert get_current_step(pilot) == section
         app.screen.query_one("#field-clusters-1-domain").focus()
         await wait_until_idle(pilot)
@@ -121,23 +121,25 @@ async def test_wizard_saves_and_deploys_a_new_preset(monkeypatch: pytest.MonkeyP
             await press(pilot, "ctrl+n")
             assert get_current_step(pilot) == section
         assert_shows(pilot, "besu-network")
-        assert str(setup.text()).count("validators: 2") == 2
+        assert str(setup.text()).count("validators: 2") == 2  # four validators, spread over both clusters
         await press(pilot, "ctrl+n")
         assert isinstance(app.screen, Dialog)
-        await press(pilot, "s")
+        await press(pilot, "s")  # save, then deploy
         assert isinstance(app.screen, FileDialog)
         await press(pilot, "enter")
         path = Path("besu-network.yaml")
         assert path.is_file()
         network = load.load(str(path))
-        assert [(n.name, k, s) for n, k, s in deployed.calls] == [("besu-network", None, path)]
-        assert deployed.calls[0][0] == network
+        ((deployed_network, kubeconfig, saved_path),) = deployed.calls
+        assert (deployed_network.name, kubeconfig, saved_path) == ("besu-network", None, path)
+        assert deployed_network == network
         assert api.plan(network).id == api.plan(setup.draft.evaluate().network).id  # type: ignore[arg-type]
+        # The wizard derives east's domain from that of west, and its provider from its EKS context.
         assert network.clusters[0].domain == "east.acme.org"
         assert network.clusters[0].provider == "aws"
         assert not setup.dirty
         app.clear_notifications()
-        await press(pilot, "1")
+        await press(pilot, "1")  # the first tab of the review
         assert_shows(pilot, "bevel-tui deploy --preset besu-network.yaml", api.plan(network).id)
         # The start screen offers the saved preset next time.
         assert setup.recent is not None and setup.recent.paths() == (path.absolute(),)

@@ -23,7 +23,7 @@ def evaluate(snapshot, **options):
 
 
 @pytest.mark.parametrize(
-    ("make_snapshot", "name"),
+    ("make_snapshot", "state_name"),
     [
         (sample_snapshots.healthy, "running"),
         (sample_snapshots.with_missing_image, "degraded"),
@@ -33,11 +33,12 @@ def evaluate(snapshot, **options):
         (sample_snapshots.before_first_query, "asking"),
     ],
 )
-def test_start_screen_and_dashboard_show_the_same_state(make_snapshot, name):
+def test_start_screen_and_dashboard_show_the_same_state(make_snapshot, state_name):
     snapshot = make_snapshot()
-    (summary,) = summarize_networks(snapshot, api.diagnose(snapshot))
-    assert summary.state == evaluate(snapshot, is_asking=True)
-    assert summary.state.name == name
+    (summary,) = summarize_networks(snapshot, api.diagnose(snapshot))  # a row of the start screen
+    dashboard_state = evaluate(snapshot, is_asking=True)  # the dashboard keeps querying the nodes
+    assert summary.state == dashboard_state
+    assert summary.state.name == state_name
 
 
 @pytest.mark.parametrize(
@@ -68,8 +69,13 @@ def test_missing_network_is_not_listed_on_the_start_screen():
     assert summarize_networks(snapshot, api.diagnose(snapshot)) == []
 
 
+def make_interrupted_change():
+    """A snapshot in which east is running, and west has the network's inventory but none of its releases yet."""
+    return sample_snapshots.emptied("west", records=(f"bevel-tui-{NAME}",))
+
+
 def test_interrupted_change_is_unfinished_but_differs_from_an_interrupted_first_deployment():
-    state = evaluate(sample_snapshots.emptied("west", records=(f"bevel-tui-{NAME}",)))
+    state = evaluate(make_interrupted_change())
     assert (state.name, state.action) == ("unfinished", RESUME)
     assert state != evaluate(sample_snapshots.unfinished())
 
@@ -83,9 +89,8 @@ def interrupt_before_checks(snapshot):
 
 
 def test_interrupted_upgrade_has_the_state_of_an_interrupted_change():
-    assert evaluate(interrupt_before_checks(sample_snapshots.healthy())) == evaluate(
-        sample_snapshots.emptied("west", records=(f"bevel-tui-{NAME}",))
-    )
+    interrupted_upgrade = interrupt_before_checks(sample_snapshots.healthy())
+    assert evaluate(interrupted_upgrade) == evaluate(make_interrupted_change())
 
 
 def test_fault_during_an_interrupted_upgrade_is_degraded():

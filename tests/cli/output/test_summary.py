@@ -15,9 +15,11 @@ from bevel_tui.views.state import RunView
 @pytest.mark.parametrize(
     ("kept_by", "headline"),
     [
-        pytest.param(None, "Network n (besu) was removed (took 1.0 s).", id="all-removed"),
+        pytest.param(None, "Network trade (besu) was removed (took 1.0 s).", id="all-removed"),
         pytest.param(
-            "Flux", "Network n (besu) is still partly running: other tools manage 1 release.", id="release-kept-by-flux"
+            "Flux",
+            "Network trade (besu) is still partly running: other tools manage 1 release.",
+            id="release-kept-by-flux",
         ),
     ],
 )
@@ -27,7 +29,7 @@ def test_destroy_reports_removal_only_if_no_release_is_left(kept_by: str | None,
     common = {"run": "r", "seq": 1, "time": 1.0}
     view.apply(
         RunStarted(
-            **common, command="destroy", network="n", plan="p", platform="besu", clusters=("east",), steps=(step,)
+            **common, command="destroy", network="trade", plan="p", platform="besu", clusters=("east",), steps=(step,)
         )
     )
     view.apply(
@@ -46,11 +48,13 @@ def test_destroy_reports_removal_only_if_no_release_is_left(kept_by: str | None,
     [
         pytest.param(
             True,
-            "Network n (besu) was not fully updated, but it is still deployed: the time limit was reached after 1.0 s.",
+            "Network trade (besu) was not fully updated, but it is still deployed: the time limit was reached after 1.0 s.",
             id="update",
         ),
         pytest.param(
-            False, "Network n (besu) is not deployed: the time limit was reached after 1.0 s.", id="first-deployment"
+            False,
+            "Network trade (besu) is not deployed: the time limit was reached after 1.0 s.",
+            id="first-deployment",
         ),
     ],
 )
@@ -58,7 +62,7 @@ def test_timed_out_run_reports_whether_the_network_is_still_deployed(was_deploye
     view = RunView()
     common = {"run": "r", "seq": 1, "time": 1.0}
     view.apply(
-        RunStarted(**common, command="deploy", network="n", platform="besu", plan="p", clusters=("east",), steps=())
+        RunStarted(**common, command="deploy", network="trade", platform="besu", plan="p", clusters=("east",), steps=())
     )
     view.apply(
         RunFinished(**common, outcome="timed-out", exit_code=4, duration=1.0, error="x", was_deployed=was_deployed)
@@ -71,10 +75,12 @@ def test_timed_out_run_reports_whether_the_network_is_still_deployed(was_deploye
 def test_run_interrupted_before_its_first_step_reports_no_change() -> None:
     view = RunView()
     common = {"run": "r", "seq": 1, "time": 1.0}
-    view.apply(RunStarted(**common, command="deploy", network="n", platform="besu", plan="p", clusters=(), steps=()))
+    view.apply(
+        RunStarted(**common, command="deploy", network="trade", platform="besu", plan="p", clusters=(), steps=())
+    )
     stopped = {"outcome": "interrupted", "exit_code": 130, "duration": 1.0, "error": "Stopped.", "code": "interrupted"}
     view.apply(RunFinished(**common, **stopped))
     stream = io.StringIO()
     write(TextStream(stream), view)
-    assert "Interrupted. Network n (besu) was not changed.\n" in stream.getvalue()
+    assert "Interrupted. Network trade (besu) was not changed.\n" in stream.getvalue()
     assert "cause" not in stream.getvalue()

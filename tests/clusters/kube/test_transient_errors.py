@@ -13,6 +13,8 @@ from bevel_tui.clusters.helm.error_messages import classify_helm_error
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.records.objects import KubeObject
 
+#: how `classify_helm_error` labels an error after which a retry can help
+TRANSIENT = "silent"
 OBJECT = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a", "namespace": "n"}, "data": {"k": "ours"}}
 ETCD_TIMEOUT = (500, "etcdserver: request timed out")
 WEBHOOK_TIMEOUT = (
@@ -26,8 +28,11 @@ class SingleObjectServer:
 
     def __init__(self):
         self.stored, self.methods, self.login_page_status = None, [], None
-        #: for the next writes: status, message, and whether the write takes effect
-        self.faults = []
+        self._faults = []
+
+    def fail_next_write(self, error, *, has_effect):
+        """Respond with `error`, a status and a message. With `has_effect`, the write is applied nevertheless."""
+        self._faults.append((*error, has_effect))
 
     async def respond(self, request):
         self.methods.append(request.method)
@@ -37,7 +42,7 @@ class SingleObjectServer:
             )
         if request.method == "GET":
             return web.json_response(self.stored or {}, status=200 if self.stored else 404)
-        status, message, has_effect = self.faults.pop(0) if self.faults else (200, "", True)
+        status, message, has_effect = self._faults.pop(0) if self._faults else (200, "", True)
         if request.method == "POST" and self.stored and status == 200:
             return web.json_response({"reason": "AlreadyExists"}, status=409)
         if has_effect:
@@ -68,9 +73,9 @@ async def api_server(tmp_path):
 )
 @pytest.mark.parametrize("has_effect", [True, False], ids=["took-effect", "had-no-effect"])
 async def test_failed_create_is_retried_only_if_the_object_is_missing(api_server, fault, has_effect):
-    api_server.faults = [(*fault, has_effect)]
+    api_server.fail_next_write(fault, has_effect=has_effect)
     await api_server.client.create(OBJECT)
-    assert api_server.methods == ["POST", "GET"] + ["POST"] * (not has_effect)
+    assert api_server.methods == (["POST", "GET"] if has_effect else ["POST", "GET", "POST"])
     assert api_server.stored == OBJECT
 
 
@@ -93,7 +98,7 @@ BUSY_SERVER_ERRORS = [
 
 @pytest.mark.parametrize("fault", BUSY_SERVER_ERRORS)
 async def test_create_is_retried_when_the_server_is_busy(api_server, fault):
-    api_server.faults = [(*fault, False)]
+    api_server.fail_next_write(fault, has_effect=False)
     await api_server.client.create(OBJECT)
     assert api_server.stored == OBJECT
 
@@ -101,7 +106,7 @@ async def test_create_is_retried_when_the_server_is_busy(api_server, fault):
 @pytest.mark.parametrize("fault", BUSY_SERVER_ERRORS)
 def test_helm_error_from_a_busy_server_is_transient(fault):
     _, message = fault
-    assert classify_helm_error(f"INSTALLATION FAILED: failed pre-install: {message}") == "silent"
+    assert classify_helm_error(f"INSTALLATION FAILED: failed pre-install: {message}") == TRANSIENT
 
 
 #: why a Go program got no response to a request, and whether a retry can help
@@ -130,7 +135,7 @@ FAILED_REQUEST = 'Post "https://api.test/apis?timeout=10s"'
 
 @pytest.mark.parametrize(("cause", "is_transient"), CONNECTION_ERRORS)
 def test_helm_connection_error_is_transient_unless_its_cause_is_permanent(cause, is_transient):
-    assert (classify_helm_error(f"UPGRADE FAILED: {FAILED_REQUEST}: {cause}") == "silent") == is_transient
+    assert (classify_helm_error(f"UPGRADE FAILED: {FAILED_REQUEST}: {cause}") == TRANSIENT) == is_transient
 
 
 @pytest.mark.parametrize(("cause", "is_transient"), CONNECTION_ERRORS)
@@ -144,7 +149,8 @@ def test_helm_hook_timeout_is_not_a_connection_error():
 
 
 async def test_failed_create_raises_already_exists_if_a_different_object_is_there(api_server):
-    api_server.stored, api_server.faults = {**OBJECT, "data": {"k": "theirs"}}, [(*ETCD_TIMEOUT, False)]
+    api_server.stored = {**OBJECT, "data": {"k": "theirs"}}
+    api_server.fail_next_write(ETCD_TIMEOUT, has_effect=False)
     with pytest.raises(ApiError) as caught:
         await api_server.client.create(OBJECT)
     assert caught.value.reason == "AlreadyExists"
@@ -152,19 +158,21 @@ async def test_failed_create_raises_already_exists_if_a_different_object_is_ther
 
 @pytest.mark.parametrize("has_effect", [True, False], ids=["took-effect", "had-no-effect"])
 async def test_failed_replace_is_retried_only_if_it_had_no_effect(api_server, has_effect):
-    api_server.stored, api_server.faults = {**OBJECT, "data": {"k": "ours", "old": "x"}}, [(*ETCD_TIMEOUT, has_effect)]
+    api_server.stored = {**OBJECT, "data": {"k": "ours", "old": "x"}}
+    api_server.fail_next_write(ETCD_TIMEOUT, has_effect=has_effect)
     await api_server.client.replace(OBJECT)
     assert (api_server.stored, api_server.methods.count("PUT")) == (OBJECT, 1 if has_effect else 2)
 
 
 async def test_failed_delete_succeeds_if_the_object_is_gone(api_server):
-    api_server.stored, api_server.faults = OBJECT, [(*ETCD_TIMEOUT, True)]
+    api_server.stored = OBJECT
+    api_server.fail_next_write(ETCD_TIMEOUT, has_effect=True)
     assert await api_server.client.delete(KubeObject(OBJECT).ref)
     assert api_server.methods == ["DELETE", "GET"]
 
 
 async def test_failed_json_patch_is_not_retried(api_server):
-    api_server.faults = [(*ETCD_TIMEOUT, False)]
+    api_server.fail_next_write(ETCD_TIMEOUT, has_effect=False)
     with pytest.raises(ApiError):
         await api_server.client.patch(KubeObject(OBJECT).ref, [{"op": "add", "path": "/a/-", "value": 1}], kind="json")
     assert api_server.methods == ["PATCH"]
@@ -184,7 +192,7 @@ async def test_failed_json_patch_is_not_retried(api_server):
     ],
 )
 async def test_permanent_error_is_not_retried(api_server, refusal):
-    api_server.faults = [(*refusal, False)]
+    api_server.fail_next_write(refusal, has_effect=False)
     with pytest.raises(ApiError) as caught:
         await api_server.client.create(OBJECT)
     assert (caught.value.status, api_server.methods.count("POST")) == (refusal[0], 1)

@@ -44,9 +44,11 @@ def test_only_an_old_version_is_replaced_with_the_current_one(tmp_path: Path, fi
     imported = import_fabric(tmp_path, version=file_version)
     (tmp_path / "preset.yaml").write_text(dump(imported.network))
     network = api.load(str(tmp_path / "preset.yaml"))
-    refuse_new_network(network)
-    assert (network.defaults, network.platform.model_dump()["version"]) == (2026, version)
+    refuse_new_network(network)  # raises if a new network could not use these settings
+    assert network.platform.model_dump()["version"] == version
     assert ("network.version" in list_note_paths(imported, "changed")) == (file_version != version)
+    # Every import also gets the current edition of the defaults, and says so.
+    assert network.defaults == 2026
     assert "defaults: 2026" in list_note_paths(imported, "changed")
 
 
@@ -55,7 +57,7 @@ def test_note_about_a_replaced_version_names_the_version_from_the_file(tmp_path:
     imported = import_file(tmp_path, "besu", services, version="22.10.2", config={"consensus": "qbft"})
     (message,) = [note.message for note in imported.notes if (note.kind, note.path) == ("changed", "network.version")]
     assert "22.10.2" in message
-    assert "23.10.2" not in message
+    assert "23.10.2" not in message  # the default of Bevel's chart, which the file does not name
 
 
 def test_deployment_labels_are_imported_and_service_labels_are_reported(tmp_path: Path) -> None:
@@ -63,13 +65,13 @@ def test_deployment_labels_are_imported_and_service_labels_are_reported(tmp_path
     imported = import_fabric(tmp_path, env=env)
     assert imported.network.pods.labels == {"team": "ledger"}
     assert "service" in list_note_paths(imported, "changed")
-    assert "pvc" not in list_note_paths(imported, "changed")
+    assert "pvc" not in list_note_paths(imported, "changed")  # it has no labels to lose
 
 
 def test_private_registry_is_imported_as_a_mirror(tmp_path: Path) -> None:
     imported = import_fabric(tmp_path, docker={"url": "https://registry.example.test/bevel/"})
     assert imported.network.pods.mirror == "registry.example.test/bevel"
-    assert list_note_paths(imported, "fill-in") == ["network.docker.url"]
+    assert list_note_paths(imported, "fill-in") == ["network.docker.url"]  # a note that asks the user to act
 
 
 def test_upstream_registry_is_not_imported_as_a_mirror(tmp_path: Path) -> None:
@@ -80,7 +82,7 @@ def test_long_channel_name_does_not_hide_other_errors(tmp_path: Path) -> None:
     channels = [
         {"channel_name": "much-too-long-name-" * 2 + "for-a-label", "participants": [{"name": "joint-venture"}]}
     ]
-    with pytest.raises(BevelError) as refusal:
+    with pytest.raises(BevelError) as refusal:  # the second error is the hyphen in the organization's name
         import_fabric(tmp_path, name="joint-venture", channels=channels)
     assert {line.partition("[")[0] for line in refusal.value.details} == {"network.channels", "network.organizations"}
 
@@ -93,6 +95,7 @@ def test_long_channel_name_does_not_hide_other_errors(tmp_path: Path) -> None:
     ],
 )
 def test_changed_notary_name_is_reported(tmp_path: Path, unit: str, changed: list[str]) -> None:
+    """bevel-tui derives both names. Its subject for this notary has OU=Notary, so only another unit is a change."""
     notary = {"name": "notary", "subject": f"O=Bank,OU={unit},L=Rome,C=IT", "serviceName": "O=Seal,L=Rome,C=IT"}
     imported = import_file(tmp_path, "corda", {"notaries": [notary]})
     assert (
@@ -105,11 +108,14 @@ def test_an_empty_monitoring_section_causes_a_warning() -> None:
     preset = make_document(
         {"type": "besu"}, "none", [{"name": "one", "cluster": "east", "besu": {"validators": 4}}], clusters=CLUSTERS[:1]
     )
-    assert "monitoring-empty" in {problem.code for problem in validate_data({**preset, "monitoring": None})[1]}
-    assert "monitoring-empty" not in {problem.code for problem in validate_data(preset)[1]}
+    _, problems_with_section = validate_data({**preset, "monitoring": None})
+    _, problems_without_section = validate_data(preset)
+    assert "monitoring-empty" in {problem.code for problem in problems_with_section}
+    assert "monitoring-empty" not in {problem.code for problem in problems_without_section}
 
 
 def test_key_of_another_platform_names_that_platform_instead_of_a_similar_key() -> None:
+    """`accounts` is a key of Besu. GoQuorum has only the similar `account_password`."""
     preset = make_document(
         {"type": "quorum", "accounts": []}, "none", [{"name": "one", "cluster": "east"}], clusters=CLUSTERS[:1]
     )
@@ -117,9 +123,9 @@ def test_key_of_another_platform_names_that_platform_instead_of_a_similar_key() 
     assert "besu" in problem.message and "account_password" not in problem.message
 
 
-@pytest.mark.parametrize(("value", "kind"), [("true", "changed"), ("false", "left-out")])
-def test_tls_setting_of_an_external_chaincode_is_reported(tmp_path: Path, value: str, kind: str) -> None:
+@pytest.mark.parametrize(("value", "note_kind"), [("true", "changed"), ("false", "left-out")])
+def test_tls_setting_of_an_external_chaincode_is_reported(tmp_path: Path, value: str, note_kind: str) -> None:
     chaincode = {"name": "orders", "external_chaincode": True, "image": "example.test/orders:1", "tls": value}
     services = {"orderers": [{"name": "orderer1"}], "peers": [{"name": "peer0", "chaincodes": [chaincode]}]}
     channels = [{"channel_name": "trade", "participants": [{"name": "hub"}]}]
-    assert "tls" in list_note_paths(import_file(tmp_path, "fabric", services, channels=channels), kind)
+    assert "tls" in list_note_paths(import_file(tmp_path, "fabric", services, channels=channels), note_kind)

@@ -46,6 +46,7 @@ def model_restore_drill(*contexts, **settings):
 
 
 def model_move(**settings):
+    """Cluster west has moved from context w to context spare."""
     model = model_restore_drill("e", "w", **settings)
     model.deploy(make_network("e", "spare", **settings)).enforce()
     return model

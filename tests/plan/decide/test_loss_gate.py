@@ -1,4 +1,8 @@
-"""The table of irreversible changes, and the fingerprints that it relies on."""
+"""The table of irreversible changes, and the fingerprints that it relies on.
+
+A change lists the `consents` that would allow it, and `allowed` has those that the user gave with --allow-destructive. Its
+`owner` is another network that the object belongs to. The outcome None means that the change goes ahead.
+"""
 
 from __future__ import annotations
 
@@ -66,6 +70,7 @@ def test_outcome_of_a_change_depends_on_its_facts_and_consent(
 
 @pytest.mark.parametrize("row", [row for row in load_rules() if row.outcome == "refuse"], ids=lambda row: row.action)
 def test_first_remedy_of_every_refusal_loses_no_data(row: GateRule) -> None:
+    # a value for every placeholder in the table's messages
     words = dict.fromkeys(
         ["former", "network", "context", "source", "command", "lack", "nodes", "spare", "secret", "release", "effect"],
         "{x}",
@@ -78,16 +83,21 @@ def test_first_remedy_of_every_refusal_loses_no_data(row: GateRule) -> None:
     assert refusal is not None and str(refusal.remedy).startswith(first.text)
 
 
+#: The first two ask to uninstall three steps and delete their data. The others keep the gateway, and the foreign data.
 UNREFUSED_CHANGES = [
-    Effect(action="remove-shared", steps=("node", "gateway", "kept")),
-    Effect(action="delete-data", steps=("node", "gateway", "kept")),
+    Effect(action="remove-shared", steps=("node", "gateway", "foreign-data")),
+    Effect(action="delete-data", steps=("node", "gateway", "foreign-data")),
     Effect(action="remove-shared", steps=("gateway",), users=("Mapping shop/shop",)),
-    Effect(action="delete-data", steps=("kept",), owner="prod"),
+    Effect(action="delete-data", steps=("foreign-data",), owner="prod"),
 ]
 
 
 def test_permit_covers_only_listed_steps_that_no_rule_keeps() -> None:
-    assert issue_permit(UNREFUSED_CHANGES).grants == {("uninstall", "node"), ("delete", "node"), ("uninstall", "kept")}
+    assert issue_permit(UNREFUSED_CHANGES).grants == {
+        ("uninstall", "node"),
+        ("delete", "node"),
+        ("uninstall", "foreign-data"),
+    }
 
 
 def test_no_permit_is_issued_if_one_change_is_refused() -> None:
@@ -106,6 +116,7 @@ def genesis(text: str) -> dict[str, Any]:
 
 @pytest.fixture
 def fingerprint() -> Fingerprint:
+    """The fingerprint of an organization whose Secrets one and two have the keys a and b, and whose genesis is g."""
     steps = [KeysStep(id=name, cluster="east", name=name, keys="node") for name in ("one", "two")]
     objects = [secret("one", key="a" * 64, password="p" * 64, pin="1234"), secret("two", key="b" * 64), genesis("g")]
     return take_fingerprint(objects, steps, ["genesis"])

@@ -1,4 +1,8 @@
-"""Which clusters a command acts on after a restore drill, a move, or a mix-up of contexts."""
+"""Which clusters a command acts on after a restore drill, a move, or a mix-up of contexts.
+
+`make_network` takes the contexts of the clusters east and west, which are e and w at first. A drill restores a backup of
+the last cluster into the context spare. In a move, spare then replaces w.
+"""
 
 from __future__ import annotations
 
@@ -38,7 +42,10 @@ def remove_move_records(model):
 
 
 def resolve_name(model, named, reachable, assigned=()):
-    """The contexts on which a command would act, or the standings that stop it."""
+    """The contexts on which a command would act, or the standings that stop it.
+
+    The user has `named` some contexts on the command line, and the others in the kubeconfig are `reachable`.
+    """
     sites, others = ([read_site(model, context) for context in contexts] for contexts in (named, reachable))
     (group,) = select_named_sites(sites, others, assigned) if named else select_sites(others)
     return [each.standing for each in group.outsiders] or {site.context for site in group.sites}
@@ -54,7 +61,7 @@ def is_refused(model, network, **command):
     "reachable", [("e", "w"), ("e",), ()], ids=["all-reachable", "one-reachable", "none-reachable"]
 )
 def test_context_of_a_drill_never_selects_the_live_network(reachable):
-    assert resolve_name(model_restore_drill("e", "w"), ["spare"], reachable) == [Standing.COPY]
+    assert resolve_name(model_restore_drill("e", "w"), named=["spare"], reachable=reachable) == [Standing.COPY]
 
 
 def test_context_of_a_copy_is_refused_even_without_permission_to_read_uids():
@@ -67,11 +74,14 @@ def test_context_of_a_copy_is_refused_even_without_permission_to_read_uids():
 @pytest.mark.parametrize("named", [[], ["e"], ["w"]], ids=["none-named", "east-named", "west-named"])
 def test_a_drill_does_not_hide_the_live_network(named):
     others = [context for context in ("spare", "e", "w") if context not in named]
-    assert resolve_name(model_restore_drill("e", "w"), named, others) == {"e", "w"}
+    assert resolve_name(model_restore_drill("e", "w"), named=named, reachable=others) == {"e", "w"}
 
 
 def test_an_assigned_copy_replaces_a_lost_cluster():
-    assert resolve_name(model_restore_drill("e", "w"), ["spare"], ["e"], assigned=["spare"]) == {"e", "spare"}
+    assert resolve_name(model_restore_drill("e", "w"), named=["spare"], reachable=["e"], assigned=["spare"]) == {
+        "e",
+        "spare",
+    }
 
 
 @pytest.mark.parametrize("command", COMMANDS)
@@ -85,27 +95,32 @@ def test_only_deploy_accepts_a_restored_copy(command):
 @pytest.mark.parametrize("is_from_old_version", [False, True], ids=["current-records", "records-of-0.6.0"])
 def test_no_command_uses_the_old_context_after_a_move(command, is_from_old_version):
     model = remove_move_records(model_move()) if is_from_old_version else model_move()
-    assert is_refused(model, make_network("e", "w"), **COMMANDS[command])
-    assert model.propose(make_network("e", "spare"), **COMMANDS[command]).error is None
+    with_old_context, with_new_context = make_network("e", "w"), make_network("e", "spare")
+    assert is_refused(model, with_old_context, **COMMANDS[command])
+    assert model.propose(with_new_context, **COMMANDS[command]).error is None
 
 
 @pytest.mark.parametrize("is_from_old_version", [False, True], ids=["current-records", "records-of-0.6.0"])
 def test_network_name_selects_the_new_cluster_after_a_move(is_from_old_version):
     model = remove_move_records(model_move()) if is_from_old_version else model_move()
-    assert resolve_name(model, [], ["w", "e", "spare"]) == resolve_name(model, ["e"], ["w", "spare"]) == {"e", "spare"}
+    assert (
+        resolve_name(model, named=[], reachable=["w", "e", "spare"])
+        == resolve_name(model, named=["e"], reachable=["w", "spare"])
+        == {"e", "spare"}
+    )
 
 
 def test_old_context_is_retired_after_a_move():
-    assert resolve_name(model_move(), ["w"], ["e", "spare"]) == [Standing.RETIRED]
+    assert resolve_name(model_move(), named=["w"], reachable=["e", "spare"]) == [Standing.RETIRED]
 
 
 def test_old_context_is_disputed_after_an_unrecorded_move():
-    assert resolve_name(remove_move_records(model_move()), ["w"], ["e", "spare"]) == [Standing.DISPUTED]
+    assert resolve_name(remove_move_records(model_move()), named=["w"], reachable=["e", "spare"]) == [Standing.DISPUTED]
 
 
 def test_destroy_checks_the_identity_behind_a_context_name():
     model = model_move()
-    model.cluster_by_context["spare"] = "w"
+    model.cluster_by_context["spare"] = "w"  # the context now points to the retired cluster
     assert is_refused(model, make_network("e", "spare"), name="destroy", purge=True)
 
 
@@ -116,23 +131,25 @@ def test_consent_does_not_allow_deploying_to_a_retired_cluster():
 def test_consent_selects_a_disputed_cluster_and_retires_the_other():
     model = remove_move_records(model_move())
     assert model.deploy(make_network("e", "w"), allowed=("cluster/west",)).error is None
-    assert resolve_name(model, ["spare"], ["e", "w"]) == [Standing.RETIRED]
+    assert resolve_name(model, named=["spare"], reachable=["e", "w"]) == [Standing.RETIRED]
 
 
 def test_a_cluster_moves_back_through_a_restore():
     model = model_move()
     model.restore(make_network("e", "spare"), "spare", "w")
     assert model.deploy(make_network("e", "w")).error is None
-    assert read_site(model, "e").homes["west"] == Home("w", 2)
+    assert read_site(model, "e").homes["west"] == Home("w", 2)  # its second move
     assert is_refused(model, make_network("e", "spare"))
 
 
 def test_a_deployed_drill_cannot_retire_production():
     model = model_move()
     model.objects["e"] = model_restore_drill("e", "w").objects["e"]  # the deployment has reached only the spare cluster
-    assert resolve_name(model, ["w"], ["e", "spare"]) == {"e", "w"}
-    assert resolve_name(model, ["spare"], ["e", "w"]) == resolve_name(model, [], ["e", "w", "spare"])
-    assert resolve_name(model, ["spare"], ["e", "w"]) == [Standing.UNCONFIRMED]
+    assert resolve_name(model, named=["w"], reachable=["e", "spare"]) == {"e", "w"}
+    assert resolve_name(model, named=["spare"], reachable=["e", "w"]) == resolve_name(
+        model, named=[], reachable=["e", "w", "spare"]
+    )
+    assert resolve_name(model, named=["spare"], reachable=["e", "w"]) == [Standing.UNCONFIRMED]
     assert is_refused(model, make_network("e", "spare"), name="destroy", purge=True)
 
 
@@ -148,8 +165,8 @@ def test_the_only_cluster_is_retired_only_once_it_records_a_successor():
 def test_context_of_a_forgotten_cluster_does_not_select_the_live_network():
     model = deploy_model("e", "w").copy()
     model.deploy(make_network("e"), forgotten=("west",), allowed=("bank",)).enforce()
-    assert resolve_name(model, ["w"], ["e"]) == [Standing.DROPPED]
-    assert resolve_name(model, [], ["w", "e"]) == {"e"}
+    assert resolve_name(model, named=["w"], reachable=["e"]) == [Standing.DROPPED]
+    assert resolve_name(model, named=[], reachable=["w", "e"]) == {"e"}
 
 
 def deploy_production_and_staging():

@@ -1,4 +1,8 @@
-"""Besu validators in several organizations: the plan, its rules, and the script of the Job that votes them in."""
+"""Besu validators in several organizations: the plan, its rules, and the script of the Job that votes them in.
+
+The genesis lists only the validators of the founder, mint. Other organizations announce their validators, and every
+organization runs a Job that votes to admit them.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +33,7 @@ NAMES = ("mint", "buyer", "store")
 
 
 def consortium(*counts: int, **more: Any) -> Network:
-    """A network with one organization and cluster for each count of validators."""
+    """A network in which mint, buyer and store have these numbers of validators, in the clusters east, west and north."""
     organizations = [
         {"name": name, "cluster": cluster["name"], "besu": {"validators": count, "members": 1}}
         for name, cluster, count in zip(NAMES, CLUSTERS, counts, strict=False)
@@ -46,6 +50,11 @@ def find_jobs(network: Network, recorded_state: RecordedState | None = None) -> 
     return {f"{step.organization}/{step.release}": step for step in steps if step.chart == membership_chart.CHART}
 
 
+def is_awaited(job: ReleaseStep) -> bool:
+    """Return whether a deployment waits for the Job, instead of leaving it to finish later."""
+    return not job.later
+
+
 def test_validators_of_the_genesis_need_no_jobs() -> None:
     assert find_jobs(consortium(4, 0)) == {}
 
@@ -57,8 +66,9 @@ def test_organization_without_validators_gets_an_admission_job_but_no_announceme
 
 def test_only_a_joining_organization_waits_for_the_ledger_to_sync_before_its_announcement() -> None:
     jobs = find_jobs(consortium(2, 2))
-    assert jobs["buyer/announce-validators"].waits_up_to
-    assert not jobs["mint/announce-validators"].waits_up_to
+    seconds_to_wait_for_sync = {name: job.waits_up_to for name, job in jobs.items()}
+    assert seconds_to_wait_for_sync["buyer/announce-validators"] > 0
+    assert seconds_to_wait_for_sync["mint/announce-validators"] == 0
 
 
 def test_only_config_maps_leave_a_cluster() -> None:
@@ -69,20 +79,21 @@ def test_only_config_maps_leave_a_cluster() -> None:
 def test_operator_does_not_wait_for_the_votes_that_admit_its_validators() -> None:
     network = seen_by(consortium(2, 2), ["buyer"])
     assert not awaited_steps(build(network).steps)
-    assert find_jobs(network)["buyer/admit-validators"].later
+    assert not is_awaited(find_jobs(network)["buyer/admit-validators"])
 
 
 def test_operator_waits_for_the_votes_before_removing_a_validator() -> None:
     recorded_state = RecordedState.of(seen_by(consortium(2, 2), ["buyer"]))
     jobs = find_jobs(seen_by(consortium(2, 1), ["buyer"]), recorded_state)
-    assert not jobs["buyer/admit-validators"].later
+    assert is_awaited(jobs["buyer/admit-validators"])
 
 
 def test_former_validators_keep_voting_after_a_restart_of_bevel_tui() -> None:
     shrunk = consortium(2, 0)
     recorded_state = RecordedState.of(consortium(2, 2)).after(shrunk)
-    admission = find_jobs(shrunk, of_data(to_data(recorded_state), recorded_state.applied))["buyer/admit-validators"]
-    assert "validator-buyer-2" in admission.values["environment"]["URLS"]
+    reloaded_state = of_data(to_data(recorded_state), recorded_state.applied)
+    voter_urls = find_jobs(shrunk, reloaded_state)["buyer/admit-validators"].values["environment"]["URLS"]
+    assert "validator-buyer-2" in voter_urls
 
 
 @pytest.mark.parametrize(
@@ -94,8 +105,9 @@ def test_former_validators_keep_voting_after_a_restart_of_bevel_tui() -> None:
     ],
 )
 def test_an_organization_leaves_only_if_a_majority_stays(counts: tuple[int, int], is_refused: bool) -> None:
-    effects = list_effects(RecordedState.of(consortium(*counts)), consortium(counts[0]))
-    assert [effect.kind for effect in effects] == ["risk"] * is_refused
+    without_buyer = consortium(counts[0])
+    effects = list_effects(RecordedState.of(consortium(*counts)), without_buyer)
+    assert [effect.kind for effect in effects] == (["risk"] if is_refused else [])
 
 
 @pytest.mark.parametrize(
@@ -129,7 +141,9 @@ def describe_node(name: str, byte: str) -> dict[str, str]:
 
 @pytest.mark.skipif(not (shutil.which("jq") and shutil.which("curl")), reason="needs jq and curl")
 async def test_admission_script_votes_only_for_announced_validators_that_are_in_the_preset(tmp_path: Path) -> None:
+    # The preset has `own`, `new` and `others`. `gone` has left it, and `unplanned` was never in it.
     own, new, gone = describe_node("own", "a1"), describe_node("new", "b2"), describe_node("gone", "c3")
+    # `disguised` announces the key of `own` under a name that is not in the preset, which must not get `own` voted out.
     unplanned, disguised = describe_node("extra", "d4"), {**own, "name": "former"}
     validators, votes = {own["address"], gone["address"]}, {}
     others = [describe_node(f"other{number}", f"e{number}") for number in range(6)]
@@ -143,6 +157,7 @@ async def test_admission_script_votes_only_for_announced_validators_that_are_in_
         if request.content_length > 2048:  # as on Besu's socket
             return web.json_response({"id": None, "error": {"code": -32700, "message": "Parse error"}})
         dialled.extend(call["params"][0] for call in body if call["method"] == "admin_addPeer")
+        # Reject one peer twice, so that the script has to retry.
         if body[0]["params"] == [others[0]["enode"]] and dialled.count(others[0]["enode"]) < 3:
             return web.json_response([{"id": 0, "error": {"code": -32000, "message": "P2P network is not running"}}])
         for address, joins in (call["params"] for call in body if call["method"] == "vote"):
@@ -183,6 +198,7 @@ async def test_admission_script_votes_only_for_announced_validators_that_are_in_
             "bash", script, cwd=tmp_path, env=environment, stdout=subprocess.DEVNULL
         )
         assert await process.wait() == 0
+    # True is a vote to add a validator, and False a vote to remove it.
     assert all(votes.pop(other["address"]) for other in others)
     assert votes == {own["address"]: True, new["address"]: True, gone["address"]: False, unplanned["address"]: False}
     peers = json.loads(json.loads((tmp_path / "besu-peers").read_text())["data"]["static-nodes.json"])

@@ -1,4 +1,8 @@
-"""The rules of the Besu planner, including its workarounds for defects in Bevel's charts."""
+"""The rules of the Besu planner, including its workarounds for defects in Bevel's charts.
+
+`besu()` has two organizations behind Ambassador. The founder, supplychain, has four validators and a member node in east.
+Carrier has a member node in west, or in east if there is no gateway.
+"""
 
 from __future__ import annotations
 
@@ -32,11 +36,12 @@ def plan_handoffs(network: Network) -> list[HandoffStep]:
     return [s for s in steps(network) if isinstance(s, HandoffStep)]
 
 
-def make_organizations(count: int, cluster: str = "east", **more: Any) -> list[dict[str, Any]]:
-    return [{"name": "supplychain", "cluster": cluster, "besu": {"validators": 1, "members": count}, **more}]
+def make_organizations(members: int, cluster: str = "east", **more: Any) -> list[dict[str, Any]]:
+    return [{"name": "supplychain", "cluster": cluster, "besu": {"validators": 1, "members": members}, **more}]
 
 
 def test_settings_for_faster_starts_restart_no_running_node():
+    """A release that was installed without the CPU limit and two later patches still counts as up to date."""
     step = revert_missing_corrections(plan_releases(with_open_defaults(besu()))[f"{FOUNDER}/validator-1"], {})
     former_values = copy.deepcopy(step.values)
     assert former_values["node"]["besu"].pop("resources") == {"cpuLimit": 1}
@@ -44,14 +49,16 @@ def test_settings_for_faster_starts_restart_no_running_node():
     former_patches.remove("besu-peer-retry")
     former_patches.remove("ethereum-route-timeout")
     installed = release_digest(replace(step, values=former_values, patches=tuple(former_patches)), "chart", {})
-    assert expected_digest(step, "chart", {}, installed) == (installed, "")
+    wanted, upgrade_reason = expected_digest(step, "chart", {}, installed)
+    assert (wanted, upgrade_reason) == (installed, "")
 
 
 def test_route_timeout_patch_changes_only_the_mappings_of_a_running_node() -> None:
     step = plan_releases(with_open_defaults(besu()))[f"{FOUNDER}/validator-1"]
     former = replace(step, patches=tuple(name for name in step.patches if name != "ethereum-route-timeout"))
     installed = release_digest(former, "chart", {})
-    assert expected_digest(step, "chart", {}, installed)[0] != installed
+    wanted, _ = expected_digest(step, "chart", {}, installed)
+    assert wanted != installed  # so the release is upgraded
     changed = [new["kind"] for old, new in zip(manifests(former), manifests(step), strict=True) if old != new]
     assert changed == ["Mapping", "Mapping"]
 
@@ -78,11 +85,12 @@ def test_nodes_wait_for_the_gateways_crds() -> None:
 
 
 def test_nodes_wait_for_no_crds_without_a_gateway() -> None:
-    assert not any("crds" in need for s in plan_releases(besu("none")).values() for need in s.needs)
+    assert not any("crds" in need for s in plan_releases(besu(gateway="none")).values() for need in s.needs)
 
 
 def test_nodes_wait_for_the_address_of_an_existing_gateway() -> None:
-    network = besu(organizations=make_organizations(1, "north"), clusters=CLUSTERS[2:])
+    north_with_existing_gateway = CLUSTERS[2]
+    network = besu(organizations=make_organizations(members=1, cluster="north"), clusters=[north_with_existing_gateway])
     assert address_step_id("north") in plan_releases(network)["north/supplychain-bes/validator-1"].needs
 
 
@@ -102,7 +110,7 @@ def test_other_organizations_get_the_founders_genesis_and_peers_by_handoff() -> 
 
 
 def test_organization_in_the_founders_cluster_also_gets_handoffs() -> None:
-    assert {(h.cluster, h.target_cluster) for h in plan_handoffs(besu("none"))} == {("east", "east")}
+    assert {(h.cluster, h.target_cluster) for h in plan_handoffs(besu(gateway="none"))} == {("east", "east")}
 
 
 def test_first_validator_is_the_bootnode_of_all_other_nodes() -> None:
@@ -113,10 +121,10 @@ def test_first_validator_is_the_bootnode_of_all_other_nodes() -> None:
     }
     assert {name for name, values in node.items() if values["isBootnode"]} == {"validator-1"}
     assert {name for name, values in node.items() if not values["usesBootnodes"]} == {"validator-1"}
-    assert plan_handoffs(network)[-1].key == "bootnodes-json"
+    assert plan_handoffs(network)[-1].key == "bootnodes-json"  # other organizations get the list too
 
 
-def test_genesis_generates_one_key_for_each_validator() -> None:
+def test_genesis_generates_one_private_and_retained_key_for_each_validator() -> None:
     genesis = plan_releases(besu())[f"{FOUNDER}/genesis"]
     assert genesis.values["rawGenesisConfig"]["blockchain"]["nodes"] == {"generate": True, "count": 4}
     secrets = [p.ref.name for p in genesis.produces if p.ref.kind == "Secret"]
@@ -185,7 +193,7 @@ def test_image_tag_is_the_version_in_the_preset() -> None:
 
 def test_uninstalling_leaves_keys_and_genesis_with_the_chain_data() -> None:
     """They are removed together, with --purge-data."""
-    network = besu("none", platform={"transaction_manager": "tessera"})
+    network = besu(gateway="none", platform={"transaction_manager": "tessera"})
     releases = plan_releases(network)
     assert releases[f"{FOUNDER}/genesis"].values["settings"]["removeGenesisOnDelete"] is False
     member = releases[f"{FOUNDER}/member-supplychain-1"]
@@ -194,14 +202,14 @@ def test_uninstalling_leaves_keys_and_genesis_with_the_chain_data() -> None:
 
 
 def test_tessera_is_enabled_only_for_member_nodes() -> None:
-    releases = plan_releases(besu("none", platform={"transaction_manager": "tessera"}))
+    releases = plan_releases(besu(gateway="none", platform={"transaction_manager": "tessera"}))
     enabled = {name for name, s in releases.items() if s.chart == "besu-node" and s.values["tessera"]["enabled"]}
     assert enabled == {f"{FOUNDER}/member-supplychain-1", "east/carrier-bes/member-carrier-1"}
 
 
 def test_tessera_uses_plain_http_without_vault() -> None:
     """TLS mode STRICT needs certificates from Vault. Tessera's volumes use the node's StorageClass."""
-    releases = plan_releases(besu("none", platform={"transaction_manager": "tessera"}))
+    releases = plan_releases(besu(gateway="none", platform={"transaction_manager": "tessera"}))
     values = releases["east/carrier-bes/member-carrier-1"].values
     assert values["tls"] == {"enabled": False}
     assert values["tessera"]["tessera"]["tlsMode"] == "OFF"
@@ -215,7 +223,9 @@ def test_tessera_uses_plain_http_without_vault() -> None:
 
 def test_members_of_a_namespace_share_the_first_members_tls_certificate() -> None:
     """The tls subchart has fixed object names, so it can be installed only once in a namespace."""
-    network = besu(organizations=make_organizations(2), platform={"transaction_manager": "tessera"}, vault=VAULT)
+    network = besu(
+        organizations=make_organizations(members=2), platform={"transaction_manager": "tessera"}, vault=VAULT
+    )
     releases = plan_releases(network)
     first, second = (releases[f"{FOUNDER}/member-supplychain-{i}"] for i in (1, 2))
     assert (first.values["tls"]["enabled"], second.values["tls"]["enabled"]) == (True, False)
@@ -245,7 +255,7 @@ def test_endpoints_behind_ambassador_have_public_host_names() -> None:
 
 
 def test_endpoints_without_a_gateway_are_cluster_internal() -> None:
-    node = plan_releases(besu("none"))["east/carrier-bes/member-carrier-1"]
+    node = plan_releases(besu(gateway="none"))["east/carrier-bes/member-carrier-1"]
     host = "besu-node-member-carrier-1.carrier-bes.svc.cluster.local"
     assert [(e.host, e.port, e.exposed) for e in node.endpoints] == [
         (host, 8545, False),
@@ -260,7 +270,7 @@ def test_endpoints_without_a_gateway_are_cluster_internal() -> None:
 def test_each_organization_has_its_own_vault_paths() -> None:
     """If two namespaces share an auth path, only the last one can log in."""
     vaults = {s.namespace: s.values["global"]["vault"] for s in plan_releases(besu(vault=VAULT)).values()}
-    assert {v["authPath"] for v in vaults.values()} == {"net-supplychain", "net-carrier"}
+    assert {v["authPath"] for v in vaults.values()} == {"net-supplychain", "net-carrier"}  # the network is named net
     assert {v["secretPrefix"] for v in vaults.values()} == {"data/net-supplychain", "data/net-carrier"}
 
 
@@ -293,7 +303,7 @@ def test_no_secrets_are_planned_without_vault_or_a_registry() -> None:
 
 def test_pull_secret_is_also_set_for_subcharts() -> None:
     """Subcharts do not inherit image.pullSecret."""
-    network = besu("none", platform={"transaction_manager": "tessera"}, registry=REGISTRY)
+    network = besu(gateway="none", platform={"transaction_manager": "tessera"}, registry=REGISTRY)
     values = plan_releases(network)[f"{FOUNDER}/member-supplychain-1"].values
     assert values["image"]["pullSecret"] == values["tessera"]["image"]["pullSecret"] == "regcred"
     genesis = plan_releases(network)[f"{FOUNDER}/genesis"].values
@@ -339,7 +349,7 @@ def test_storage_values_follow_the_clusters_provider_and_settings(
 ) -> None:
     """Bevel renders no provisioner for a provider that it does not know, so that of the default StorageClass is used."""
     clusters = [{"name": "east", "context": "c", **cluster}]
-    node = plan_releases(besu("none", clusters=clusters))[f"{FOUNDER}/validator-1"]
+    node = plan_releases(besu(gateway="none", clusters=clusters))[f"{FOUNDER}/validator-1"]
     assert node.values["global"]["cluster"]["provider"] == provider
     assert node.values["storage"].get("provisioner") == provisioner
     assert node.values["storage"].get("parameters") == parameters
@@ -350,7 +360,7 @@ def test_storage_values_follow_the_clusters_provider_and_settings(
 def test_placement_is_applied_to_every_pod_by_a_chart_patch() -> None:
     """Bevel's charts have no values for node selectors or tolerations."""
     placement = {"node_selector": {"pool": "ledger"}, "tolerations": [{"key": "x", "operator": "Exists"}]}
-    for step in plan_releases(besu("none", placement=placement)).values():
+    for step in plan_releases(besu(gateway="none", placement=placement)).values():
         assert "pod-placement" in step.patches
         assert step.values["global"]["placement"] == {
             "nodeSelector": {"pool": "ledger"},
@@ -362,7 +372,7 @@ def test_placement_is_applied_to_every_pod_by_a_chart_patch() -> None:
 
 
 def test_genesis_is_not_patched_without_placement() -> None:
-    genesis = plan_releases(besu("none"))[f"{FOUNDER}/genesis"]
+    genesis = plan_releases(besu(gateway="none"))[f"{FOUNDER}/genesis"]
     assert genesis.patches == ()
     assert "placement" not in genesis.values["global"]
 
@@ -381,7 +391,7 @@ def test_steps_of_an_unmanaged_organization_are_planned_as_unmanaged() -> None:
 
 def test_account_password_is_planned_as_a_secret_reference() -> None:
     network = with_open_defaults(
-        besu("none", platform={"transaction_manager": "tessera", "account_password": {"env": "PW"}})
+        besu(gateway="none", platform={"transaction_manager": "tessera", "account_password": {"env": "PW"}})
     )
     releases, password = plan_releases(network), SecretValue(env="PW", word=True)  # the scripts don't quote it
     assert releases[f"{FOUNDER}/genesis"].values["rawGenesisConfig"]["blockchain"]["accountPassword"] == password

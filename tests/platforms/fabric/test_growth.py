@@ -28,13 +28,16 @@ def test_handoffs_of_an_added_channel_wait_for_its_own_genesis(version: str) -> 
     planned = {
         step.id: step for step in steps(make_network(version, "a", "a-b"), RecordedState(before, before, {}), {})
     }
-    later, first = "east/supplychain-net/genesis-a-b", "east/supplychain-net/genesis"
-    assert {later, first} <= set(planned)
+    # The added channel's name starts with that of the first, so matching them by prefix would mix them up.
+    added_genesis, first_genesis = "east/supplychain-net/genesis-a-b", "east/supplychain-net/genesis"
+    assert {added_genesis, first_genesis} <= set(planned)
+    # the copies of each channel's files for the other cluster, including those of Fabric 2.2's system channel
     handoffs = [s for s in planned.values() if isinstance(s, HandoffStep) and s.source.name.startswith(("a-", "sys"))]
     assert handoffs
     for step in handoffs:
         is_for_added_channel = step.source.name.startswith("a-b-")
-        assert (later in step.needs, first in step.needs) == (is_for_added_channel, not is_for_added_channel), step.id
+        own_genesis = added_genesis if is_for_added_channel else first_genesis
+        assert {added_genesis, first_genesis} & set(step.needs) == {own_genesis}, step.id
 
 
 def test_changing_from_fabric_2_2_to_2_5_is_never_allowed() -> None:

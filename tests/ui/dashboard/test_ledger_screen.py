@@ -1,4 +1,7 @@
-"""The ledger screen: what it shows, opens and copies."""
+"""The ledger screen: what it shows, opens and copies.
+
+The sample ledger has 100 blocks. Ten of them contain the reverted transaction `TRANSFER`, and the others are empty.
+"""
 
 from __future__ import annotations
 
@@ -63,7 +66,7 @@ async def test_transaction_can_be_found_opened_and_copied(snapshot: Compare) -> 
         assert isinstance(pilot.app.screen, EntryScreen)
         assert TRANSFER.id in read_screen(pilot.app)
         snapshot(pilot, "ledger-transaction")
-        await pilot.press("y")
+        await pilot.press("y")  # copy
         await settle(pilot)
         assert isinstance(pilot.app.screen, CopyDialog)
         await pilot.press("enter")
@@ -92,9 +95,9 @@ async def test_ledger_of_simulated_clusters_is_marked() -> None:
 async def test_empty_blocks_are_folded_until_z_is_pressed() -> None:
     async with run_app(BevelApp(LedgerScreen(load("besu-haproxy")), clock=lambda: T0), (80, 24)) as pilot:
         table = (await open_screen(pilot)).query_one("#ledger-blocks", Table)
-        assert table.row_count == 11 + 20
+        assert table.row_count == 11 + 10 + 10  # runs of empty blocks, other blocks, transactions
         await pilot.press("z")
-        assert table.row_count == 100 + 10
+        assert table.row_count == 100 + 10  # all blocks, transactions
 
 
 async def test_search_for_an_unlisted_hash_queries_the_nodes(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -35,7 +35,8 @@ def test_a_path_longer_than_the_screen_stays_whole_and_pasteable():
     command = f"bevel-tui deploy net --kubeconfig /{'folder/' * 20}config --yes"
     lines = ["".join(text for text, _ in line) for line in draw_problem(Problem("Gone.", command=command), Canvas(50))]
     assert max(map(len, lines)) <= 50
-    assert "\n".join(lines[1:]).replace("\\\n", "").split() == ["Run", *command.split()]
+    without_line_continuations = "\n".join(lines[1:]).replace("\\\n", "")
+    assert without_line_continuations.split() == ["Run", *command.split()]
 
 
 def test_a_command_in_the_remedy_is_not_repeated():

@@ -1,4 +1,7 @@
-"""The task scheduler, in virtual time: dependencies, failures, concurrency slots, timeouts and cancellation."""
+"""The task scheduler, in virtual time: dependencies, failures, concurrency slots, timeouts and cancellation.
+
+A task's `budget` is its timeout in seconds. Its `parts` name a milestone of a dependency that is enough for it to start.
+"""
 
 from __future__ import annotations
 
@@ -85,7 +88,7 @@ def test_task_that_needs_only_a_part_starts_early_even_if_its_dependency_fails_l
         starts[task.id] = asyncio.get_running_loop().time()
         await asyncio.sleep(durations[task.id] / 2)
         hold.reached("half")
-        hold.reached("half")
+        hold.reached("half")  # reporting it twice must be harmless
         await asyncio.sleep(durations[task.id] / 2)
         return Result("failed", problem=Problem("injected failure")) if task.id in failing else Result("ok")
 
@@ -114,7 +117,7 @@ async def test_task_that_times_out_after_its_dependency_failed_names_that_depend
         await asyncio.sleep(1000)
         return Result("ok")
 
-    results = await execute([Task("node"), Task("peer", ("node",), budget=5, parts={"node": "keys"})], perform)
+    results = await execute([Task("node"), Task("peer", needs=("node",), budget=5, parts={"node": "keys"})], perform)
     assert results["peer"].outcome == "failed"
     assert "5 s" in results["peer"].reason and "node" in results["peer"].reason
 
@@ -175,13 +178,13 @@ async def test_releasing_a_slot_early_starts_the_next_task() -> None:
         log.append((task.id, asyncio.get_running_loop().time()))
         await asyncio.sleep(2)
         hold.release()
-        hold.release()
+        hold.release()  # must not free a second slot
         await asyncio.sleep(10)
         return Result("ok")
 
     await execute([Task(x, slots=("lane",)) for x in "abc"], perform)
     assert log == [("a", 0), ("b", 2), ("c", 4)]
-    assert asyncio.get_running_loop().time() == 16
+    assert asyncio.get_running_loop().time() == 4 + 2 + 10  # the start and the duration of c
 
 
 @pytest.mark.looptime(start=0)
@@ -198,7 +201,7 @@ async def test_timeout_or_exception_fails_only_its_task() -> None:
     results = await execute(
         [
             Task("slow", budget=5),
-            Task("after", ("slow",)),
+            Task("after", needs=("slow",)),
             Task("raises"),
             Task("own-timeout", budget=50),
             Task("fine"),
@@ -232,9 +235,9 @@ async def test_second_cancel_ends_the_run_within_two_seconds() -> None:
     loop.call_later(1, cancel.request)
     loop.call_later(3, cancel.request)
     results = await execute(
-        [Task("ignores-cancel"), Task("obeys-cancel"), Task("never", ("ignores-cancel",))], perform, cancel=cancel
+        [Task("ignores-cancel"), Task("obeys-cancel"), Task("never", needs=("ignores-cancel",))], perform, cancel=cancel
     )
-    assert loop.time() <= 5
+    assert loop.time() <= 3 + 2
     assert {r.outcome for r in results.values()} == {"cancelled"}
     assert results["never"].started is None
 
@@ -247,9 +250,9 @@ async def test_total_timeout_ends_running_tasks_and_skips_others() -> None:
 
     cancel = Cancellation()
     asyncio.get_running_loop().call_later(15, cancel.expire)
-    results = await execute([Task("a"), Task("b", ("a",)), Task("c", ("b",))], perform, cancel=cancel)
+    results = await execute([Task("a"), Task("b", needs=("a",)), Task("c", needs=("b",))], perform, cancel=cancel)
     assert [results[x].outcome for x in "abc"] == ["ok", "timed-out", "skipped"]
-    assert results["c"].outcome not in DONE
+    assert results["c"].outcome not in DONE  # a skipped task does not count as a success
 
 
 async def test_task_listed_before_its_dependency_is_rejected() -> None:
@@ -257,7 +260,7 @@ async def test_task_listed_before_its_dependency_is_rejected() -> None:
         return Result("ok")
 
     with pytest.raises(ValueError, match="a needs b"):
-        await execute([Task("a", ("b",)), Task("b")], perform)
+        await execute([Task("a", needs=("b",)), Task("b")], perform)
 
 
 @pytest.mark.looptime(start=0)

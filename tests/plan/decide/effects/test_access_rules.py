@@ -5,8 +5,11 @@ import pytest
 from bevel_tui.kubernetes_objects.prediction import predict_object
 from bevel_tui.plan.decide.effects.access_rules import compare_access
 
-WARNS, OPENS, NARROWS = ("access-widens", "warning"), ("access-widens", "note"), ("gateways-narrow", "note")
-MORE_ADDRESSES = ("gateways-open", "warning")
+#: the code and kind of each way in which a change is announced
+WIDER_WARNING = ("access-widens", "warning")
+WIDER_NOTE = ("access-widens", "note")
+NARROWER_NOTE = ("gateways-narrow", "note")
+MORE_ADDRESSES_WARNING = ("gateways-open", "warning")
 SCHEME = "service.beta.kubernetes.io/aws-load-balancer-scheme"
 
 
@@ -15,6 +18,7 @@ def classify(kind, before, after):
 
 
 def service(annotations=None, **spec):
+    """A LoadBalancer Service on port 443, unless `spec` says otherwise."""
     return {
         "metadata": {"annotations": annotations},
         "spec": {"type": "LoadBalancer", "ports": [{"port": 443}], **spec},
@@ -83,39 +87,47 @@ def node_port_service(number):
         pytest.param(
             service(), service(ports=[{"port": 443, "protocol": "TCP", "nodePort": 31000}]), [], id="defaults-filled-in"
         ),
-        pytest.param(service_with_ranges("10.0.0.0/24"), service(), [MORE_ADDRESSES], id="ranges-removed"),
+        pytest.param(service_with_ranges("10.0.0.0/24"), service(), [MORE_ADDRESSES_WARNING], id="ranges-removed"),
         pytest.param(
             service_with_ranges("10.0.0.0/24"),
             service_with_ranges("10.0.0.0/24", "2001:db8::/32"),
-            [MORE_ADDRESSES],
+            [MORE_ADDRESSES_WARNING],
             id="range-added",
         ),
         pytest.param(
-            service_with_ranges(" 10.0.0.1/8"), service_with_ranges("10.1.0.0/16"), [NARROWS], id="range-narrowed"
+            service_with_ranges(" 10.0.0.1/8"), service_with_ranges("10.1.0.0/16"), [NARROWER_NOTE], id="range-narrowed"
         ),
         pytest.param(
             service_with_ranges("10.0.0.0/8"),
             service_with_ranges("10.0.0.0/8", type="NodePort"),
-            [WARNS, MORE_ADDRESSES],
+            [WIDER_WARNING, MORE_ADDRESSES_WARNING],
             id="ranges-lost-on-node-port",
         ),
-        pytest.param(service(type="ClusterIP"), service(), [WARNS], id="to-load-balancer"),
-        pytest.param(service(), service(type="ClusterIP"), [NARROWS], id="to-cluster-ip"),
+        pytest.param(service(type="ClusterIP"), service(), [WIDER_WARNING], id="to-load-balancer"),
+        pytest.param(service(), service(type="ClusterIP"), [NARROWER_NOTE], id="to-cluster-ip"),
         pytest.param(
-            service(), service(ports=[{"port": 443}, {"port": 443, "protocol": "UDP"}]), [OPENS], id="udp-port-added"
+            service(),
+            service(ports=[{"port": 443}, {"port": 443, "protocol": "UDP"}]),
+            [WIDER_NOTE],
+            id="udp-port-added",
         ),
-        pytest.param(node_port_service(30443), node_port_service(31443), [OPENS, NARROWS], id="node-port-changed"),
+        pytest.param(
+            node_port_service(30443), node_port_service(31443), [WIDER_NOTE, NARROWER_NOTE], id="node-port-changed"
+        ),
         pytest.param(
             service(type="ClusterIP"),
             service(type="ClusterIP", externalIPs=["192.0.2.1"]),
-            [WARNS],
+            [WIDER_WARNING],
             id="external-ip-added",
         ),
-        pytest.param(service({SCHEME: "internal"}), service(), [WARNS], id="internal-scheme-removed"),
+        pytest.param(service({SCHEME: "internal"}), service(), [WIDER_WARNING], id="internal-scheme-removed"),
         pytest.param(
-            service({SCHEME: "internal"}), service({SCHEME: "internet-facing"}), [WARNS], id="internal-to-public"
+            service({SCHEME: "internal"}),
+            service({SCHEME: "internet-facing"}),
+            [WIDER_WARNING],
+            id="internal-to-public",
         ),
-        pytest.param(service(), service({SCHEME: "internet-facing"}), [WARNS], id="public-scheme-added"),
+        pytest.param(service(), service({SCHEME: "internet-facing"}), [WIDER_WARNING], id="public-scheme-added"),
         pytest.param(service(), service({SCHEME: "internal"}), [], id="internal-scheme-added"),
         pytest.param(
             service({"external-dns.alpha.kubernetes.io/hostname": "a.test"}), service(), [], id="dns-annotation-removed"
@@ -126,7 +138,7 @@ def node_port_service(number):
             [],
             id="cluster-ip-port-changed",
         ),
-        pytest.param(None, service(), [OPENS], id="new-load-balancer"),
+        pytest.param(None, service(), [WIDER_NOTE], id="new-load-balancer"),
         pytest.param(None, service(type="ClusterIP"), [], id="new-cluster-ip"),
         pytest.param(service(), None, [], id="deleted"),
     ],
@@ -147,7 +159,7 @@ def test_switch_to_a_load_balancer_warns_if_node_ports_stay_open(fields, stays):
     live = service(type="NodePort", ports=[{"name": "tls", "port": 443, "nodePort": 30443}])
     wanted = {"kind": "Service", **service(**{"ports": [{"name": "tls", "port": 443}], **fields})}
     changes = classify("Service", live, predict_object(live, wanted, live))
-    assert changes == [WARNS, ("node-ports-stay", "warning") if stays else NARROWS]
+    assert changes == [WIDER_WARNING, ("node-ports-stay", "warning") if stays else NARROWER_NOTE]
 
 
 def test_message_about_new_source_ranges_says_that_node_ports_stay_open():
@@ -169,15 +181,15 @@ def route(*paths, annotations=None, **rule):
     [
         pytest.param(route("/a", "/b"), route("/b"), [], id="path-removed"),
         pytest.param(route("/a"), route("/a", host="node.test"), [], id="host-added"),
-        pytest.param(route("/a"), route("/a", "/admin"), [WARNS], id="path-added"),
-        pytest.param(route("/a", host="node.test"), route("/a"), [WARNS], id="host-removed"),
+        pytest.param(route("/a"), route("/a", "/admin"), [WIDER_WARNING], id="path-added"),
+        pytest.param(route("/a", host="node.test"), route("/a"), [WIDER_WARNING], id="host-removed"),
         pytest.param(
             route("/a", annotations={"haproxy-ingress.github.io/auth-secret": "users"}),
             route("/a"),
-            [WARNS],
+            [WIDER_WARNING],
             id="authentication-removed",
         ),
-        pytest.param(None, route("/a"), [OPENS], id="new-ingress"),
+        pytest.param(None, route("/a"), [WIDER_NOTE], id="new-ingress"),
     ],
 )
 def test_ingress_change_is_classified_by_its_effect_on_access(before, after, expected):
@@ -211,7 +223,7 @@ def rule(path, *filters, **conditions):
 )
 def test_removing_a_filter_or_condition_widens_a_route(before, after, is_wider):
     changes = classify("HTTPRoute", {"spec": {"rules": before}}, {"spec": {"rules": after}})
-    assert changes == ([WARNS] if is_wider else [])
+    assert changes == ([WIDER_WARNING] if is_wider else [])
 
 
 def policy(*rules, selector=None):
@@ -219,6 +231,7 @@ def policy(*rules, selector=None):
 
 
 def allow(*namespaces, ports=(8545,)):
+    """A rule that admits these namespaces on these ports. No namespaces, or no ports, means all of them."""
     selector = (
         {"matchExpressions": [{"key": "name", "operator": "In", "values": list(namespaces)}]} if namespaces else {}
     )
@@ -247,18 +260,20 @@ def allow(*namespaces, ports=(8545,)):
     ],
 )
 def test_network_policy_change_warns_only_if_it_widens_access(before, after, is_wider):
-    assert classify("NetworkPolicy", before, after) == ([WARNS] if is_wider else [])
+    assert classify("NetworkPolicy", before, after) == ([WIDER_WARNING] if is_wider else [])
 
 
 @pytest.mark.parametrize(
     ("new", "expected"),
     [
         pytest.param(policy(), [], id="deny-all"),
-        pytest.param(policy(allow("a")), [OPENS], id="one-namespace"),
-        pytest.param(policy({}), [WARNS], id="allow-all"),
-        pytest.param(policy(allow()), [WARNS], id="all-namespaces"),
+        pytest.param(policy(allow("a")), [WIDER_NOTE], id="one-namespace"),
+        pytest.param(policy({}), [WIDER_WARNING], id="allow-all"),
+        pytest.param(policy(allow()), [WIDER_WARNING], id="all-namespaces"),
         pytest.param(
-            {"spec": {"egress": [{"to": [{"ipBlock": {"cidr": "0.0.0.0/0"}}]}]}}, [WARNS], id="egress-to-anywhere"
+            {"spec": {"egress": [{"to": [{"ipBlock": {"cidr": "0.0.0.0/0"}}]}]}},
+            [WIDER_WARNING],
+            id="egress-to-anywhere",
         ),
     ],
 )
