@@ -42,11 +42,12 @@ async def expect_refused_restart(operator, name):
     refused = await operator.deploy()
     assert refused.code != 0
     outsider = f"{name} (not in the preset)"
-    # Only Besu's blocks show whose turn it was.
-    clause = (
-        f"{outsider} keeps missing its turn" if operator.platform == "besu" else f"the state of {outsider} is unknown"
-    )
-    assert clause in " ".join(refused.output.split())
+    clauses = {
+        "besu": f"{outsider} keeps missing its turn",  # the blocks show whose turn it was
+        "fabric": f"{outsider} is cut off",  # the Raft leader counts the voters that it hears from
+        "quorum": f"the state of {outsider} is unknown",
+    }
+    assert clauses[operator.platform] in " ".join(refused.output.split())
 
 
 async def list_disconnected_voters(operator):
