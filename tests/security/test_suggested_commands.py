@@ -4,11 +4,15 @@ import ast
 import re
 import tomllib
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
+from bevel_tui.interop.export.releases import _build_value_lookup
+from bevel_tui.operations.deploy.install.mounted_objects import _unreadable_error
+from bevel_tui.plan.observed.mounted_objects import MountedObject
 from bevel_tui.reachability.remedies import Remedies
-from bevel_tui.records.steps import Endpoint, ObjectRef
+from bevel_tui.records.steps import Endpoint, ObjectRef, ObjectValue
 from bevel_tui.text.json_trees import map_leaves
 
 ROOT = Path(__file__).parents[2]
@@ -31,6 +35,11 @@ _NEVER_SECRETS = {
 }
 #: their scripts capture a Secret in a shell variable
 _CAPTURING = {"prerequisites.py", "expected_objects.py"}
+#: commands that get their pipe or redirection after they are rendered; each has a test of the finished text
+_COMPLETED_LATER = {
+    ("releases.py", "f'get {value.ref.kind.lower()} {value.ref.name} -o json'"),
+    ("mounted_objects.py", "f'exec {copy.pod} -c {copy.container} -- cat {path}'"),
+}
 
 
 def prints_key(text, pattern=_PRINTS_KEY):
@@ -82,7 +91,23 @@ def test_no_text_suggests_a_command_that_prints_a_key():
         for text in list_texts(path)
         if prints_key(text) or (path.name not in _NEVER_SECRETS and prints_key(text, _ANY_KIND))
     ]
-    assert offenders == []
+    assert set(offenders) == _COMPLETED_LATER
+
+
+def test_the_lookup_of_an_exported_value_prints_only_that_value():
+    value = ObjectValue(ObjectRef("v1", "Secret", "node-keys", "org"), "address", ".*")
+    command = _build_value_lookup("east", value)
+    assert command.endswith("""get secret node-keys -o json | jq -r '.data["address"] | @base64d'  # as {}""")
+
+
+def test_the_remedy_for_an_unreadable_mounted_secret_saves_the_key_to_a_private_file():
+    ref = ObjectRef("v1", "Secret", "node-keys", "org")
+    mounted = MountedObject("east", ref, "node-0", "besu", {"nodekey": "/keys/nodekey"}, ("nodekey",))
+    error = _unreadable_error(SimpleNamespace(context="east"), mounted, "forbidden")
+    assert error.remedy == (
+        "Save each file before you restart the pod: "
+        "(umask 077; kubectl --context east -n org exec node-0 -c besu -- cat /keys/nodekey > nodekey)"
+    )
 
 
 def test_the_remedy_for_an_untrusted_certificate_prints_only_the_certificate():
