@@ -22,6 +22,8 @@ async def lose_alphas_volumes(deployed, folder):
     alpha, beta = testbed.network.organizations
     organizations = (alpha, beta.model_copy(update={"managed": False}))
     testbed.network = testbed.network.model_copy(update={"organizations": organizations})
+    # As long as the records say that we run beta, its nodes are queried through its cluster.
+    await testbed.deploy(set_owner=True, timeout=20.0)  # it stores the owner, and then waits for beta's bundle
     nodes = [node for node in find_nodes(testbed.world, "besu-node") if node.namespace == "alpha-bes"]
     await scale(testbed.world, nodes, 0)
     for node in nodes:
@@ -38,7 +40,9 @@ async def test_a_validator_starts_without_consent_once_its_member_sees_a_new_blo
         if event.type == "step-finished" and event.step == "east/alpha-bes/validator-1":
             cancel.stopping.set()
 
-    await testbed.deploy(when=stop_after_the_validator, cancel=cancel)
+    events = await testbed.deploy(when=stop_after_the_validator, cancel=cancel)
+    awaited = {reason for event in events if event.type == "step-waiting" for reason in event.waiting_for}
+    assert "a new block, which shows that the other validators have the whole ledger" in awaited
     heads = read_blocks(testbed, "east", "west")
     assert len(heads) == 5
     assert len({first_hash for _, first_hash in heads.values()}) == 1
