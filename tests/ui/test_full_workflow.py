@@ -99,7 +99,9 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.steps("up", "1", "plus")
         await ann.types("insurer")
         await ann.press_keys("ctrl+n")
-        await ann.expect_screen("changes", "channel claims is created", "insurer joins")
+        await ann.expect_screen("changes", "channel claims is created", "+ organization insurer")
+        if size == (140, 45):  # the warnings come first, and fill a small screen
+            await ann.wait_for_text("insurer joins")
         await ann.press_keys("ctrl+n")
         await ann.expect_screen("changes-asked", "+ organization insurer")
         assert "handoff" not in read_screen(app)
