@@ -186,6 +186,10 @@ def test_released_version_deploys_a_network_whose_checks_failed(tmp_path):
 
     async def alternate_versions():
         async with start_clusters(tmp_path, "gateway") as user:
+            # The released version would undo the newer one's corrections, and then check from inside the cluster. So it
+            # creates the network, and the edit that leads to the failed check upgrades no release.
+            assert await deploy(user, tmp_path) == 0
+            user.preset.write_text(user.preset.read_text() + "pods: {network_policy: false}\n")
             await set_pod_faults(user, "east", paths="*:80 refused")
             return [await deploy(user, source) for source in (ROOT, tmp_path, ROOT)]
 
