@@ -24,10 +24,11 @@ pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 KEY = pyrage.x25519.Identity.generate()
 
 
-async def deploy(network: Network, kubeconfig: str) -> None:
-    options = RunOptions(kubeconfig=kubeconfig, journal=False, check=False)
+async def deploy(network: Network, kubeconfig: str, *consents: str, exit_code: int = 0) -> RunFinished:
+    options = RunOptions(kubeconfig=kubeconfig, journal=False, check=False, allow_destructive=consents)
     last: Any = [event async for event in api.deploy(network, options)][-1]
-    assert isinstance(last, RunFinished) and last.exit_code == 0, last
+    assert isinstance(last, RunFinished) and last.exit_code == exit_code, last
+    return last
 
 
 def kept(backup: Backup) -> dict[tuple[str, str], Any]:
@@ -64,6 +65,11 @@ async def test_an_emptied_cluster_comes_back_with_its_keys(platform: str, tmp_pa
             await api.restore_backup(
                 api.unseal_backup(sealed, [str(KEY).encode()]), lost.context, kubeconfig=kubeconfig
             )
-        await deploy(network, kubeconfig)
+        if platform in {"indy", "substrate"}:  # half of the voters return empty, and the others' heights cannot be read
+            refusal = await deploy(network, kubeconfig, exit_code=2)
+            assert refusal.code == "destructive-change"
+            await deploy(network, kubeconfig, "older-volume")
+        else:
+            await deploy(network, kubeconfig)
         after = [one for one in await api.take_backup(network, kubeconfig=kubeconfig) if one.cluster == lost.name]
     assert before and [kept(one) for one in after] == [kept(one) for one in before]
