@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 from dataclasses import replace
 from pathlib import Path
@@ -83,6 +84,8 @@ async def test_two_clusters_are_one_network_that_grows(tmp_path: Path) -> None:
         await besu.install_in_two_clusters(user)
         found = await api.adopt(["west", "east"], kubeconfig=user.kubeconfig)
         operator = Operator(user, found.network)
+        # A placeholder chart cannot upgrade a release of Bevel's chart, because their selectors differ.
+        operator.options = replace(operator.options, charts=os.environ.get("BEVEL_CHARTS") or None)
         founder, carrier = operator.document["organizations"]
         assert founder["release_ports"] == {**{f"validator-{n}": 15010 + n for n in range(1, 5)}, "supplychain": 15015}
         assert (carrier["cluster"], carrier["release_names"]) == ("west", {"member-carrier-1": "carrier"})
