@@ -170,6 +170,8 @@ def test_json_in_commands_keeps_its_quotes(texts: list[Text]) -> None:
     def check(text: Text) -> str | None:
         for found in literal.finditer(text.content) if text.kind in ("sh", "bash") else ():
             words = re.sub(r"'\"[^\"\n]*\"'", "0", found[1])
+            if text.content.endswith("printf ", 0, found.start()):
+                words = words.replace("%s", "0")
             try:
                 _ = program.search(words) or json.loads(words)
             except ValueError as error:
