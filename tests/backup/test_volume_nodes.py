@@ -6,7 +6,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.backup.decide.decide_volumes import find_unsaveable_claims
-from bevel_tui.backup.decide.volume_nodes import Place, list_volume_nodes
+from bevel_tui.backup.decide.volume_nodes import OrganizationLocation, list_volume_nodes
 from bevel_tui.operations.volumes.volume_pod import build_job
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
@@ -14,7 +14,7 @@ from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.labels import STOPPED, UNFINISHED
 from bevel_tui.records.objects import KubeObject, Workload
 
-PLACE = Place("east", "org", "default")
+PLACE = OrganizationLocation("east", "org", "default")
 BOUND = {"metadata": {"name": "any"}, "status": {"phase": "Bound"}}
 
 

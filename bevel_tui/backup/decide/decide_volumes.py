@@ -12,7 +12,7 @@ from functools import partial
 from typing import Literal
 
 from bevel_tui.backup.backup_file import SavedVolume
-from bevel_tui.backup.decide.volume_nodes import WORKLOAD_KINDS, Place, VolumeNode, list_volume_nodes
+from bevel_tui.backup.decide.volume_nodes import WORKLOAD_KINDS, OrganizationLocation, VolumeNode, list_volume_nodes
 from bevel_tui.kubernetes_objects.argocd import get_argocd_application
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.operations.object_parts import select_fields
@@ -137,7 +137,7 @@ def _find_nodes(proposal: Proposal, organization: Organization) -> list[VolumeNo
     namespace = namespace_of(proposal.network, organization)
     live = collect_each(lambda kind: proposal.running.list(cluster, "apps/v1", kind, namespace), WORKLOAD_KINDS)
     planned = [s for s in select_releases(proposal.plan.steps) if (s.cluster, s.namespace) == (cluster, namespace)]
-    place = Place(cluster, organization.name, namespace)
+    place = OrganizationLocation(cluster, organization.name, namespace)
     return list_volume_nodes(place, list(map(Workload, live)), _list_claim_names(proposal, organization), planned)
 
 

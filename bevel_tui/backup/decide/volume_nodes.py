@@ -23,7 +23,7 @@ WORKLOAD_KINDS = ("StatefulSet", "Deployment")
 _RELEASE_ANNOTATION = "meta.helm.sh/release-name"
 
 
-class Place(NamedTuple):
+class OrganizationLocation(NamedTuple):
     """The cluster and namespace in which an organization's nodes run."""
 
     cluster: str
@@ -78,7 +78,7 @@ class VolumeNode:
 
 
 def list_volume_nodes(
-    place: Place, live: Sequence[Workload], claim_names: Collection[str], releases: Sequence[ReleaseStep]
+    place: OrganizationLocation, live: Sequence[Workload], claim_names: Collection[str], releases: Sequence[ReleaseStep]
 ) -> list[VolumeNode]:
     """Return a namespace's nodes in reverse installation order, so that each node comes before its dependencies.
 
