@@ -1,1 +1,1 @@
-"""Minimal clients for the protocols that the checks use: TCP, TLS, HTTP, gRPC and RLPx."""
+"""Minimal clients for the protocols that the checks use: TCP, TLS, HTTP, gRPC, WebSocket and RLPx."""

@@ -24,13 +24,13 @@ from bevel_tui.platforms.ethereum.explorer.ledger_entries import (
 from bevel_tui.platforms.ethereum.explorer.ledger_methods import KnownContracts
 from bevel_tui.platforms.ethereum.explorer.ledger_pod_reader import follow_in_pods
 from bevel_tui.platforms.ethereum.explorer.ledger_proposers import Proposers
-from bevel_tui.platforms.ethereum.explorer.websocket import receive_messages
 from bevel_tui.platforms.ethereum.names import name_node
 from bevel_tui.platforms.ethereum.rpc_batches import BATCH, request_batch, with_block_timeout
 from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.reachability.protocols.http_exchange import ResponseTooLongError
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.reachability.protocols.tls import Trust
+from bevel_tui.reachability.protocols.websocket import receive_messages
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import JsonView
