@@ -31,6 +31,7 @@ class TextScreen(BaseScreen):
     def on_mount(self) -> None:
         self.header.network, self.header.simulated = self._network_name, self._simulated
         self.set_focus(self._box)
+        self.redraw()  # an empty first frame would have nothing to scroll, and ignore the keys that arrive then
 
     def draw(self, canvas: Canvas) -> list[Line]:
         raise NotImplementedError
