@@ -6,10 +6,8 @@ nothing.
 
 from __future__ import annotations
 
-import asyncio
 import copy
 import json
-import time
 from random import Random
 
 from tests.sequences import ground_truth, table
@@ -111,9 +109,6 @@ async def forget_last_cluster(operator: Operator, _: Random) -> bool:
 
 def _check_completion(perform: Operation) -> Operation:
     async def perform_checked(operator: Operator, chance: Random) -> bool:
-        # After a Job, the final check gives the nodes time to find each other, and the ledger's state is unknown until
-        # then. A Job's end is rounded down to the second, so the result depends on when in a second the command starts.
-        await asyncio.sleep((0.5 - time.time()) % 1)
         before = _read_contents(operator)
         first_result = len(operator.shell.log)
         is_applied = await perform(operator, chance)

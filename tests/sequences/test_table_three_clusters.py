@@ -17,7 +17,11 @@ pytestmark = pytest.mark.sandbox
 
 EXPECTED = Path(__file__).with_name("expected") / "three-clusters.yaml"
 #: the cells that every CI run executes
-SAMPLE = ("fabric:cluster-away:stop", "fabric:cluster-away:forget-last-cluster")
+SAMPLE = (
+    "fabric:cluster-away:stop",
+    "fabric:cluster-away:forget-last-cluster",
+    "fabric:cluster-cut-off:set:channel.batch.timeout",
+)
 CELLS = [
     f"{platform}:{state}:{command}"
     for platform in ("besu", "fabric")

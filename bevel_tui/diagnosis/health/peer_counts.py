@@ -63,6 +63,16 @@ def is_connected_to_all(report: NodeReport, reports: Sequence[NodeReport], state
     return not has_unseen_nodes and count_seen([report]) == len(reports)
 
 
+def is_discovering(states: Sequence[NodeState], channel: str) -> bool:
+    """Return whether a node lacks a leader or some of its peers, and has not had enough time to find them yet."""
+    peers = [report.source for report in list_peer_reports(states, channel)]
+    for report in list_reports(states, channel):
+        lacks_peers = report.source in peers and count_seen([report]) < _count_configured(report.source, peers)
+        if not report.is_settled and (lacks_peers or report.figures.has_leader is False):
+            return True
+    return False
+
+
 def list_unconfirmed_partners(reports: Sequence[NodeReport]) -> set[str]:
     """Return the organizations that were to be queried through the reporting nodes, and that responded to none."""
     requests = [answer for report in reports for answer in report.source.relayed]

@@ -119,12 +119,12 @@ fabric:cluster-cut-off:
   drop-organization: exit 2
   deploy-contract: not applicable
   deploy-as-present: exit 0
-  add-node-to-present: exit 0
+  add-node-to-present: exit 5
   forget-last-cluster: exit 0 0
   set:pods.labels: exit 2
-  set:channel.batch.timeout: exit 0
+  set:channel.batch.timeout: exit 5
   set:platform.chaincodes: exit 2
-  set:organization.fabric.users: exit 0
+  set:organization.fabric.users: exit 5
   stop: exit 0
   stop-as-first: exit 0
   stop-as-last: exit 0

@@ -25,6 +25,7 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.located_checks import list_revised_checks
 from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.health.peer_counts import is_discovering
 from bevel_tui.diagnosis.relations.clocks import read_cluster_time
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
 from bevel_tui.network.save import dump
@@ -61,7 +62,8 @@ async def check_ledger_health(
     """Run the ``ledger-works`` check, taking the `results` of the other checks into account.
 
     Nodes may have only just started, so the check is retried while its result is worse than all the others: for up to
-    `retry` seconds on a failure, and once on a warning. The contracts are queried last.
+    `retry` seconds on a failure, and once on a warning. If the answer is unknown while nodes are still looking for each
+    other, it is retried until they have succeeded or had enough time, within the same limit. The contracts are queried last.
 
     `revise` receives a new version of each result whose cause the other results and the nodes have narrowed down.
     Set `holds_lease` if the caller is the run that is changing the network. If that run `is_unchanged`, only a node
@@ -78,8 +80,14 @@ async def check_ledger_health(
         health = evaluate_health(snapshot, snapshot.networks[0])
         awaits_others = holds_lease and (_has_missing_operator(proposal, health) or _is_waiting_for_partner(health))
         is_lasting = is_unchanged and all(state.settled <= snapshot.taken for state in health.nodes)
-        is_final = (awaits_others or is_lasting) if line.status == "failed" else attempts > 1
-        if _SEVERITY.get(line.status, 0) <= worst_other or is_final or loop.time() + _RETRY_INTERVAL_SECONDS > deadline:
+        is_worse = _SEVERITY.get(line.status, 0) > worst_other
+        if line.status == "failed":
+            should_retry = is_worse and not (awaits_others or is_lasting)
+        elif _is_too_early_to_tell(health) and not awaits_others:
+            should_retry = True
+        else:
+            should_retry = is_worse and attempts == 1
+        if not should_retry or loop.time() + _RETRY_INTERVAL_SECONDS > deadline:
             break
         end_observation()
         await asyncio.sleep(_RETRY_INTERVAL_SECONDS)
@@ -89,6 +97,12 @@ async def check_ledger_health(
     line = _name_silent_clusters(line, proposal)
     is_new_failure = line.status == "failed" and worst_other < _SEVERITY["failed"]
     return line.model_copy(update={"status": "warning"}) if awaits_others and is_new_failure else line
+
+
+def _is_too_early_to_tell(health: Health) -> bool:
+    """Return whether the answer is unknown for some organization, while nodes are still looking for each other."""
+    answers = {health.answer, *(verdict.answer for verdict in health.organizations.values())}
+    return "unknown" in answers and any(is_discovering(health.nodes, channel) for channel in health.channels)
 
 
 def _name_silent_clusters(line: CheckResult, proposal: Proposal) -> CheckResult:
