@@ -98,9 +98,15 @@ class RunView:
         return max(0.0, (self.now if now is None else now) - begin) if begin is not None else 0.0
 
     def list_missing_domains(self) -> list[events.DnsWaiting]:
-        """Return the domains whose DNS records were missing when last checked, even if the run has finished."""
+        """Return the domains whose DNS records were missing when last checked, even if the run has finished.
+
+        After an interruption, those of simulated clusters are left out, because the sandbox was about to create them.
+        """
         domains = (domain for cluster in self.clusters.values() for domain in cluster.domains.values())
-        return [domain.waiting for domain in domains if domain.waiting is not None and domain.ready is None]
+        missing = [domain.waiting for domain in domains if domain.waiting is not None and domain.ready is None]
+        if self.finished is not None and self.finished.outcome == "interrupted":
+            return [event for event in missing if event.cluster not in self.simulated]
+        return missing
 
     def list_awaited_domains(self) -> list[events.DnsWaiting]:
         """Return the domains whose DNS records a step is currently waiting for."""

@@ -78,11 +78,20 @@ def test_run_that_ends_without_records_repeats_them(sample_runs):
 
 @pytest.mark.parametrize("simulated", [(), ("east",)])
 def test_summary_marks_the_records_of_simulated_clusters(sample_runs, simulated):
-    finished = RunFinished(outcome="interrupted", exit_code=130, duration=9)
+    finished = RunFinished(outcome="failed", exit_code=1, duration=9)
     view, out = RunView.of([*sample_runs.healthy_start, finished]), io.StringIO()
     view.simulated = simulated
     write(TextStream(out), view)
     assert ("the sandbox creates them" in out.getvalue()) == bool(simulated)
+
+
+@pytest.mark.parametrize(("simulated", "is_listed"), [((), True), (("east",), False)])
+def test_an_interrupted_run_only_asks_for_the_records_of_real_clusters(sample_runs, simulated, is_listed):
+    finished = RunFinished(outcome="interrupted", exit_code=130, duration=9)
+    view, out = RunView.of([*sample_runs.healthy_start, finished]), io.StringIO()
+    view.simulated = simulated
+    write(TextStream(out), view)
+    assert ("  *.east.example.com.  300  IN A  203.0.113.10\n" in out.getvalue()) is is_listed
 
 
 def test_lines_have_no_escape_unless_colour_is_wanted(sample_runs):
