@@ -98,7 +98,8 @@ def _list_organization_rows(work: PendingWork) -> Iterator[ChangeRow]:
     proposal = work.proposal
     facts = proposal.former_state
     releases = pair_releases(proposal.plan.steps, proposal.decisions)
-    running = {step.organization for step, decision in releases if decision.records and step.id not in work.rebuilt_ids}
+    installed = [step for step, decision in releases if decision.records and step.id not in work.rebuilt_ids]
+    running = {step.organization for step in installed}
     wanted = [each.name for each in proposal.network.organizations]
     is_unfinished = facts is not None and not facts.is_complete and facts.completed is None
     established = set() if is_unfinished else running
@@ -116,26 +117,30 @@ def _list_organization_rows(work: PendingWork) -> Iterator[ChangeRow]:
             groups["+", name].append(step)
     for (sign, name), steps in groups.items():
         if steps:
-            yield _describe_organization(work, sign, name, steps, is_begun=sign == "+" and name in running)
+            earlier_ids = [step.id for step in installed if sign == "+" and step.organization == name]
+            yield _describe_organization(work, sign, name, steps, earlier_ids)
     if any(groups.values()) and (is_unfinished or (facts is None and running <= {None})):
         yield from list_ledger_entries(proposal.network)
 
 
 def _describe_organization(
-    work: PendingWork, sign: Literal["+", "-"], name: str, steps: Sequence[Step], *, is_begun: bool
+    work: PendingWork, sign: Literal["+", "-"], name: str, steps: Sequence[Step], earlier_ids: Sequence[str]
 ) -> ChangeRow:
+    """Return the row for an organization's pending `steps`. `earlier_ids` are its releases that are already installed."""
     step_ids = tuple(step.id for step in steps)
     roles = Counter(node.role for node in work.select_nodes(step_ids, "add", "resume", "remove"))
     detail = f"in {steps[0].cluster}"
-    if is_begun:
+    if earlier_ids:
         detail += ", begun by an earlier run"
     elif roles:
         detail += f": {', '.join(count_nodes(count, role) for role, count in roles.items())}"
     data = _find_data_outcome(work, step_ids)
     subject = f"organization {name}"
+    # A run waits for the installed releases too, and may fail at one of them before it reaches a pending step.
+    all_ids = tuple(dict.fromkeys((*earlier_ids, *step_ids)))
     if not work.established_ids.isdisjoint(step_ids):
-        return ChangeRow(sign="~", subject=subject, detail=f"reinstall {detail}", data=data, steps=step_ids)
-    return ChangeRow(sign=sign, subject=subject, detail=detail, data=data, steps=step_ids)
+        return ChangeRow(sign="~", subject=subject, detail=f"reinstall {detail}", data=data, steps=all_ids)
+    return ChangeRow(sign=sign, subject=subject, detail=detail, data=data, steps=all_ids)
 
 
 # ---------------------------------------------------------------- edits of the preset

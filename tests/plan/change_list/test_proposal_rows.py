@@ -93,6 +93,18 @@ def test_an_organization_that_returns_is_not_called_added():
     assert rows[1].detail == "reinstall in west: 1 member node"
 
 
+def test_a_begun_organization_includes_its_installed_releases():
+    network = resolve_defaults(api.load("besu-one-cluster"))
+    first = propose_change(None, network)
+    own_ids = [step.id for step in select_releases(first.plan.steps) if step.organization == "supplychain"]
+    decisions = {**first.decisions, own_ids[0]: Decision("none", "", records=REVISIONS)}
+    unfinished = replace(RecordedState.of(network), is_begun=True, is_complete=False)
+    rows = list_change_rows(replace(first, former_record=unfinished, decisions=decisions))
+    (row,) = [row for row in rows if row.subject == "organization supplychain"]
+    assert row.detail == "in east, begun by an earlier run"
+    assert set(own_ids) <= set(row.steps)
+
+
 def test_helm_values_hide_variables_that_are_named_like_secrets():
     network = resolve_defaults(api.load("fabric-one-cluster"))
     pods = Pods.model_validate(
