@@ -10,19 +10,19 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Literal
 
-from bevel_tui.platforms.common.definition.changes import ForChanges
-from bevel_tui.platforms.common.definition.diagnosis import ForDiagnosis
-from bevel_tui.platforms.common.definition.planner import ForPlanner
-from bevel_tui.platforms.common.definition.preset import ForPreset
-from bevel_tui.platforms.common.definition.recovery import ForRecovery
-from bevel_tui.platforms.common.definition.wizard import ForWizard
+from bevel_tui.platforms.common.definition.changes import ChangeMembers
+from bevel_tui.platforms.common.definition.diagnosis import DiagnosisMembers
+from bevel_tui.platforms.common.definition.planner import PlannerMembers
+from bevel_tui.platforms.common.definition.preset import PresetMembers
+from bevel_tui.platforms.common.definition.recovery import RecoveryMembers
+from bevel_tui.platforms.common.definition.wizard import WizardMembers
 
 ExplorerModuleName = Literal["connection", "ledger_reader", "contracts", "tool_files"]
 InteropModuleName = Literal["adoption", "bevel_yaml"]
 
 
 @dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)
-class ForRenewal:
+class RenewalMembers:
     """The members of `Platform` that only renewal reads."""
 
     renewal_module: str | None = None
@@ -30,7 +30,7 @@ class ForRenewal:
 
 
 @dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)
-class ForExplorer:
+class ExplorerMembers:
     """The members of `Platform` that only the explorer reads."""
 
     explorer_modules: Mapping[ExplorerModuleName, str] = field(default_factory=dict)
@@ -40,7 +40,7 @@ class ForExplorer:
 
 
 @dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)
-class ForInterop:
+class InteropMembers:
     """The members of `Platform` that only import, export and adoption read."""
 
     interop_modules: Mapping[InteropModuleName, str] = field(default_factory=dict)
@@ -51,7 +51,15 @@ class ForInterop:
 
 @dataclass(frozen=True, kw_only=True)
 class Platform(
-    ForWizard, ForPreset, ForPlanner, ForChanges, ForRecovery, ForDiagnosis, ForRenewal, ForExplorer, ForInterop
+    WizardMembers,
+    PresetMembers,
+    PlannerMembers,
+    ChangeMembers,
+    RecoveryMembers,
+    DiagnosisMembers,
+    RenewalMembers,
+    ExplorerMembers,
+    InteropMembers,
 ):
     """A distributed ledger platform.
 

@@ -33,7 +33,7 @@ def _locate_service_names(network: Network, organization: Organization) -> str:
 
 
 @dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)
-class ForChanges(PlatformNaming):
+class ChangeMembers(PlatformNaming):
     """The members of `Platform` that the rules for changing a running network read."""
 
     keeps_ports: bool = False

@@ -25,7 +25,7 @@ class RenewalAdvice:
 
 
 @dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)
-class ForDiagnosis(PlatformNaming):
+class DiagnosisMembers(PlatformNaming):
     """The members of `Platform` that the checks and the diagnosis read."""
 
     steady_blocks: bool = False

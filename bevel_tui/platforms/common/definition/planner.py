@@ -35,7 +35,7 @@ class ExistingReleases(NamedTuple):
 
 
 @dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)
-class ForPlanner(PlatformNaming):
+class PlannerMembers(PlatformNaming):
     """The members of `Platform` that the planner reads."""
 
     notice: str = ""

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)
-class ForPreset(PlatformNaming):
+class PresetMembers(PlatformNaming):
     """The members of `Platform` that the preset's model, defaults and rules read."""
 
     settings: type[PlatformSettings]

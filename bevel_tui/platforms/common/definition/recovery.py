@@ -30,7 +30,7 @@ class DerivedConfigMaps(NamedTuple):
 
 
 @dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)
-class ForRecovery(PlatformNaming):
+class RecoveryMembers(PlatformNaming):
     """The members of `Platform` that the recovery rules and backups read."""
 
     only_in_volumes: Mapping[str, Mapping[str, str]] = field(default_factory=dict)

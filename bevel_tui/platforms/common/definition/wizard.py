@@ -27,7 +27,7 @@ def share(total: int, index: int, count: int) -> int:
 
 
 @dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)
-class ForWizard(PlatformNaming):
+class WizardMembers(PlatformNaming):
     """The members of `Platform` that the wizard and the screens read."""
 
     title: str
