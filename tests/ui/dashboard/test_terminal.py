@@ -51,6 +51,9 @@ async def test_a_broken_network_is_mended_from_the_dashboard(tmp_path: Path) -> 
                 person.wait("✓ resolved")
                 person.keys("Escape")
                 person.wait("5 of 7 releases")
+                # The finding can disappear before the repair has ended, and quitting would then need confirmation.
+                person.keys("4")
+                person.wait("Rerun the Job (")
                 person.keys("C-q")
                 person.wait("left with 0")
 
