@@ -10,6 +10,7 @@ import copy
 import json
 from random import Random
 
+from bevel_tui.diagnosis.relations.ledger_nodes import SIMULATED_DISCOVERY_SECONDS
 from tests.sequences import ground_truth, table
 from tests.sequences.changes import edit_preset
 from tests.sequences.commands import TIMEOUT_OPTION, deploy_edit
@@ -30,7 +31,13 @@ COMPLETES = "a run either completes or changes nothing"
 #: With exit code 5, every change was made, and the final checks report the cluster that is cut off.
 _COMPLETED = (0, 5)
 
-_OWN_COMMANDS = ("deploy-as-present", "add-node-to-present", "forget-last-cluster", "export-network-yaml")
+_OWN_COMMANDS = (
+    "deploy-as-present",
+    "add-node-to-present",
+    "edit-with-short-retry",
+    "forget-last-cluster",
+    "export-network-yaml",
+)
 #: by platform, the edits that are tried. Those of an organization concern the absent one
 _EDITS = {
     "besu": ("pods.labels", "platform.block_period", "platform.node_allowlist", "organization.besu.members"),
@@ -91,6 +98,16 @@ async def add_node_to_present(operator: Operator, _: Random) -> bool:
     document["organizations"][1][small.nodes][small.grows] += 1
     await deploy_edit(operator, document, f"one more of the {small.grows} in the second cluster")
     return True
+
+
+@operation(0)
+async def edit_with_short_retry(operator: Operator, _: Random) -> bool:
+    """Deploy an edit that runs a Job. As on real clusters, nodes get as long to find each other as checks are retried."""
+    document = edit_preset(operator.preset, "channel.batch.timeout", "500ms")
+    if document is None:
+        return False
+    document = edit_preset(document, "probe.retry", SIMULATED_DISCOVERY_SECONDS) or {}
+    return await deploy_edit(operator, document, "another batch timeout and a short retry time")
 
 
 @operation(0)

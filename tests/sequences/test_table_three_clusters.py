@@ -20,7 +20,7 @@ EXPECTED = Path(__file__).with_name("expected") / "three-clusters.yaml"
 SAMPLE = (
     "fabric:cluster-away:stop",
     "fabric:cluster-away:forget-last-cluster",
-    "fabric:cluster-cut-off:set:channel.batch.timeout",
+    "fabric:cluster-cut-off:edit-with-short-retry",
 )
 CELLS = [
     f"{platform}:{state}:{command}"

@@ -40,7 +40,7 @@ from bevel_tui.records.snapshot import (
 #: Seconds that nodes need to discover each other after starting or joining. Simulated nodes need no time, but
 #: timestamps are only accurate to the second.
 _DISCOVERY_SECONDS = 60.0
-_SIMULATED_DISCOVERY_SECONDS = 2.0
+SIMULATED_DISCOVERY_SECONDS = 2.0
 #: minimum number of seconds between a container's start and a loss of readiness, because a restart changes both at once
 _RESTART_MARGIN = 10.0
 #: maximum number of seconds by which a StatefulSet creates a claim before its pod
@@ -284,7 +284,7 @@ def _find_settled_time(shape: LedgerShape, state: NodeState, cluster: ClusterSna
     started. In that case, the result is no later than the time of that block.
     """
     started = max(state.ready_since, last_job)
-    discovery = _SIMULATED_DISCOVERY_SECONDS if cluster is not None and cluster.simulated else _DISCOVERY_SECONDS
+    discovery = SIMULATED_DISCOVERY_SECONDS if cluster is not None and cluster.simulated else _DISCOVERY_SECONDS
     halts = [one.asked - (one.block_age or 0.0) for one in state.figures if shape.is_overdue(one.block_age)]
     return min([started + discovery, *(halt for halt in halts if halt > started)])
 

@@ -34,6 +34,7 @@ besu:cluster-away:
   set:platform.node_allowlist: exit 3
   set:organization.besu.members: exit 3
   export-network-yaml: exit 0
+  edit-with-short-retry: not applicable
 besu:cluster-cut-off:
   deploy-file: exit 5
   deploy-as-first: exit 0
@@ -70,6 +71,7 @@ besu:cluster-cut-off:
   set:platform.node_allowlist: exit 2
   set:organization.besu.members: exit 2
   add-node-to-present: exit 5
+  edit-with-short-retry: not applicable
 fabric:cluster-away:
   deploy-file: exit 3
   deploy-as-first: exit 0
@@ -106,6 +108,7 @@ fabric:cluster-away:
   set:channel.batch.timeout: exit 0
   set:platform.chaincodes: exit 0
   set:organization.fabric.users: exit 3
+  edit-with-short-retry: exit 0
 fabric:cluster-cut-off:
   deploy-file: exit 5
   deploy-as-first: exit 0
@@ -142,3 +145,4 @@ fabric:cluster-cut-off:
   restore-oldest: exit 0
   exchange-bundle: exit 0 0
   export-network-yaml: exit 0
+  edit-with-short-retry: exit 5

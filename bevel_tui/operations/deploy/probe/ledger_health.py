@@ -63,7 +63,7 @@ async def check_ledger_health(
 
     Nodes may have only just started, so the check is retried while its result is worse than all the others: for up to
     `retry` seconds on a failure, and once on a warning. If the answer is unknown while nodes are still looking for each
-    other, it is retried until they have succeeded or had enough time, within the same limit. The contracts are queried last.
+    other, it is retried until they have succeeded or `retry` seconds have passed. The contracts are queried last.
 
     `revise` receives a new version of each result whose cause the other results and the nodes have narrowed down.
     Set `holds_lease` if the caller is the run that is changing the network. If that run `is_unchanged`, only a node
@@ -74,6 +74,7 @@ async def check_ledger_health(
     attempts = 0
     worst_other = max((_SEVERITY.get(result.status, 0) for result in results), default=0)
     while True:
+        began_in_time = loop.time() < deadline
         snapshot = await _read_snapshot(proposal, clusters, results, holds_lease=holds_lease)
         (line,) = list_ledger_lines(snapshot)
         attempts += 1
@@ -81,13 +82,15 @@ async def check_ledger_health(
         awaits_others = holds_lease and (_has_missing_operator(proposal, health) or _is_waiting_for_partner(health))
         is_lasting = is_unchanged and all(state.settled <= snapshot.taken for state in health.nodes)
         is_worse = _SEVERITY.get(line.status, 0) > worst_other
+        has_time = loop.time() + _RETRY_INTERVAL_SECONDS <= deadline
         if line.status == "failed":
-            should_retry = is_worse and not (awaits_others or is_lasting)
+            should_retry = has_time and is_worse and not (awaits_others or is_lasting)
         elif _is_too_early_to_tell(health) and not awaits_others:
-            should_retry = True
+            # By default, the nodes' time ends with `retry`, so only a reading after the deadline can tell.
+            should_retry = began_in_time
         else:
-            should_retry = is_worse and attempts == 1
-        if not should_retry or loop.time() + _RETRY_INTERVAL_SECONDS > deadline:
+            should_retry = has_time and is_worse and attempts == 1
+        if not should_retry:
             break
         end_observation()
         await asyncio.sleep(_RETRY_INTERVAL_SECONDS)
