@@ -49,7 +49,9 @@ def rolling_back() -> list[ev.AnyEvent]:
 
 
 def cancelled() -> list[ev.AnyEvent]:
-    events = [*load_sample_run("healthy_start"), ev.Interrupted(time=T0 + 20)]
+    """An interrupted run on real clusters, whose DNS records the user still has to create."""
+    started, *progress = load_sample_run("healthy_start")
+    events = [started.model_copy(update={"simulated": ()}), *progress, ev.Interrupted(time=T0 + 20)]
     view = RunView.of(events)
     for step in view.steps.values():
         if not step.ended:
