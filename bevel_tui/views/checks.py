@@ -77,6 +77,8 @@ def ledgers(results: Iterable[CheckResult]) -> tuple[CheckResult, ...]:
 
 #: the check whose results fill the table's cells
 CELL = "cluster-path"
+#: the test of the same links that runs before the ledger exists
+LINK = "cluster-link"
 #: statuses from most to least severe; a check that was skipped after a failure carries no information
 _BY_SEVERITY: tuple[CheckStatus, ...] = ("failed", "warning", "ok", "skipped")
 #: the checks that test the connection to a gateway

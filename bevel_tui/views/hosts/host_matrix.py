@@ -13,8 +13,8 @@ from bevel_tui.text.display.state_labels import Line, Span, glyph, style
 from bevel_tui.text.display.text_filter import is_match
 from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.views.hosts import host_table
-from bevel_tui.views.hosts.host_rows import PENDING, UNUSED, HostRow, find_domain, is_bad
-from bevel_tui.views.hosts.host_table import RowsByOrigin, name_origin
+from bevel_tui.views.hosts.host_rows import PENDING, UNUSED, HostRow, find_domain, is_bad, name_origin
+from bevel_tui.views.hosts.host_table import RowsByOrigin
 
 #: one hostname's results, by origin
 HostResults = Mapping[str, HostRow]

@@ -20,7 +20,7 @@ from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import place
 from bevel_tui.views.findings.problems import draw_problem, from_check
 from bevel_tui.views.hosts import host_rows
-from bevel_tui.views.hosts.host_rows import HERE, PENDING, STAGES, HostRow, is_bad
+from bevel_tui.views.hosts.host_rows import HERE, PENDING, STAGES, HostRow, is_bad, name_origin
 
 RowsByOrigin = Mapping[str, Sequence[HostRow]]
 #: column widths in cells; the host and result columns share the remaining space
@@ -49,11 +49,6 @@ class TableLine(NamedTuple):
 
     line: Line
     row: HostRow | None = None
-
-
-def name_origin(origin: str) -> str:
-    """Return the user-facing name of the place where checks ran."""
-    return "this machine" if origin == HERE else origin
 
 
 def evaluate_origin(rows: Sequence[HostRow]) -> str:
