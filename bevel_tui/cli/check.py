@@ -112,6 +112,7 @@ async def _run_round(network: Network, run: api.RunOptions, cancel: Cancellation
 def _show_results(network: Network, view: RunView, output: str, color: str) -> None:
     from bevel_tui.cli.output import checks
     from bevel_tui.cli.output.choose_renderer import results
+    from bevel_tui.views.hosts.link_grid import build_run_grid
 
     code = view.finished.exit_code if view.finished else None
     if output == "json":
@@ -123,7 +124,7 @@ def _show_results(network: Network, view: RunView, output: str, color: str) -> N
         sys.stdout.write(to_junit(view.checks, network=network.name) + "\n")
     else:
         printer = results(colour=color)
-        checks.text(printer, view.checks, simulated=view.simulated, wide=output == "wide")
+        checks.text(printer, view.checks, grid=build_run_grid(view), simulated=view.simulated, wide=output == "wide")
 
 
 async def _watch_checks(
@@ -136,6 +137,7 @@ async def _watch_checks(
     """
     from bevel_tui.cli.output import checks
     from bevel_tui.cli.output.check_watch import CheckWatcher
+    from bevel_tui.views.hosts.link_grid import build_run_grid
 
     watcher = CheckWatcher(color, wide=output == "wide")
     code = int(ExitCode.OK)
@@ -151,7 +153,7 @@ async def _watch_checks(
             )
             sys.stdout.write(text + "\n")
         elif code in _COMPLETED_CODES:
-            watcher.round(view.checks, simulated=view.simulated)
+            watcher.round(view.checks, grid=build_run_grid(view), simulated=view.simulated)
         else:
             watcher.print_error(
                 finished.error if finished and finished.error else "bevel-tui could not run the checks."

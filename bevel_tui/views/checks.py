@@ -1,4 +1,4 @@
-"""Sort and format check results, and build the table of connectivity between clusters.
+"""Sort and format check results, and build the table of connectivity between clusters for JSON output.
 
 The table is built from the results of the ``cluster-path`` check, with `vantage` as the row and `cluster` as the
 column. The row ``here`` is this machine.
@@ -86,7 +86,11 @@ _CONNECTION_CHECKS = frozenset({"dns-resolves", "dns-address", "tcp-connect", "t
 
 
 def cells(results: Iterable[CheckResult]) -> dict[str, dict[str, CheckStatus]]:
-    """Return the connectivity table as ``{from: {to: status}}``. It is empty if no probe pod has run."""
+    """Return the connectivity table as ``{from: {to: status}}``. It is empty if no probe pod has run.
+
+    The early link test fills the cells that the other checks have left empty or have skipped.
+    """
+    results = list(results)
     states: dict[str, dict[str, CheckStatus]] = {}
     here: dict[str, CheckStatus] = {}
     order: list[str] = []
@@ -102,13 +106,18 @@ def cells(results: Iterable[CheckResult]) -> dict[str, dict[str, CheckStatus]]:
     for cluster in unconnected:
         if here[cluster] == "ok":  # a DNS record alone does not show that the gateway can be reached
             here[cluster] = "skipped"
+    links = [result for result in results if result.id == LINK]
+    for link in links:
+        row = here if link.vantage == "here" else states.setdefault(link.vantage, {})
+        if row.get(link.cluster, "skipped") == "skipped":
+            row[link.cluster] = link.status
     order = [*dict.fromkeys([*order, *states, *(to for row in states.values() for to in row)])]
     rows = {
         name: dict(sorted(states[name].items(), key=lambda cell: order.index(cell[0])))
         for name in order
         if name in states
     }
-    return {"here": here, **rows} if rows else {}
+    return {"here": here, **rows} if rows or links else {}
 
 
 def find_links(results: Iterable[CheckResult]) -> dict[tuple[str, str], str]:

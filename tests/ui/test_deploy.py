@@ -38,6 +38,7 @@ from tests.ui.deploy_states import (
 )
 from tests.ui.replayed_sessions import ReplayedSession, load_recording, take_events_until
 from tests.ui.snapshot import SIZES, is_too_wide
+from tests.views.hosts.sample_links import FIREWALL_RULES, early_links
 
 
 @pytest.mark.parametrize("size", SIZES, ids=lambda s: f"{s[0]}x{s[1]}")
@@ -300,17 +301,22 @@ async def test_reachability_at_every_size(state, size, snapshot):
         assert not any(is_too_wide(lines) for lines in shown.app.screen.query(Lines) if lines.region.area)
 
 
-async def test_keys_lead_from_the_failure_to_each_origin():
+async def test_keys_lead_from_the_blocked_link_to_each_hostname():
     async with DeployScreenDriver(unreachable(), (80, 24)) as shown:
         await shown.press("r")
         panel = shown.app.screen.query_one(ReachabilityPanel)
-        assert (panel.origin, panel.selected.state) == ("east", "failed")
+        assert (panel.link.ends, panel.selected.state) == (("east", "west"), "failed")
         assert "Open port 443." in shown.text
-        await shown.press("left", "end", "enter", "end")
-        assert (panel.origin, panel.selected.host) == ("here", "validator-4ws.east.example.test")
+        await shown.press("left", "up", "enter", "end")
+        assert (panel.link.ends, panel.selected.host) == (("here", "east"), "validator-4ws.east.example.test")
         assert "From this machine: DNS ✓  TCP ✓  Route ✓  accepts WebSocket" in shown.text
-        await shown.press("u")
-        assert (panel.origin, {row.worst.state for row in panel.rows}) == ("east", {"failed"})
+        await shown.press("escape")
+        assert "> this machine    [✓]" in shown.text
+        await shown.press("slash", *"1ws", "enter")
+        assert {host.row.cluster for host in panel.hosts} == {"east", "west"}
+        assert all("1ws" in host.row.host for host in panel.hosts)
+        await shown.press("escape", "u")
+        assert [(host.origin, host.row.state) for host in panel.hosts] == [("east", "failed")] * 3
         await shown.press("y", "down", "enter")
         assert "eth_blockNumber" in shown.app.clipboard
         await shown.press("o")
@@ -319,23 +325,36 @@ async def test_keys_lead_from_the_failure_to_each_origin():
         assert len(shown.app.screen.checks) == len(shown.session.view.checks)
 
 
-async def test_the_mouse_chooses_an_origin_and_opens_a_name():
+async def test_the_mouse_chooses_a_link_and_opens_a_name():
     async with DeployScreenDriver(unreachable(), (140, 40)) as shown:
 
         async def click(text: str) -> None:
-            y, line = next((y, line) for y, line in enumerate(shown.text.splitlines()) if text in line[:80])
+            y, line = next((y, line) for y, line in enumerate(shown.text.splitlines()) if text in line[:40])
             await shown.pilot.click(offset=(line.index(text), y))
             await shown.redraw()
 
         await shown.press("r")
+        await click("to east")
         await click("this machine")
-        assert shown.app.screen.query_one(ReachabilityPanel).origin == "here"
-        await click("15 hosts")
-        await click("15 hosts")
+        assert shown.app.screen.query_one(ReachabilityPanel).link.ends == ("here", "east")
+        await click("[✓]")
         await click("validator-2rpc")
         await click("validator-2rpc")
         assert isinstance(shown.app.screen, CheckScreen)
         assert "http://validator-2rpc.east.example.test" in {check.target for check in shown.app.screen.checks}
+
+
+@pytest.mark.parametrize("count", [3, 20])
+async def test_a_link_that_is_blocked_early_shows_its_whole_fix_on_a_small_terminal(count):
+    clusters = ["east", "west", *(f"region-{number}" for number in range(count - 2))]
+    links = early_links(clusters, blocked={(clusters[-1], "east")})
+    events = [*REACHED["live"]()[:3], *(ev.CheckDone(time=T0, result=link) for link in links)]
+    async with DeployScreenDriver(events, (80, 24)) as shown:
+        await shown.press("r")
+        assert all(line in shown.text for line in FIREWALL_RULES.splitlines())
+        assert "[✗]" in shown.text
+        await shown.press("enter")
+        assert [check.target for check in shown.app.screen.checks] == [f"{clusters[-1]} -> east"]
 
 
 async def test_one_key_retries_all_failed_steps():

@@ -17,7 +17,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.views.checks import cells
 from bevel_tui.views.dashboard.link_tests import LinkTests
 from bevel_tui.views.hosts.host_rows import list_rows_by_origin
-from bevel_tui.views.hosts.host_table import evaluate_origin, summarize_reachability
+from bevel_tui.views.hosts.host_table import summarize_reachability
 from bevel_tui.views.network_state import WATCH, evaluate_networks
 from bevel_tui.views.snapshots.overview import overview
 from tests.diagnosis.ledger_snapshots import HEALTHY, PARTITIONED, TWO_CLUSTER_FABRIC, describe_network, take_snapshot
@@ -79,9 +79,8 @@ def test_the_summary_claims_only_what_was_tested(checks, state, sentence):
     assert summarize_reachability(list_rows_by_origin(checks)) == (state, sentence)
 
 
-def test_a_cluster_that_skipped_hostnames_gets_no_tick():
+def test_a_cluster_that_skipped_hostnames_counts_them_as_untested():
     checks = [path(a="ok ok ok", b="- - -")]
-    assert evaluate_origin(list_rows_by_origin(checks)["east"]) == "unknown"
     assert json.loads(to_json(checks, network="n"))["hostnames"] == {"passed": 1, "failed": 0, "untested": 1}
 
 

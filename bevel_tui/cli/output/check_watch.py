@@ -14,6 +14,7 @@ from bevel_tui.text.display.time_formats import time_of_day
 from bevel_tui.views.checks import about, ordered
 from bevel_tui.views.findings.problems import from_check
 from bevel_tui.views.hosts.host_rows import is_bad
+from bevel_tui.views.hosts.link_grid import LinkGrid
 
 Key = tuple[str, str, str, str]
 
@@ -35,14 +36,16 @@ class CheckWatcher:
         self._known: dict[Key, CheckResult] | None = None
         self._last_error = ""
 
-    def round(self, results: Sequence[CheckResult], *, simulated: Sequence[str] = ()) -> None:
+    def round(
+        self, results: Sequence[CheckResult], *, grid: LinkGrid | None = None, simulated: Sequence[str] = ()
+    ) -> None:
         """Print all results for the first round, and only the changes for later rounds."""
         current = {(r.id, r.cluster, r.target, r.vantage): r for r in results}
         previous = self._known
         self._known = current
         self._last_error = ""
         if previous is None:
-            checks.text(self._printer, results, simulated=simulated, wide=self._wide)
+            checks.text(self._printer, results, grid=grid, simulated=simulated, wide=self._wide)
             return
         changed_results = [result for key, result in current.items() if _has_changed(previous.get(key), result)]
         removed_results = [result for key, result in previous.items() if key not in current]

@@ -1,7 +1,7 @@
-"""The output of `bevel-tui check`: the reachability table, a list of all checks, or JSON.
+"""The output of `bevel-tui check`: the grid of links, a list of all checks, or JSON.
 
-The table fits on one screen even if many checks fail. `-o wide` shows every check with its evidence, and a connectivity
-matrix with a row for each source cluster and a column for each target gateway.
+The grid and the first problems fit on one screen even if many checks fail. `-o wide` shows every check with its
+evidence, and the hostnames.
 """
 
 from __future__ import annotations
@@ -17,21 +17,23 @@ from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.errors import ExitCode
 from bevel_tui.records.problem import Problem
-from bevel_tui.text.display.state_labels import Line, Span, clean, plural, strip_styles, word
-from bevel_tui.text.display.text_width import Canvas, wrap
+from bevel_tui.text.display.state_labels import Line, clean, plural, word
+from bevel_tui.text.display.text_width import Canvas, draw_headline, wrap
 from bevel_tui.views.checks import about, cells, format_phases, ordered
 from bevel_tui.views.findings.problems import draw_problem, from_check
 from bevel_tui.views.hosts import host_table
-from bevel_tui.views.hosts.host_rows import HostRow, fold_rows, is_bad, list_rows_by_origin
+from bevel_tui.views.hosts.host_rows import HERE, is_bad, list_rows_by_origin
+from bevel_tui.views.hosts.link_details import draw_hostnames, summarize_grid
+from bevel_tui.views.hosts.link_grid import BLOCKED, PASSED, LinkGrid, build_link_grid, draw_link_grid
 
 JSON_VERSION = 1
 
 _ORDER: tuple[CheckStatus, ...] = ("ok", "warning", "failed", "skipped")
 #: Lines available on a small terminal after the Ledger line, the counts and the shell prompt.
 _AVAILABLE_LINES = 18
-#: Maximum height of the table, with and without a failure.
-_SHORT_TABLE = 8
-_LONG_TABLE = 14
+#: Maximum height of the grid, with and without a failure.
+_SHORT_GRID = 6
+_LONG_GRID = 14
 #: Maximum number of evidence items shown per problem.
 _MAX_EVIDENCE = 3
 
@@ -51,13 +53,22 @@ def format_check_counts(results: Iterable[CheckResult]) -> str:
 
 
 def text(
-    printer: TextStream, results: Sequence[CheckResult], *, simulated: Sequence[str] = (), wide: bool = False
+    printer: TextStream,
+    results: Sequence[CheckResult],
+    *,
+    grid: LinkGrid | None = None,
+    simulated: Sequence[str] = (),
+    wide: bool = False,
 ) -> None:
-    """Print the overall result, the table and the problems or, with `wide`, every check."""
+    """Print the overall result, the grid and the problems or, with `wide`, every check and hostname.
+
+    Without a `grid`, only the clusters that the results mention are shown.
+    """
+    grid = grid or build_link_grid(results, ())
     if wide:
-        _print_all(printer, results, simulated)
+        _print_all(printer, results, grid, simulated)
     else:
-        print_reachability(printer, results)
+        print_reachability(printer, results, grid)
     for result in results:
         if (result.id, result.status) == (TRANSACTION, "skipped"):
             printer.line(("Test", "bold"), "    ", printer.sign("skipped"), clean(result.summary), hang=10)
@@ -65,16 +76,17 @@ def text(
     printer.line(f"Checks: {format_check_counts(results)}{note}{'' if wide else '; -o wide lists each check'}")
 
 
-def print_reachability(printer: TextStream, results: Sequence[CheckResult], *, has_cause: bool = False) -> None:
-    """Print the overall result, the ledger's status, the hostname table and the first few problems.
+def print_reachability(
+    printer: TextStream, results: Sequence[CheckResult], grid: LinkGrid, *, has_cause: bool = False
+) -> None:
+    """Print the overall result, the ledger's status, the grid of links and the first few problems.
 
-    If the checks ran from several places, the table shows the first place from which a check failed. `has_cause`
-    means that the caller has already explained why the ledger fails.
+    `has_cause` means that the caller has already explained why the ledger fails.
     """
-    canvas = Canvas(printer.width - 1 if printer.width else 79, unicode=printer.unicode)
-    rows_by_origin = list_rows_by_origin(results)
-    answer = host_table.draw_reachability_summary(rows_by_origin, canvas)
-    table = _draw_table(rows_by_origin, canvas)
+    canvas = _make_canvas(printer)
+    answer = draw_headline(canvas, *summarize_grid(grid))
+    height = _SHORT_GRID if verdict(results) else _LONG_GRID
+    table: list[Line] = [(), *draw_link_grid(grid, replace(canvas, height=height)), ()] if grid.has_evidence else []
     for line in answer:
         printer.line(*line)
     print_ledger_line(printer, results)
@@ -82,6 +94,18 @@ def print_reachability(printer: TextStream, results: Sequence[CheckResult], *, h
         printer.line(*line)
     problems = host_table.list_check_problems(one for one in results if not (has_cause and one.id == "ledger-works"))
     _print_problems(printer, problems, canvas, _AVAILABLE_LINES - len(answer) - len(table))
+
+
+def print_grid(printer: TextStream, grid: LinkGrid) -> None:
+    """Print the grid with all of its rows as a section, if a link is blocked or a cluster's pod has passed one."""
+    if grid.has_blocked_link or any(link.state == PASSED and link.origin != HERE for link in grid.links.values()):
+        printer.start_section(("Between clusters", "bold"))
+        for line in draw_link_grid(grid, _make_canvas(printer)):
+            printer.line(*line)
+
+
+def _make_canvas(printer: TextStream) -> Canvas:
+    return Canvas(printer.width - 1 if printer.width else 79, unicode=printer.unicode)
 
 
 def _print_problems(printer: TextStream, problems: Sequence[Problem], canvas: Canvas, room: int) -> None:
@@ -107,68 +131,27 @@ def _print_problems(printer: TextStream, problems: Sequence[Problem], canvas: Ca
         printer.line((f"  and {plural(hidden, 'more problem')}", "bold"))
 
 
-def _draw_table(rows_by_origin: host_table.RowsByOrigin, canvas: Canvas) -> list[Line]:
-    if not any(row.host for rows in rows_by_origin.values() for row in rows):
-        return []
-    states = host_table.evaluate_origins(rows_by_origin)
-    shown = min(states, key=lambda origin: states[origin] != "failed")
-    rows = [row for row in rows_by_origin[shown] if row.host]
-    has_failed = "failed" in states.values()
-    if has_failed and not any(row.state == "failed" for row in rows):
-        return []  # the failure isn't about a hostname, so leave the space for the problem
-    lines = _fit_table(rows, canvas, _SHORT_TABLE if has_failed else _LONG_TABLE) if rows else []
-    return [(), *wrap(canvas, *_draw_origins(shown, states, canvas)), *lines, ()]
-
-
-def _draw_origins(shown: str, states: dict[str, str], canvas: Canvas) -> list[Span]:
-    title: list[Span] = [(f"Checked from {host_table.name_origin(shown)}", "bold")]
-    if len(states) > 1:
-        title.append(("   also from", "dim"))
-    for origin, state in states.items():
-        if origin != shown:
-            title += [("  ", ""), host_table.draw_origin(origin, state, canvas)]
-    if any(state == "unknown" for origin, state in states.items() if origin != shown):
-        title.append(("  (? = partly tested)", "dim"))
-    return title
-
-
-def _fit_table(rows: list[HostRow], canvas: Canvas, most: int) -> list[Line]:
-    """Fit the table into `most` lines by collapsing identical rows and then, if necessary, dropping the last clusters."""
-    table = _draw_untruncated(rows, canvas)
-    if len(table) > most:
-        table = _draw_untruncated(fold_rows(rows), canvas)
-    lines = [entry.line for entry in table]
-    if len(lines) <= most:
-        return lines
-    last = max(number for number, entry in enumerate(table[: most - 1]) if entry.row is not None)
-    hidden = dict.fromkeys(entry.row.cluster for entry in table[last + 1 :] if entry.row is not None)
-    return [*lines[: last + 1], ((f"   and more names in {plural(len(hidden), 'cluster')}", "dim"),)]
-
-
-def _draw_untruncated(rows: Sequence[HostRow], canvas: Canvas) -> list[host_table.TableLine]:
-    """Draw the table, showing only the state (such as "failed") for any result that is too long to fit.
-
-    No information is lost, because problems are printed in full after the table.
-    """
-    fitting = [
-        row if row.answer in strip_styles(line) else replace(row, answer=word(row.state))
-        for line, row in host_table.draw_table(rows, canvas)
-        if row is not None
-    ]
-    return host_table.draw_table(fitting, canvas)
-
-
-def _print_all(printer: TextStream, results: Sequence[CheckResult], simulated: Sequence[str]) -> None:
+def _print_all(printer: TextStream, results: Sequence[CheckResult], grid: LinkGrid, simulated: Sequence[str]) -> None:
     width = max((len(result.id) for result in results), default=0)
-    for cluster in dict.fromkeys(result.cluster for result in results):
-        printer.line((cluster, "bold"), ("  simulated", "yellow") if cluster in simulated else "")
+    for number, cluster in enumerate(dict.fromkeys(result.cluster for result in results)):
+        print_heading = printer.start_section if number else printer.line
+        print_heading((cluster, "bold"), ("  simulated", "yellow") if cluster in simulated else "")
         for result in ordered(result for result in results if result.cluster == cluster):
             _print_result(printer, result, width)
-        printer.line("")
-    if cells(results):
-        print_matrix(printer, results)
-        printer.line("")
+    _print_hostnames(printer, grid)
+    print_grid(printer, grid)
+    printer.line("")
     print_ledger_line(printer, results)
+
+
+def _print_hostnames(printer: TextStream, grid: LinkGrid) -> None:
+    """Print the hostnames as this machine sees them, and as the pods see them on each blocked link."""
+    shown = (link for link in grid.links.values() if link.origin == HERE or link.state == BLOCKED)
+    links = [replace(link, rows=tuple(row for row in link.rows if row.host)) for link in shown]
+    if any(link.rows for link in links):
+        printer.start_section(("Hostnames", "bold"))
+    for _, entry in draw_hostnames(links, _make_canvas(printer)):
+        printer.line(*entry.line)
 
 
 def _print_result(printer: TextStream, result: CheckResult, width: int) -> None:
@@ -185,30 +168,6 @@ def _print_result(printer: TextStream, result: CheckResult, width: int) -> None:
             printer.line((f"    | {fact}", "dim"))
     if has_run and result.phases:
         printer.line((f"    | {format_phases(result.phases)}", "dim"))
-
-
-def print_matrix(printer: TextStream, results: Sequence[CheckResult]) -> None:
-    """Print the connectivity matrix, if any in-cluster checks ran. Long cluster names are replaced by numbers."""
-    matrix = cells(results)
-    if not matrix:
-        return
-    columns = list(dict.fromkeys(cluster for row in matrix.values() for cluster in row))
-    first = max(len(name) for name in (*matrix, "from \\ to"))
-    width = max(7, *(len(name) for name in columns)) + 4
-    headers = columns
-    printer.line(("Between clusters", "bold"))
-    if first + 2 + (width + 2) * len(columns) > 100:
-        headers = [f"[{number}]" for number in range(1, len(columns) + 1)]
-        width = 11
-        printer.line("  " + "  ".join(f"{head} {name}" for head, name in zip(headers, columns, strict=True)))
-    printer.line(f"  {'from / to':<{first}}  " + "".join(f"{head:<{width}}" for head in headers).rstrip())
-    for row, states in matrix.items():
-        printer.line(f"  {row:<{first}}  ", *_draw_cells(printer, [states.get(column) for column in columns], width))
-
-
-def _draw_cells(printer: TextStream, states: Sequence[str | None], width: int) -> list[Span]:
-    *others, last = (printer.label(state) if state else ("", "") for state in states)
-    return [*((text.ljust(width), kind) for text, kind in others), last]
 
 
 def to_json(

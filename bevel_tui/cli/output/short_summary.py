@@ -25,8 +25,8 @@ from bevel_tui.views.deployment.address_access import describe_access
 from bevel_tui.views.deployment.next_steps import NextStep
 from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
 from bevel_tui.views.deployment.run_results import collect_results
-from bevel_tui.views.hosts.host_rows import list_rows_by_origin
-from bevel_tui.views.hosts.host_table import summarize_reachability
+from bevel_tui.views.hosts.link_details import summarize_grid
+from bevel_tui.views.hosts.link_grid import build_run_grid
 from bevel_tui.views.state import RunView
 
 #: Rows available for the lists, leaving space for the result and the next shell prompt.
@@ -140,7 +140,7 @@ def _describe_ledger(view: RunView, printer: TextStream) -> list[str]:
 
 
 def _describe_names(view: RunView, printer: TextStream) -> list[str]:
-    state, sentence = summarize_reachability(list_rows_by_origin(view.checks))
+    state, sentence = summarize_grid(build_run_grid(view))
     if state in ("failed", "skipped"):  # failures are listed as problems
         return []
     return [f"{glyph(state, unicode=printer.unicode)} {sentence[:1].lower()}{sentence[1:]}"]

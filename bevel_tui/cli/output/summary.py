@@ -15,7 +15,6 @@ from bevel_tui.records.events import EndpointSummary, RunFinished
 from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.state_labels import Span, few, plural, word
 from bevel_tui.text.display.time_formats import duration
-from bevel_tui.views.checks import cells
 from bevel_tui.views.deployment.address_access import describe_access
 from bevel_tui.views.deployment.check_causes import list_check_causes
 from bevel_tui.views.deployment.endpoint_commands import name_endpoint
@@ -26,6 +25,7 @@ from bevel_tui.views.deployment.run_progress import count_steps, summarize_resul
 from bevel_tui.views.deployment.run_results import REPORT_NOT_SAVED, collect_results
 from bevel_tui.views.findings.problems import from_run
 from bevel_tui.views.hosts.host_table import list_check_problems
+from bevel_tui.views.hosts.link_grid import build_run_grid
 from bevel_tui.views.run_parts import BAD, refused
 from bevel_tui.views.state import RunView
 
@@ -67,9 +67,7 @@ def _print_everything(printer: TextStream, view: RunView, finished: RunFinished)
         printer.line(("Checks", "bold"), f"  {format_check_counts(view.checks)}")
         for problem in list_check_problems(view.checks):
             printer.problem(problem, indent=2)
-        if any(state != "skipped" for row in cells(view.checks).values() for state in row.values()):
-            printer.line("")
-            checks.print_matrix(printer, view.checks)
+    checks.print_grid(printer, build_run_grid(view))
     _print_times(printer, view, finished)
 
 
@@ -125,9 +123,12 @@ def _print_failures(printer: TextStream, view: RunView, finished: RunFinished) -
     if view.steps and finished.outcome not in ("ok", "unreachable") and not refused(finished):
         printer.start_section(("Steps", "bold"), "   ", *count_steps(view.steps.values(), has_ended=True))
     _print_missing_records(printer, view)
+    grid = build_run_grid(view)
     if any(check.status == "failed" for check in view.checks):
         printer.line("")
-        checks.print_reachability(printer, view.checks, has_cause=bool(list_check_causes(view)))
+        checks.print_reachability(printer, view.checks, grid, has_cause=bool(list_check_causes(view)))
+    elif grid.has_blocked_link:
+        checks.print_grid(printer, grid)
 
 
 def _print_failed_steps(printer: TextStream, view: RunView, finished: RunFinished) -> None:

@@ -26,7 +26,16 @@ from bevel_tui.ui.widgets.tabs import TabChosen
 from bevel_tui.views.dashboard.node_rows import list_node_rows
 from bevel_tui.views.dashboard.state_lines import draw_states
 from bevel_tui.views.hosts.host_rows import HostRow
+from bevel_tui.views.hosts.link_grid import LinkGrid, build_link_grid
 from bevel_tui.views.snapshots.objects import ScreenSubject
+
+
+def _build_grid(snapshot: Snapshot) -> LinkGrid:
+    """Build the grid for all clusters of the watched networks, including those that cannot be read."""
+    clusters = list(dict.fromkeys(name for network in snapshot.networks for name in network.clusters))
+    unreadable = {one.cluster for one in snapshot.clusters if one.access.state not in ("ok", "connecting")}
+    away = [name for name in clusters if name in unreadable or name in snapshot.unseen]
+    return build_link_grid(snapshot.checks, clusters, away=away)
 
 
 class WatchedReachability(ReachabilityScreen, NetworkScreen):
@@ -36,7 +45,7 @@ class WatchedReachability(ReachabilityScreen, NetworkScreen):
         *PLACE_KEYS,
         *(replace(binding, show=binding.id == "dashboard.test") for binding in NETWORK_KEYS),
         *(replace(binding, show=binding.id in ("dashboard.act", "dashboard.logs")) for binding in INSPECT),
-        Binding("u", "problems", "Problems", id="dashboard.filter", tooltip="Show only problems, or all hosts"),
+        Binding("u", "problems", "Problems", id="dashboard.filter", tooltip="List all problems, or return to the grid"),
         Binding("v", "every", "All checks", id="dashboard.all-checks", tooltip="List every check"),
         COPY,
     ]
@@ -59,7 +68,7 @@ class WatchedReachability(ReachabilityScreen, NetworkScreen):
     def draw(self, snapshot: Snapshot) -> None:
         nodes = list_node_rows(snapshot, self.source.overview, self.source.situations)
         self._workloads_by_host = {each.host: node.workload for node in nodes for each in node.endpoints if each.host}
-        self.show_checks(snapshot.checks)
+        self.show_grid(_build_grid(snapshot))
         titles = list(list_tab_titles(self.source, snapshot).values())
         keys = [get_place_key(self, tab) for tab in TABS]
         self.query_one(ReachabilityPanel).show_tabs(titles, list(TABS).index("checks"), keys)
@@ -71,7 +80,7 @@ class WatchedReachability(ReachabilityScreen, NetworkScreen):
 
     @on(Lines.Resized)
     def _redraw_answer(self) -> None:
-        self.show_checks(self._checks)
+        self.show_grid(self.query_one(ReachabilityPanel).grid)
 
     @property
     def _row(self) -> HostRow | None:

@@ -1,54 +1,59 @@
-"""The reachability matrix, with a column for each origin of the checks and details of the selected cell.
+"""The grid of links with the selected link in words below it, and the list of hostnames that Enter opens.
 
-The column titles and the details stay fixed while the rows scroll, so the widget tracks its own scroll position and
-renders only the lines that fit.
+The details stay fixed while the hostnames scroll, so the widget tracks its own scroll position and renders only the
+lines that fit.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import ClassVar
+from typing import ClassVar, NamedTuple
 
 from textual import events, on
 from textual.binding import Binding, BindingType
 from textual.strip import Strip
 
-from bevel_tui.records.checks import CheckResult
 from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.widgets.tabs import TabbedLines
-from bevel_tui.views.checks import rank_clusters
-from bevel_tui.views.hosts import host_matrix
-from bevel_tui.views.hosts.host_matrix import MatrixColumns, MatrixRow
-from bevel_tui.views.hosts.host_rows import HERE, HostRow, is_bad, list_rows_by_origin
+from bevel_tui.views.hosts import host_table, link_details
+from bevel_tui.views.hosts.host_rows import HostRow, find_domain, is_bad, name_origin
+from bevel_tui.views.hosts.link_grid import ClusterLink, LinkEnds, LinkGrid, RenderedGrid, render_link_grid
 
-#: The minimum height at which the details below the table list every hop on the path to a host
+#: The minimum height at which the details below the hostnames list every hop on the path to a host
 _MIN_TALL_HEIGHT = 22
+#: The lines that the grid or the list keeps, however long the details are
+_MIN_TABLE_HEIGHT = 2
+
+
+class _ListedHost(NamedTuple):
+    """A row in the list of hostnames, and the origin that it was checked from."""
+
+    origin: str
+    row: HostRow
+
+    @property
+    def key(self) -> tuple[str, ...]:
+        return (self.origin, *self.row.key)
 
 
 class ReachabilityPanel(TabbedLines):
-    """Shows check results by hostname and origin. The first failure is selected until the user picks a cell."""
+    """Shows the grid of links, or hostnames. The first problem is selected until the user picks a link."""
 
     help_text = (
-        "\n\nEach column is a place that the checks ran from. Use Left and Right to see its details. Hostnames with the same "
-        "results share a row. Press Enter to list them, or to see all checks for a hostname.\n\n"
-        "✓ passed, ✗ failed, ! warning, ? not tested, · pending, - only reachable inside its cluster. "
+        "\n\nEach row is a place that connects, and each column is a cluster's gateway. Select a link with the arrow "
+        "keys. Press Enter to list its hostnames, and again to see all checks for one. Esc returns to the grid.\n\n"
+        "✓ passed, ✗ blocked, ? unproven, · pending, - only reachable inside its cluster, ! warning. "
         "Pods in other clusters only test the gateways. Route is the path from the gateway to the node's pods."
     )
     DEFAULT_CSS = "ReachabilityPanel { height: 1fr; overflow-y: hidden; }"
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("enter", "open", "Details", id="hosts.open", tooltip="List the hostnames, or the checks for one"),
-        Binding("left", "switch(-1)", "Previous origin", show=False, id="hosts.left"),
-        Binding(
-            "right",
-            "switch(1)",
-            "From",
-            id="hosts.right",
-            key_display="←→",
-            tooltip="Show the checks from the next cluster",
-        ),
+        Binding("escape", "close", "Grid", id="back", tooltip="Return to the grid of links"),
+        Binding("left", "switch(-1)", "Previous cluster", show=False, id="hosts.left"),
+        Binding("right", "switch(1)", "Cluster", id="hosts.right", key_display="←→", tooltip="Select the next cluster"),
         Binding("up", "move(-1)", show=False, id="hosts.up"),
         Binding("down", "move(1)", show=False, id="hosts.down"),
         Binding("pageup", "move(-10)", show=False, id="hosts.page-up"),
@@ -59,145 +64,142 @@ class ReachabilityPanel(TabbedLines):
 
     def __init__(self, *, id: str, title: str = "") -> None:
         super().__init__(id=id, title=title)
-        self.rows_by_origin: dict[str, list[HostRow]] = {}
-        self._source: tuple[tuple[CheckResult, ...], bool] | None = None
+        self.grid = LinkGrid()
+        #: Whether the list shows the selected link's hostnames, or the problems of all links
+        self._is_open = False
         self._only_problems = False
-        #: One row for each hostname, and the rows that remain after filtering and grouping
-        self._hosts: list[MatrixRow] = []
-        self.rows: list[MatrixRow] = []
-        self._origins: list[str] = []
-        #: The keys of the groups that the user has expanded
-        self._opened: set[tuple[str, ...]] = set()
-        #: The origin and row that the user selected, or None if they have not selected one yet
-        self._origin: str | None = None
+        #: The link and the hostname that the user selected, or None if they have not selected one yet
+        self._ends: LinkEnds | None = None
         self._key: tuple[str, ...] | None = None
-        #: the first visible line of the table
+        #: The links whose rows are listed, and those rows
+        self._listed_links: list[ClusterLink] = []
+        self.hosts: list[_ListedHost] = []
+        #: the first visible line of the list
         self._top = 0
         self._usable_keys: tuple[object, ...] = ()
-        self._shown_key: tuple[str, ...] | None = None
-        #: For mouse clicks: the row on each visible line, and the positions of the columns
-        self._row_at: dict[int, MatrixRow] = {}
-        self._columns: MatrixColumns | None = None
+        #: For mouse clicks: what was drawn where
+        self._host_at: dict[int, _ListedHost] = {}
+        self._rendered = RenderedGrid([], {}, {})
 
-    def show_checks(
-        self, checks: Sequence[CheckResult], *, is_running: bool = False, planned: Sequence[tuple[str, str]] = ()
-    ) -> None:
-        """Show check results.
-
-        `is_running` means that more results will arrive for the (cluster, host) pairs in `planned`.
-        """
-        if (tuple(checks), is_running) != self._source:
-            self._source = (tuple(checks), is_running)
-            self.rows_by_origin = list_rows_by_origin(checks, is_running=is_running, planned=planned)
-            awaited = [cluster for cluster, _ in planned if is_running]
-            order = rank_clusters(checks, first=(HERE, *awaited))
-            self._hosts = host_matrix.join_origins(self.rows_by_origin, order)
-            self._origins = sorted({*self.rows_by_origin, *awaited}, key=order.__getitem__)
-            self._update_rows()
+    def show_grid(self, grid: LinkGrid) -> None:
+        """Show new results, and keep the selection."""
+        if grid != self.grid:
+            self.grid = grid
+            self._update_hosts()
 
     def toggle_problems(self) -> None:
-        """Toggle between showing all rows and only rows with problems."""
+        """Toggle between the grid and a list of all problems."""
         self._only_problems = not self._only_problems
-        self._origin = None
-        self._update_rows()
+        self._is_open = False
+        self._key = None
+        self._update_hosts()
 
     def filter_by(self, pattern: str) -> str:
-        """Show only the rows that match `pattern`, and return a summary of how many matched."""
+        """List the hostnames that match `pattern`, and return a summary of how many matched."""
         self.pattern = pattern
-        self._update_rows()
-        return f"{sum(len(row.hosts) for row in self.rows if not row.is_open)} of {len(self._hosts)}"
+        self._update_hosts()
+        total = {row.key for link in self.grid.links.values() for row in link.rows}
+        return f"{len({host.row.key for host in self.hosts})} of {len(total)}"
 
-    def _update_rows(self) -> None:
-        rows = [row for row in self._hosts if is_bad(row.worst.state) or not self._only_problems]
-        if self.pattern:
-            self.rows = host_matrix.filter_rows(rows, self.pattern)
-        else:
-            self.rows = host_matrix.group_rows(rows, self._opened)
+    def _update_hosts(self) -> None:
+        links = list(self.grid.links.values()) if self._is_listing else []
+        if self._is_open and self.link is not None:
+            links = [self.link]
+        self._listed_links = link_details.filter_links(links, self.pattern, only_problems=self._only_problems)
+        self.hosts = [_ListedHost(link.origin, row) for link in self._listed_links for row in link.rows]
         self._draw()
 
     @property
-    def _row(self) -> MatrixRow | None:
-        return min(self.rows, key=lambda row: row.key != self._key, default=None)
+    def _is_listing(self) -> bool:
+        return self._is_open or self._only_problems or bool(self.pattern)
 
     @property
-    def origin(self) -> str:
-        """The selected column. Until the user picks one, it follows the selected row's problem."""
-        if self._origin is not None and self._origin in self._origins:
-            return self._origin
-        return self._row.worst_origin if self._row is not None else HERE
+    def link(self) -> ClusterLink | None:
+        """The selected link."""
+        chosen = self.grid.links.get(self._ends) if self._ends else None
+        return chosen or self.grid.find_most_urgent()
+
+    @property
+    def _host(self) -> _ListedHost | None:
+        return min(self.hosts, key=lambda host: (host.key != self._key, host.row.state != "failed"), default=None)
 
     @property
     def selected(self) -> HostRow | None:
-        """The selected result. A group with a problem is represented by its first hostname."""
-        row = self._row
-        if row is None:
-            return None
-        cell = row.cells.get(self.origin, row.worst)
-        return cell if row.is_open is None or is_bad(cell.state) else replace(cell, host=row.label)
-
-    @property
-    def _is_running(self) -> bool:
-        return self._source is not None and self._source[1]
+        """The selected hostname. In the grid, it is the link's first problem, or else the wildcard for its domain."""
+        if self._is_listing:
+            return self._host.row if self._host else None
+        rows = self.link.rows if self.link else ()
+        if len(rows) < 2 or is_bad(rows[0].state):
+            return rows[0] if rows else None
+        domain = find_domain(rows[0].cluster, rows)
+        return replace(rows[0], host=f"*.{domain}" if domain else rows[0].cluster)
 
     # ------------------------------------------------------------ drawing
 
     @on(events.Resize)
     def _draw(self) -> None:
         canvas = Canvas(self.room, self.content_region.height)
-        selected = self._row
-        self._row_at = {}
-        self._shown_key = selected.key if selected else None
-        usable_keys = (self.check_action("open", ()), self.check_action("switch", ()), self._shown_key)
+        self._host_at = {}
+        self._rendered = RenderedGrid([], {}, {})
+        selected = self.selected
+        usable_keys = (
+            *(self.check_action(name, ()) for name in ("open", "close", "switch")),
+            selected and selected.key,
+        )
         if usable_keys != self._usable_keys:
             self._usable_keys = usable_keys
             self.refresh_bindings()
         if not canvas.height:
             return
-        if selected is None:
+        if self._host is not None:
+            self.show(self._draw_list(self._host, canvas))
+        elif self.link is not None and not self._is_listing:
+            self.show(self._draw_grid(self.link, canvas))
+        else:
             self.show([canvas.fit((f" {self._explain_no_rows()}", "dim"))])
-            return
-        # A fix needs more room than a result that has passed.
-        reserved = min(len(self._explain(selected, canvas.height)), canvas.height // 2)
-        if not is_bad(selected.worst.state):
-            reserved = canvas.height // 3
-        table = self._draw_table(selected, canvas, canvas.height - reserved)
-        self.show([*table, *self._explain(selected, canvas.height - len(table))])
         self.refresh()
 
-    def _explain(self, row: MatrixRow, height: int) -> list[Line]:
-        is_tall = self.content_region.height >= _MIN_TALL_HEIGHT
-        lines = host_matrix.explain_cell(row, self.origin, Canvas(self.room - 1, height), is_detailed=is_tall)
-        return [((" ", ""), *line) for line in lines[: max(0, height)]]
+    def _draw_grid(self, link: ClusterLink, canvas: Canvas) -> list[Line]:
+        """Render the grid in the lines that the selected link's cause and fix leave free."""
+        details = link_details.explain_link(link, Canvas(canvas.width - 1))
+        height = max(_MIN_TABLE_HEIGHT, canvas.height - len(details) - 1)
+        self._rendered = render_link_grid(self.grid, Canvas(canvas.width, height), link.ends)
+        return _join_parts(self._rendered.lines, "", details, canvas)
 
-    def _draw_table(self, selected: MatrixRow, canvas: Canvas, height: int) -> list[Line]:
-        """Render the column titles, the rows around the selection, and a count of the hidden rows."""
-        rows = self.rows
-        self._columns = MatrixColumns(rows, self._origins, self.origin, canvas, is_running=self._is_running)
-        lines = self._columns.draw_titles()
-        room = max(1, min(len(rows), height - len(lines) - 1))
-        cursor = [row.key for row in rows].index(selected.key)
-        self._top = max(0, min(self._top, cursor - 1, len(rows) - room), cursor - room + 1)
-        for row in rows[self._top : self._top + room]:
-            self._row_at[len(lines)] = row
-            lines.append(self._columns.draw_row(row, is_selected=row is selected))
-        hidden = {"above": self._top, "below": len(rows) - self._top - room}
+    def _draw_list(self, selected: _ListedHost, canvas: Canvas) -> list[Line]:
+        """Render the lines around the selected hostname, a count of the hidden ones, and its details."""
+        is_tall = canvas.height >= _MIN_TALL_HEIGHT
+        details = host_table.explain_host(selected.row, selected.origin, Canvas(canvas.width - 1), is_detailed=is_tall)
+        # A fix needs more room than a result that has passed.
+        reserved = len(details) if is_bad(selected.row.state) else canvas.height // 3
+        room = max(_MIN_TABLE_HEIGHT, canvas.height - reserved - 1)
+        table = list(link_details.draw_hostnames(self._listed_links, canvas))
+        hosts = [_ListedHost(origin, entry.row) if entry.row else None for origin, entry in table]
+        cursor = hosts.index(selected)
+        self._top = max(0, min(self._top, cursor - 3, len(table) - room), cursor - room + 1)
+        end = self._top + room
+        self._host_at = {y: host for y, host in enumerate(hosts[self._top : end]) if host}
+        lines = [entry.line for _, entry in table[self._top : end]]
+        (sign, kind), *rest = lines[cursor - self._top]
+        lines[cursor - self._top] = ((">", ""), (sign[1:], kind), *rest)
+        hidden = {"above": sum(map(bool, hosts[: self._top])), "below": sum(map(bool, hosts[end:]))}
         more = ", ".join(f"{count} more {side}" for side, count in hidden.items() if count)
-        return [*lines, ((" " + (f" {more} ──" if more else "").rjust(canvas.width - 1, "─"), "dim"),)]
+        return _join_parts(lines, more, details, canvas)
 
     def _explain_no_rows(self) -> str:
         if self.pattern:
             return "No hostnames match the filter."
-        if self._only_problems and self._hosts:
+        if self._only_problems:
             return "No check has found a problem."
-        return (
-            "Hostnames appear here once their nodes have started." if self._is_running else "No hostnames were checked."
-        )
+        if self.link is not None:
+            return f"No hostnames in {self.link.target} were checked from {name_origin(self.link.origin)}."
+        return "The links appear here once the run has started." if self.grid.is_running else "No links were checked."
 
     def render_line(self, y: int) -> Strip:
-        """Render one line, highlighting it if it is the selected row."""
-        row = self._row_at.get(y)
-        if row is not None and row.key == self._shown_key:
-            return self.strip(self._shown[y], self.choose_cursor_style(has_failed=row.worst.state == "failed"))
+        """Render one line, highlighting it if it is the selected hostname."""
+        host = self._host_at.get(y)
+        if host is not None and host == self._host:
+            return self.strip(self._shown[y], self.choose_cursor_style(has_failed=host.row.state == "failed"))
         return super().render_line(y)
 
     # ------------------------------------------------------------ keys and mouse
@@ -207,51 +209,83 @@ class ReachabilityPanel(TabbedLines):
 
         "Next match" is always hidden, because the filter removes the rows that do not match.
         """
+        if action == "open" and self._is_listing:
+            return self._host is not None and bool(self._host.row.checks)
         if action == "open":
-            row = self._row
-            return row is not None and (row.is_open is not None or bool(row.worst.checks))
+            return self.link is not None and bool(self.link.rows or self.link.result)
+        if action == "close":
+            return self._is_open and not self.pattern
         if action == "switch":
-            return len(self._origins) > 1
+            return len(self.grid.clusters) > 1 and (self._is_open or not self._is_listing)
         return action != "match" and super().check_action(action, parameters)
 
     def action_move(self, by: int) -> None:
-        keys = [row.key for row in self.rows]
-        if self._row is not None:
-            self._key = keys[max(0, min(keys.index(self._row.key) + by, len(keys) - 1))]
+        """Select another hostname in the list, or another origin in the grid."""
+        if self._host is not None:
+            position = self.hosts.index(self._host) + by
+            self._key = self.hosts[max(0, min(position, len(self.hosts) - 1))].key
             self._draw()
+        elif self.link is not None and not self._is_listing:
+            origins = self.grid.origins
+            position = origins.index(self.link.origin) + by
+            self._select_link(origins[max(0, min(position, len(origins) - 1))], self.link.target)
 
     def action_switch(self, by: int) -> None:
-        """Select the next or the previous origin."""
-        if self.origin in self._origins:
-            self._origin = self._origins[(self._origins.index(self.origin) + by) % len(self._origins)]
-            self._draw()
+        """Select the link to the next or the previous cluster."""
+        if self.link is not None:
+            clusters = self.grid.clusters
+            self._select_link(self.link.origin, clusters[(clusters.index(self.link.target) + by) % len(clusters)])
+
+    def _select_link(self, origin: str, target: str) -> None:
+        self._ends = (origin, target)
+        self._update_hosts()
 
     def action_open(self) -> None:
-        """Expand or collapse the selected group, or show all checks for the selected hostname."""
-        row = self._row
-        result = self.selected
-        if row is not None and row.is_open is not None:
-            self._opened ^= {row.key}
-            self._update_rows()
-        elif result is not None and result.checks:
-            self.app.push_screen(CheckScreen(*result.checks, title=result.host))
+        """Show all checks for the selected hostname, or the selected link's hostnames, or else its only check."""
+        link = self.link
+        if self._host is not None:
+            row = self._host.row
+            if row.checks:
+                self.app.push_screen(CheckScreen(*row.checks, title=row.host))
+        elif link is not None and any(row.host or row.problem is not link.result for row in link.rows):
+            self._is_open = True
+            self._select_link(*link.ends)
+        elif link is not None and link.result is not None:
+            self.app.push_screen(CheckScreen(link.result))
+
+    def action_close(self) -> None:
+        self._is_open = False
+        self._key = None
+        self._update_hosts()
 
     def on_click(self, event: events.Click) -> None:
-        """Select the clicked column, row or cell. Clicking what is already selected opens it."""
+        """Select the clicked hostname, or the grid's column, row or cell. Clicking what is already selected opens it."""
         offset = event.get_content_offset(self)
-        if offset is None or self._columns is None or offset.y > max(self._row_at, default=-1):
+        if offset is None:
             return
-        origin = self._columns.find_origin(offset.x)
-        row = self._row_at.get(offset.y)
-        if row is not None:
-            if row.key == self._shown_key and origin in (None, self.origin):
+        host = self._host_at.get(offset.y)
+        if host is not None:
+            if host == self._host:
                 self.action_open()
-            self._key = row.key
-        self._origin = origin or self._origin
-        self._draw()
+            self._key = host.key
+            self._draw()
+        elif self.link is not None and offset.y < len(self._rendered.lines):
+            origin = self._rendered.origins.get(offset.y, self.link.origin)
+            targets = (name for name, columns in self._rendered.targets.items() if offset.x in columns)
+            target = next(targets, self.link.target)
+            if (origin, target) == self.link.ends and offset.y in self._rendered.origins:
+                self.action_open()
+            else:
+                self._select_link(origin, target)
 
     def on_mouse_scroll_down(self) -> None:
         self.action_move(1)
 
     def on_mouse_scroll_up(self) -> None:
         self.action_move(-1)
+
+
+def _join_parts(table: Sequence[Line], note: str, details: Sequence[Line], canvas: Canvas) -> list[Line]:
+    """Return the table and the details, with a rule between them that ends in `note`."""
+    rule = ((" " + (f" {note} ──" if note else "").rjust(canvas.width - 1, "─"), "dim"),)
+    return [*table, rule, *(((" ", ""), *line) for line in details)][: canvas.height]

@@ -27,7 +27,8 @@ from bevel_tui.views.deployment.run_panels import ledger_line
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.findings.problems import draw_problem
-from bevel_tui.views.hosts.host_table import summarize_reachability
+from bevel_tui.views.hosts.link_details import summarize_grid
+from bevel_tui.views.hosts.link_grid import LinkGrid, build_run_grid
 from bevel_tui.views.run_parts import DONE
 from bevel_tui.views.state import RunView
 
@@ -57,7 +58,7 @@ def _open_copy_dialog(app: App[int], session: Session) -> None:
 
 
 class ReachabilityScreen(BaseScreen):
-    """Shows the overall result above the matrix of hostnames. Subclasses supply the checks of a run or of a watch."""
+    """Shows the overall result above the grid of links. Subclasses supply the checks of a run or of a watch."""
 
     heading = "Reachability"
     DEFAULT_CSS = """
@@ -72,23 +73,20 @@ class ReachabilityScreen(BaseScreen):
 
     def body(self) -> ComposeResult:
         yield Lines(id="answer", can_focus=False)
-        yield ReachabilityPanel(id="hosts", title="Hostnames")
+        yield ReachabilityPanel(id="hosts", title="Links")
 
-    def show_checks(
-        self, checks: Sequence[CheckResult], *, is_running: bool = False, planned: Sequence[tuple[str, str]] = ()
-    ) -> None:
-        """Show check results. See `ReachabilityPanel.show_checks` for the arguments."""
-        self._checks = checks
-        panel = self.query_one(ReachabilityPanel)
-        panel.show_checks(checks, is_running=is_running, planned=planned)
+    def show_grid(self, grid: LinkGrid) -> None:
+        """Show a grid, with its summary above it."""
+        self._checks = grid.results
+        self.query_one(ReachabilityPanel).show_grid(grid)
         canvas = Canvas(max(20, self.app.size.width - 2))
-        lines = self.draw_answer(canvas, *summarize_reachability(panel.rows_by_origin, is_running=is_running))
+        lines = self.draw_answer(canvas, *summarize_grid(grid))
         answer = self.query_one("#answer", Lines)
         answer.styles.height = len(lines)
         answer.show(lines)
 
     def draw_answer(self, canvas: Canvas, state: str, sentence: str) -> list[Line]:
-        """Return the lines above the matrix. `state` and `sentence` summarize the hostnames."""
+        """Return the lines above the grid. `state` and `sentence` summarize it."""
         raise NotImplementedError
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
@@ -109,7 +107,7 @@ class ReachScreen(ReachabilityScreen):
         Binding("r", "recheck", "Check again", id="reach.again", tooltip="Rerun all checks, including from pods"),
         Binding("o", "connect", "Connect", id="reach.connect", tooltip="Show how to connect an application"),
         Binding("escape", "back", "Back", id="back", tooltip="Go back to the deployment"),
-        Binding("u", "problems", "Problems", id="reach.problems", tooltip="Show only problems, or all hosts"),
+        Binding("u", "problems", "Problems", id="reach.problems", tooltip="List all problems, or return to the grid"),
         Binding("v", "every", "All checks", id="reach.all", tooltip="List every check"),
         _COPY,
     ]
@@ -136,7 +134,7 @@ class ReachScreen(ReachabilityScreen):
             return
         self._drawn = state
         planned = self.session.list_planned_hosts() if view.finished is None else ()
-        self.show_checks(view.checks, is_running=view.finished is None, planned=planned)
+        self.show_grid(build_run_grid(view, planned))
         available = tuple(self.check_action(action, ()) for action in ("recheck", "copy", "watch", "every"))
         if available != self._available:  # redrawing the footer is slow
             self._available = available
@@ -145,7 +143,7 @@ class ReachScreen(ReachabilityScreen):
     def draw_answer(self, canvas: Canvas, state: str, sentence: str) -> list[Line]:
         """Render the overall result and the Ledger line, plus the network map if the terminal is large enough."""
         view = self._checked.view
-        rows_by_origin = self.query_one(ReachabilityPanel).rows_by_origin
+        rows_by_origin = self.query_one(ReachabilityPanel).grid.rows_by_origin
         line = ledger(view.checks)
         badge = _BADGES.get(state, "")
         if state == "failed" and line is not None and line.facts.get("joined") != "syncing":
@@ -154,7 +152,9 @@ class ReachScreen(ReachabilityScreen):
         lines = draw_headline(canvas, state, sentence, badge=badge) + ledger_line(line, canvas, is_explained=has_failed)
         for problem in list_run_problems(view)[:1]:  # the map marks the affected nodes
             lines += draw_problem(problem, canvas, evidence=False)
-        return lines + _count_started_nodes(view, canvas) + self._draw_links(canvas)
+        if not self.query_one(ReachabilityPanel).grid.has_blocked_link:  # a blocked link's fix needs the room
+            lines += _count_started_nodes(view, canvas)
+        return lines + self._draw_links(canvas)
 
     def _draw_links(self, canvas: Canvas) -> list[Line]:
         view = self._checked.view

@@ -87,14 +87,10 @@ class HostRow:
     seconds: float | None = None
     #: all results for the hostname, in the order in which a connection is made
     checks: tuple[CheckResult, ...] = ()
-    #: the number of hostnames that this row represents
-    size: int = 1
 
     @property
     def key(self) -> tuple[str, ...]:
         """A key that identifies the row as new results arrive."""
-        if self.size > 1:
-            return (self.cluster, self.state, self.answer)
         return (self.cluster, self.host) if self.host else (self.cluster, self.checks[0].id, self.checks[0].target)
 
     @property
@@ -354,32 +350,6 @@ def _complete_pod_row(row: HostRow, local_row: HostRow | None, checks: Sequence[
         return row
     answer = _SHORT_ANSWERS.get(problem.code or "", problem.summary)
     return replace(row, state=problem.status, answer=answer, checks=(problem, *row.checks))
-
-
-def fold_rows(rows: Sequence[HostRow], *, keep: Collection[str] = (), most_alike: int = 3) -> list[HostRow]:
-    """Collapse a cluster's rows if more than `most_alike` have the same problem, or if more than two have no problem.
-
-    The rows of the clusters in `keep` are never collapsed.
-    """
-    groups: dict[object, list[HostRow]] = {}
-    for row in rows:
-        group_key = (row.cluster, row.state, *((row.stages, row.answer) if is_bad(row.state) else ()))
-        groups.setdefault(group_key if row.host and row.cluster not in keep else (row.key,), []).append(row)
-    folded = []
-    for group in groups.values():
-        most = most_alike if is_bad(group[0].state) else 2
-        folded += group if len(group) <= most else [_merge_rows(group)]
-    return folded
-
-
-def _merge_rows(rows: Sequence[HostRow]) -> HostRow:
-    first = rows[0]
-    domain = find_domain(rows[0].cluster, rows)
-    stages = tuple(find_worst_state(column, UNUSED) for column in zip(*(row.stages for row in rows), strict=True))
-    slowest = max((row.seconds for row in rows if row.seconds), default=None)
-    answer = "all passed" if first.state == "ok" else first.answer
-    host = f"*.{domain}" if domain else first.host
-    return replace(first, host=host, stages=stages, seconds=slowest, answer=answer, size=len(rows))
 
 
 def find_domain(cluster: str, rows: Sequence[HostRow]) -> str:

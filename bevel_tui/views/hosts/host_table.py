@@ -1,7 +1,4 @@
-"""Draw the reachability table, as one origin sees it, for `check`, the report and the details of `host_matrix`.
-
-Each of them shows the summary first, then the table, and then descriptions of the problems.
-"""
+"""Summarize the hostnames, draw their table as one origin sees it, and describe a hostname and the failed checks."""
 
 from __future__ import annotations
 
@@ -15,9 +12,9 @@ from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.state_labels import Line, Span, few, glyph, plural, style
 from bevel_tui.text.display.tally import CheckTally, count_outcomes
-from bevel_tui.text.display.text_width import Canvas, draw_headline, wrap
+from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.checks import place
+from bevel_tui.views.checks import LINK, place
 from bevel_tui.views.findings.problems import draw_problem, from_check
 from bevel_tui.views.hosts import host_rows
 from bevel_tui.views.hosts.host_rows import HERE, PENDING, STAGES, HostRow, is_bad, name_origin
@@ -31,7 +28,7 @@ _MAX_ANSWER_WIDTH = 28
 _SHOWN_AS = {PENDING: "running"}
 #: what a pod does in each stage
 _POD_STEPS = ("resolves this name", "connects to the gateway", "gets the same certificate as this machine")
-#: the checks that `explain_path` lists
+#: the checks that `_explain_path` lists
 _LINKS = {
     "dns-resolves": "DNS",
     "tcp-connect": "TCP",
@@ -51,19 +48,6 @@ class TableLine(NamedTuple):
     row: HostRow | None = None
 
 
-def evaluate_origin(rows: Sequence[HostRow]) -> str:
-    """Return the overall reachability state for one origin's rows, ignoring exposure and ledger warnings."""
-    warned = ("exposure", "ledger")
-    state = host_rows.find_worst_state(
-        "ok" if row.problem is not None and row.state == "warning" and row.problem.category in warned else row.state
-        for row in rows
-    )
-    if state != "ok":
-        return state
-    tally = count_hostnames(rows)
-    return "warning" if tally.failed else tally.state
-
-
 def count_hostnames(*origins: Iterable[HostRow]) -> CheckTally:
     """Count the hostnames in the origins' rows. A hostname has passed if one origin reached it and none failed to."""
     outcomes: dict[tuple[str, ...], list[str]] = {}
@@ -73,12 +57,20 @@ def count_hostnames(*origins: Iterable[HostRow]) -> CheckTally:
     return count_outcomes(map(host_rows.find_worst_state, outcomes.values()))
 
 
-def summarize_reachability(rows_by_origin: RowsByOrigin, *, is_running: bool = False) -> tuple[str, str]:
-    """Return a state and a sentence that summarize whether the hostnames are reachable."""
+def summarize_reachability(
+    rows_by_origin: RowsByOrigin, *, is_running: bool = False, away: Sequence[str] = ()
+) -> tuple[str, str]:
+    """Return a state and a sentence that summarize whether the hostnames are reachable.
+
+    The hostnames of the clusters in `away` may be missing from the rows, so the sentence then never says "all".
+    """
     rows = list(chain(*rows_by_origin.values()))
     names = len({row.key for row in rows if row.host})
     tally = count_hostnames(rows)
     untested = f"; {tally.untested} not tested" if tally.untested and not is_running else ""
+    missing = [name for name in away if not any(row.host and row.cluster == name for row in rows)]
+    if missing:
+        untested += f"; {join_names(missing, most=3)} {'is' if len(missing) == 1 else 'are'} away and untested"
     failures = [row for row in rows if row.state == "failed"]
     if any(map(_is_unreachable, failures)):
         return "failed", _describe_failure(rows_by_origin, f"{tally.failed} of {plural(names, 'hostname')}") + untested
@@ -92,8 +84,9 @@ def summarize_reachability(rows_by_origin: RowsByOrigin, *, is_running: bool = F
     if tally.failed:
         return "warning", f"{tally.failed} of {plural(names, 'hostname')} cannot be reached{untested}"
     if tally.passed:
-        state = "unknown" if _list_untested_origins(rows_by_origin) else tally.state
-        return state, _describe_success(rows_by_origin, tally.passed, names) + untested
+        state = "unknown" if missing or _list_untested_origins(rows_by_origin) else tally.state
+        count = plural(tally.passed, "hostname") if missing else _count_reached(tally.passed, names)
+        return state, _describe_success(rows_by_origin, tally.passed, count) + untested
     if names and not tally.untested:
         return "skipped", "No hostname can be checked from outside its cluster"
     return "skipped", "No hostnames were checked"
@@ -107,20 +100,25 @@ def _list_untested_origins(rows_by_origin: RowsByOrigin) -> list[str]:
     return [origin for origin, rows in rows_by_origin.items() if rows and not count_hostnames(rows).passed]
 
 
-def _describe_success(rows_by_origin: RowsByOrigin, reached: int, names: int) -> str:
+def _count_reached(reached: int, names: int) -> str:
+    if names == 1:
+        return "The hostname"
+    return f"All {names} hostnames" if reached == names else f"{reached} of {names} hostnames"
+
+
+def _describe_success(rows_by_origin: RowsByOrigin, reached: int, count: str) -> str:
     """Describe the hostnames that were reached, naming only the origins that reached all of them."""
-    count = f"{reached} of {names} hostnames" if reached != names else f"All {names} hostnames"
-    sentence = f"{count if names > 1 else 'The hostname'} can be reached"
+    sentence = f"{count} can be reached"
     passed = {origin: count_hostnames(rows).passed for origin, rows in rows_by_origin.items()}
     complete = [origin for origin in passed if passed[origin] == reached]
     partial = [origin for origin in passed if 0 < passed[origin] < reached]
     untested = _list_untested_origins(rows_by_origin)
     if complete:
-        sentence += f" from {_name_origins(complete)}"
+        sentence += f" from {name_origins(complete)}"
     if partial:
-        sentence += f"; partly tested from {_name_origins(partial)}"
+        sentence += f"; partly tested from {name_origins(partial)}"
     if untested:
-        sentence += f"; not tested from {_name_origins(untested)}"
+        sentence += f"; not tested from {name_origins(untested)}"
     return sentence
 
 
@@ -132,58 +130,33 @@ def _describe_failure(rows_by_origin: RowsByOrigin, count: str) -> str:
     targets = {row.cluster for _, row in failed}
     cause = f": {answers.pop()}" if len(answers) == 1 and len(failed[0][1].answer) < 30 else ""
     if HERE not in origins and targets == set(origins) and all(origin != row.cluster for origin, row in failed):
-        return f"Pods in {_name_origins(origins)} cannot reach each other{cause}"
+        return f"Pods in {name_origins(origins)} cannot reach each other{cause}"
     if HERE not in origins and len(targets) == 1 and targets.isdisjoint(origins):
-        return f"Pods in {_name_origins(origins)} cannot reach {targets.pop()}{cause} ({count})"
+        return f"Pods in {name_origins(origins)} cannot reach {targets.pop()}{cause} ({count})"
     widest, most = Counter(origin for origin, _ in failed).most_common(1)[0]
     if most * len(origins) > len(failed) and most == len({row.key for _, row in failed}):
-        others = _name_origins([origin for origin in origins if origin != widest])
+        others = name_origins([origin for origin in origins if origin != widest])
         return f"{count} cannot be reached from {name_origin(widest)}{cause}; some also fail from {others}"
-    return f"{count} cannot be reached from {_name_origins(origins)}{cause}"
+    return f"{count} cannot be reached from {name_origins(origins)}{cause}"
 
 
-def _name_origins(origins: Sequence[str]) -> str:
+def name_origins(origins: Sequence[str]) -> str:
+    """Join the origins' names, counting the clusters if there are more than three."""
     clusters = [origin for origin in origins if origin != HERE]
     named = clusters if len(clusters) <= 3 else [f"{len(clusters)} clusters"]
     return join_names([name_origin(HERE), *named] if HERE in origins else named)
 
 
-def draw_reachability_summary(rows_by_origin: RowsByOrigin, canvas: Canvas) -> list[Line]:
-    """Draw the summary from `summarize_reachability` with its symbol."""
-    return draw_headline(canvas, *summarize_reachability(rows_by_origin))
-
-
-def evaluate_origins(rows_by_origin: RowsByOrigin) -> dict[str, str]:
-    """Return each origin's state. One that has no result for a cluster where another origin failed is partly tested."""
-    failing = {row.cluster for rows in rows_by_origin.values() for row in rows if row.state == "failed"}
-    states = {}
-    for origin, rows in rows_by_origin.items():
-        state = evaluate_origin(rows)
-        states[origin] = "unknown" if state == "ok" and failing - {row.cluster for row in rows} else state
-    return states
-
-
-def draw_origin(origin: str, state: str, canvas: Canvas) -> Span:
-    """Draw an origin's state symbol and name."""
-    state = _SHOWN_AS.get(state, state)
-    return (f"{glyph(state, unicode=canvas.unicode)} {name_origin(origin)}", style(state))
-
-
 def draw_table(rows: Sequence[HostRow], canvas: Canvas) -> list[TableLine]:
     """Draw the column titles, followed by each cluster's heading and rows.
 
-    A cluster that is collapsed to one row has no heading, and a stage that applies to no row has no column.
+    A stage that applies to no row has no column.
     """
     clusters = [_ClusterRows(cluster, list(group)) for cluster, group in groupby(rows, lambda row: row.cluster)]
     columns = _Columns(rows, [label for cluster in clusters for label in cluster.labels], canvas)
     table = [TableLine(columns.draw_titles())]
-    has_heading = False
     for cluster in clusters:
-        if not cluster.is_folded:
-            table.append(TableLine(cluster.draw_heading(canvas)))
-        elif has_heading:  # otherwise, this row would appear to belong to the cluster above
-            table.append(TableLine(canvas.fit(" ", ("other clusters", "bold"))))
-        has_heading = not cluster.is_folded
+        table.append(TableLine(cluster.draw_heading(canvas)))
         for label, row in zip(cluster.labels, cluster.rows, strict=True):
             table.append(TableLine(columns.draw_row(label, row), row))
     return table
@@ -196,18 +169,12 @@ class _ClusterRows:
         self.name = name
         self.rows = rows
         self._domain = host_rows.find_domain(name, rows)
-        self.is_folded = len(rows) == 1 and rows[0].size > 1 and rows[0].state == "ok"
-        self.labels = [self._name_row(row) for row in rows]
-
-    def _name_row(self, row: HostRow) -> str:
-        if self.is_folded:
-            return f"{self.name}, {row.size} names"
-        return f"{row.size} hostnames" if row.size > 1 else row.host.removesuffix(f".{self._domain}")
+        self.labels = [row.host.removesuffix(f".{self._domain}") for row in rows]
 
     def draw_heading(self, canvas: Canvas) -> Line:
         addresses = " ".join(dict.fromkeys(address for row in self.rows for address in row.addresses))
         target = canvas.arrow + addresses if addresses else ""
-        return canvas.fit(" ", (self.name, "bold"), (f"  *.{self._domain}{target}" if self._domain else "", "dim"))
+        return canvas.fit(" to ", (self.name, "bold"), (f"  *.{self._domain}{target}" if self._domain else "", "dim"))
 
 
 class _Columns:
@@ -249,7 +216,7 @@ class _Columns:
             yield " " * (2 - len(self._gap)), ""
 
 
-def draw_stages(row: HostRow, canvas: Canvas) -> Iterator[Span]:
+def _draw_connection(row: HostRow, canvas: Canvas) -> Iterator[Span]:
     """Draw the tested stages of one connection in a line, followed by its result and duration."""
     for title, state in zip(STAGES, row.stages, strict=True):
         if state not in (host_rows.UNUSED, "skipped"):
@@ -270,7 +237,15 @@ def _format_time(seconds: float) -> str:
     return f"{seconds:.1f} s" if seconds >= 1 else f"{max(1, round(seconds * 1000))} ms"
 
 
-def explain_row(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
+def explain_host(row: HostRow, origin: str, canvas: Canvas, *, is_detailed: bool) -> list[Line]:
+    """Describe a row as one origin sees it. `is_detailed` adds the evidence and each link on the path."""
+    lines = (_explain_path if is_detailed else _explain_row)(row, origin, canvas)
+    if not row.host:
+        return lines
+    return [canvas.fit((f"From {name_origin(origin)}: ", "bold"), *_draw_connection(row, canvas)), *lines]
+
+
+def _explain_row(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
     """Describe the selected row in prose."""
     check = row.problem or (None if row.host else row.checks[0])
     if check is not None:
@@ -299,13 +274,13 @@ def _describe_answers(row: HostRow) -> tuple[str, str]:
     return answers[0].target if answers else row.host, text
 
 
-def explain_path(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
+def _explain_path(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
     """Describe the selected row in detail, with its problem and evidence, followed by each link on the path to the
     host.
     """
     has_links = origin == HERE and bool(row.host and row.checks)
     if row.problem is None and not has_links:
-        return explain_row(row, origin, canvas)
+        return _explain_row(row, origin, canvas)
     lines = [*wrap(canvas, (row.host, "bold")), ()] if row.host else []
     if row.problem is not None:
         evidence = row.problem.evidence[:2] if origin == HERE else ()  # a pod's evidence would repeat the rows
@@ -345,9 +320,9 @@ def list_check_problems(checks: Iterable[CheckResult]) -> list[Problem]:
     return [_merge_checks(*group) for group in groups.values()]
 
 
-def _rank_problem(check: CheckResult) -> tuple[bool, bool, tuple[int, int], str]:
-    """Sort failures first, and broken connections before what the ledger's nodes report as a result."""
-    return check.status != "failed", check.id.startswith("ledger-"), place(check)[:2], check.cluster
+def _rank_problem(check: CheckResult) -> tuple[bool, bool, bool, tuple[int, int], str]:
+    """Sort failures first: blocked links, then other broken connections, then what the nodes report as a result."""
+    return check.status != "failed", check.id != LINK, check.id.startswith("ledger-"), place(check)[:2], check.cluster
 
 
 def _merge_checks(first: CheckResult, *others: CheckResult) -> Problem:

@@ -7,8 +7,8 @@ evidence is the early link test, until the checks of the finished network have a
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
-from typing import NamedTuple
+from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING, NamedTuple
 
 from rich.cells import cell_len
 
@@ -16,7 +16,10 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.text.display.state_labels import Line, Span, glyph, plural, style
 from bevel_tui.text.display.text_width import Canvas, measure
 from bevel_tui.views.checks import CELL, LINK
-from bevel_tui.views.hosts.host_rows import HERE, PENDING, HostRow, is_bad, list_rows_by_origin, name_origin
+from bevel_tui.views.hosts.host_rows import HERE, PENDING, HostRow, list_rows_by_origin, name_origin
+
+if TYPE_CHECKING:
+    from bevel_tui.views.state import RunView
 
 #: a link's states in addition to `PENDING`, named after the display states that draw them
 PASSED = "ok"
@@ -67,8 +70,13 @@ class ClusterLink:
 class LinkGrid:
     """The links from each of `origins` to each of `clusters`, row by row."""
 
-    clusters: tuple[str, ...]
-    links: Mapping[LinkEnds, ClusterLink]
+    clusters: tuple[str, ...] = ()
+    links: Mapping[LinkEnds, ClusterLink] = field(default_factory=dict)
+    #: what the grid was built from
+    results: tuple[CheckResult, ...] = ()
+    rows_by_origin: Mapping[str, Sequence[HostRow]] = field(default_factory=dict)
+    is_running: bool = False
+    away: tuple[str, ...] = ()
 
     @property
     def origins(self) -> tuple[str, ...]:
@@ -79,6 +87,11 @@ class LinkGrid:
     def has_evidence(self) -> bool:
         """Whether any link has passed or is blocked."""
         return any(link.state in (PASSED, BLOCKED) for link in self.links.values())
+
+    @property
+    def has_blocked_link(self) -> bool:
+        """Whether any link is blocked."""
+        return any(link.state == BLOCKED for link in self.links.values())
 
     def list_row(self, origin: str) -> list[ClusterLink]:
         """Return the links that start at an origin."""
@@ -107,14 +120,16 @@ def build_link_grid(
     `is_running` means that more results will arrive, for example for the (cluster, host) pairs in `planned`. None will
     arrive for the clusters in `away`.
     """
-    results = list(results)
+    results = tuple(results)
     tests = {(one.id, one.vantage, one.cluster): one for one in results if one.id in (LINK, CELL)}
+    awaited = [(cluster, host) for cluster, host in planned if cluster not in away]
+    rows_by_origin = list_rows_by_origin(results, is_running=is_running, planned=awaited)
     rows: dict[LinkEnds, list[HostRow]] = {}
-    for origin, host_rows in list_rows_by_origin(results, is_running=is_running, planned=planned).items():
+    for origin, host_rows in rows_by_origin.items():
         for row in host_rows:
             rows.setdefault((origin, row.cluster), []).append(row)
     mentioned = [name for ends in (*rows, *(key[1:] for key in tests)) for name in ends if name != HERE]
-    names = tuple(dict.fromkeys((*clusters, *mentioned, *away)))
+    names = tuple(dict.fromkeys(filter(None, (*clusters, *mentioned, *away))))
     internal = {name for name in names if _has_only_internal_hosts(rows.get((HERE, name), ()))}
     links = {}
     for ends in ((origin, target) for origin in (HERE, *names) for target in names):
@@ -128,7 +143,14 @@ def build_link_grid(
         elif link.state == UNPROVEN and is_running and link.result is None:
             link = replace(link, state=PENDING)
         links[ends] = link
-    return LinkGrid(names, links)
+    return LinkGrid(names, links, results, rows_by_origin, is_running, tuple(away))
+
+
+def build_run_grid(view: RunView, planned: Collection[tuple[str, str]] = ()) -> LinkGrid:
+    """Build the grid from a run's link test and checks. `planned` is as for `build_link_grid`."""
+    results = (*getattr(view, "links", ()), *view.checks)
+    away = view.list_absent_clusters()
+    return build_link_grid(results, list(view.clusters), is_running=view.finished is None, planned=planned, away=away)
 
 
 def _has_only_internal_hosts(rows: Sequence[HostRow]) -> bool:
@@ -148,9 +170,11 @@ def _evaluate_link(link: ClusterLink, path: CheckResult | None, early: CheckResu
     if test is None:
         return link
     reason = test.facts.get("reason", "")
-    # a blocked link to another operator's cluster is only a warning
-    if is_bad(test.status) and test.code != "path-other-address":
-        return replace(link, state=BLOCKED, reason=reason or _describe_failures(failed, hosts), result=test)
+    if test.status == "failed" and test is early:
+        own_row = HostRow(link.target, "", test.status, reason, checks=(test,))
+        return replace(link, state=BLOCKED, reason=reason, result=test, rows=(own_row, *link.rows))
+    if test.status == "failed":
+        return replace(link, state=BLOCKED, reason=_describe_failures(failed, hosts), result=test)
     if test.status == "skipped":
         return replace(link, reason=reason, result=test)
     return replace(link, state=PASSED, result=test)
@@ -281,7 +305,7 @@ class _GridColumns:
         link = min(links, key=_rank_link)
         problem = link.problem
         if link.state == BLOCKED:
-            texts = [link.reason, link.reason.partition(" (")[0]]
+            texts = [link.reason, *(row.answer for row in link.rows if row.host and row.outcome == "failed")][:2]
             kind = style(BLOCKED)
         elif problem is not None:
             sign = glyph(problem.status, unicode=self._canvas.unicode)
@@ -290,6 +314,7 @@ class _GridColumns:
             texts = [f"{sign} {link.target}: {answer}", f"{sign} {link.target}: {outcome}", sign]
             kind = style(problem.status)
         else:
-            texts = [one.reason for one in links]
+            is_untested = all(one.state == UNPROVEN for one in links)
+            texts = [*(one.reason for one in links), "not tested" if is_untested else ""]
             kind = "dim"
         return next((f"  {text}" for text in texts if text and cell_len(text) + 2 <= room), ""), kind

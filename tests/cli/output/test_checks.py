@@ -10,10 +10,11 @@ import pytest
 
 from bevel_tui.cli.output import checks
 from bevel_tui.cli.output.check_watch import CheckWatcher
-from bevel_tui.cli.output.checks import cells, print_matrix
 from bevel_tui.cli.output.junit import to_junit
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.views.checks import cells
+from tests.views.hosts.sample_links import early_links
 
 
 def result(
@@ -85,8 +86,8 @@ def test_the_matrix_is_on_the_screen_and_in_json():
         "east": {"west": "failed", "east": "ok"},
         "west": {"east": "skipped"},
     }
-    text = shown(wide=True)
-    assert "from / to" in text
+    for text in (shown(), shown(wide=True)):
+        assert ["east", "✗", "✓"] in [line.split() for line in text.splitlines()]
     document = json.loads(checks.to_json(RESULTS, network="supply", exit_code=5))
     assert document["matrix"]["east"] == {"west": "failed", "east": "ok"}
     assert document["exit_code"] == 5
@@ -94,16 +95,32 @@ def test_the_matrix_is_on_the_screen_and_in_json():
     assert cells([BROKEN]) == {}, "without a look from inside there is no matrix"
 
 
-def test_a_wide_matrix_numbers_its_columns():
-    names = [f"cluster-with-a-long-name-{i}" for i in range(8)]
-    stream = io.StringIO()
-    print_matrix(
-        TextStream(stream),
-        [result("cluster-path", to, f"{a} -> {to}", category="clusters", vantage=a) for a in names for to in names],
+def test_only_wide_output_has_the_table_of_hostnames():
+    row = ["✗", "peer0", "✗", "gateway's", "certificate"]
+    assert row in [line.split() for line in shown(wide=True).splitlines()]
+    assert row not in [line.split() for line in shown().splitlines()]
+
+
+def test_a_blocked_link_of_an_unfinished_network_is_the_first_problem_in_every_format():
+    missing = result(
+        "lb-address", "east", "gateway", "failed", "is not installed", category="gateway", remedy="Deploy."
     )
-    text = stream.getvalue()
-    assert "[8] cluster-with-a-long-name-7" in text
-    assert max(len(line) for line in text.splitlines()[2:]) < 130
+    results = [missing, *early_links(["east", "west"], blocked={("west", "east")})]
+    for is_wide in (True, False):
+        stream = io.StringIO()
+        checks.text(TextStream(stream, width=80), results, wide=is_wide)
+        text = stream.getvalue()
+        assert "  west             ✗         ✓      no response" in text
+        assert "203.0.113.20 TCP 80, 15010-15012" in text
+    assert text.startswith("✗ Pods in west cannot reach east: no response")
+    assert text.index("203.0.113.20") < text.index("Deploy.")
+    assert json.loads(checks.to_json(results, network="n"))["matrix"] == {
+        "here": {"east": "ok", "west": "ok"},
+        "east": {"east": "ok", "west": "ok"},
+        "west": {"east": "failed", "west": "ok"},
+    }
+    failure = ElementTree.fromstring(to_junit(results, network="n")).find(".//failure[@type='cluster-link']")
+    assert "203.0.113.20" in failure.text
 
 
 def test_junit_is_what_build_servers_read():
@@ -141,10 +158,10 @@ def test_watching_tells_only_what_changes():
     assert "removed  west  protocol" in stream.getvalue()
 
 
-def test_nothing_is_written_without_a_look_from_inside():
+def test_there_is_no_grid_if_no_link_was_tested():
     stream = io.StringIO()
-    print_matrix(TextStream(stream), [BROKEN])
-    assert stream.getvalue() == ""
+    checks.text(TextStream(stream), [RESULTS[0], RESULTS[-1]])
+    assert "From" not in stream.getvalue()
 
 
 @pytest.mark.parametrize("cluster_count", [1, 2, 8])

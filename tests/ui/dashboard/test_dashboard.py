@@ -128,7 +128,7 @@ async def test_a_partition_shows_its_cause_and_both_clusters(snapshot: Compare) 
 
 async def test_enter_opens_a_check(snapshot: Compare) -> None:
     async with open_dashboard(FakeWatch(with_failed_checks())) as (pilot, _):
-        await pilot.press("2", "enter")
+        await pilot.press("2", "enter", "enter")
         await settle(pilot)
         assert isinstance(pilot.app.screen, CheckScreen)
         snapshot(pilot, "dashboard-check")
@@ -142,7 +142,7 @@ async def test_the_tab_of_checks_selects_the_first_failure() -> None:
         assert panel.selected.host == "member-carrier-1.west.example.test"
         await pilot.press("u")
         await settle(pilot)
-        assert {row.worst.state for row in panel.rows} == {"failed"}
+        assert {host.row.state for host in panel.hosts} == {"failed"}
 
 
 async def test_a_click_on_a_tab_shows_it() -> None:

@@ -23,7 +23,7 @@ async def test_a_link_test_shows_the_clusters_results_with_their_age() -> None:
         await wait_until_drawn(pilot, source, 2)
         await pilot.press("2")
         await settle(pilot)
-        assert "Checked from  this machine  east " in read_screen(pilot.app)
+        assert pilot.app.focused.grid.links["east", "west"].state == "ok"
         now += 40
         for key in ("2", "escape"):
             await pilot.press(key)

@@ -77,7 +77,7 @@ async def test_labels_and_keys_follow_the_keymap():
         await wait_for_text(pilot, "f2 Reachability   Nodes   9 Changes", "v Map")
         for key in ("3", "f2", "u"):
             await pilot.press(key)
-            await wait_for_text(pilot, "Checked from")
+            await wait_for_text(pilot, "to east   to west")
             await pilot.press("v")
             await wait_for_text(pilot, "bevel-east")
 
@@ -92,7 +92,7 @@ async def test_the_link_test_is_shown_on_both_screens_until_it_ends():
     async with run_app(BevelApp(DashboardScreen(source, tools=tools)), (80, 24)) as pilot:
         await wait_until_drawn(pilot, source, 1)
         await pilot.press("ctrl+t", "y")
-        await wait_for_text(pilot, "Testing the links…", "Checked from")
+        await wait_for_text(pilot, "Testing the links…", "to east   to west")
         await pilot.press("escape")
         await wait_for_text(pilot, "Testing the links…", "Dashboard")
         link = CheckResult(id="cluster-path", cluster="west", vantage="east", target="west", status="ok", summary="")
