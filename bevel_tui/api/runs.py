@@ -30,8 +30,9 @@ async def deploy(
     without a rollback.
     """
     from bevel_tui.operations.deploy.entry_points import deploy as run
+    from bevel_tui.operations.watch.run_diagnosis import BACKENDS
 
-    async with aclosing(run(network, None, options, cancel=cancel, control=control)) as events:
+    async with aclosing(run(network, None, options, cancel=cancel, parts=BACKENDS, control=control)) as events:
         async for event in events:
             yield event
 
@@ -48,8 +49,9 @@ async def destroy(
     Events and errors are the same as for `deploy`.
     """
     from bevel_tui.operations.deploy.entry_points import destroy as run
+    from bevel_tui.operations.watch.run_diagnosis import BACKENDS
 
-    async with aclosing(run(network, None, options, cancel=cancel, control=control)) as events:
+    async with aclosing(run(network, None, options, cancel=cancel, parts=BACKENDS, control=control)) as events:
         async for event in events:
             yield event
 

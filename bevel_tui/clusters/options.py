@@ -26,6 +26,7 @@ BUDGETS: Mapping[StepKind, float | None] = {
     "handoff": 120.0,
     "address": 600.0,
     "dns": None,
+    "links": None,
     "check": 600.0,
 }
 
@@ -58,6 +59,7 @@ class RunOptions:
     - `corrections` (deploy): also upgrade releases that are missing a correction from this version
     - `left_alone` (deploy): managed organizations that this run must not change
     - `set_owner` (deploy): store that this operator runs exactly the managed organizations, regardless of the records
+    - `ignore_links` (deploy): install new nodes even if a link that they need is blocked
     - `fail_on_exposure`: treat exposure warnings as failed checks
     """
 
@@ -83,6 +85,7 @@ class RunOptions:
     helm_per_cluster: int = 8
     helm_processes: int = field(default_factory=_default_helm_processes)
     budgets: Mapping[StepKind, float | None] = field(default_factory=dict)
+    ignore_links: bool = False
 
     def budget(self, kind: StepKind) -> float | None:
         """Return the timeout in seconds for a step of this kind."""

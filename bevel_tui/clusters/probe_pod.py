@@ -14,7 +14,7 @@ from bevel_tui.plan.observed.rbac import find_probe_namespace
 from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.job import ROLE_PROBE, START, job, longest_duration
-from bevel_tui.reachability.probe_pod.script import HopProbe, HostProbe, read
+from bevel_tui.reachability.probe_pod.script import Probe, read
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeObject, Pod
@@ -50,7 +50,7 @@ async def run_probe(
     access: ConnectedCluster,
     network: Network,
     place: Place,
-    questions: Sequence[HostProbe | HopProbe],
+    questions: Sequence[Probe],
     *,
     wait_timeout: float,
 ) -> PodReport:

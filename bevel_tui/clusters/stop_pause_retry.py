@@ -114,6 +114,8 @@ class RunControl:
         #: whether the run should remove the objects it created when it is stopped
         self.rollback = False
         self.watched: str | None = None
+        #: set once the user has chosen to continue although a link is blocked
+        self.ignoring_links = asyncio.Event()
         #: set when there are new commands
         self.ordered = asyncio.Event()
         self._commands: list[ControlCommand] = []
@@ -142,6 +144,10 @@ class RunControl:
         if seconds <= 0:
             raise ValueError("a timeout must be extended by more than 0 seconds")
         self._enqueue(ControlCommand("extend", step, seconds))
+
+    def ignore_links(self) -> None:
+        """Install the new nodes even if a link that they need is blocked."""
+        self.ignoring_links.set()
 
     def finish(self) -> None:
         """End a held run as failed instead of retrying."""

@@ -19,6 +19,7 @@ from bevel_tui.network import load, rules
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy.entry_points import deploy
+from bevel_tui.operations.watch.run_diagnosis import BACKENDS
 from bevel_tui.platforms.common.explorer.module_protocols import Contracts, load_contracts, load_tool_files
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.contracts import (
@@ -103,7 +104,7 @@ async def _deploy_network(
     seen: list[AnyEvent] = []
 
     async def record_events() -> AsyncIterator[AnyEvent]:
-        async with aclosing(deploy(network, None, options, cancel=cancel)) as events:
+        async with aclosing(deploy(network, None, options, cancel=cancel, parts=BACKENDS)) as events:
             async for event in events:
                 seen.append(event)
                 yield event

@@ -28,6 +28,7 @@ _BY_PREFIX: tuple[tuple[str, Category], ...] = (
     ("route-", "objects"),
     ("cluster-path", "clusters"),
     ("cluster-pod", "clusters"),
+    ("cluster-link", "clusters"),
     ("lb-", "gateway"),
     ("port-", "gateway"),
     ("cluster-api", "gateway"),

@@ -79,6 +79,7 @@ async def check_cluster(
     edge: ReadRoutes | None = None,
     ready: Ready | None = None,
     report_retry: ReportRetry | None = None,
+    uninstalled_ids: frozenset[str] = frozenset(),
 ) -> AsyncIterator[CheckResult]:
     """Run all checks for one cluster concurrently, and yield the results as they arrive.
 
@@ -100,6 +101,7 @@ async def check_cluster(
       reported instead of the failures that it causes.
     - `others` maps the gateway addresses of other clusters to their cluster, to detect a name that points to the wrong
       one.
+    - For the endpoints in `uninstalled_ids`, only the gateway's address and the name are checked.
     """
     remedies = Remedies(domain, tuple(addresses), ttl, service, context, gateway)
     run = _ClusterChecks(
@@ -115,6 +117,7 @@ async def check_cluster(
         deadline=asyncio.get_running_loop().time() + retry,
         ready=ready,
         report_retry=report_retry,
+        uninstalled_ids=uninstalled_ids,
         sockets=sockets or asyncio.Semaphore(SOCKETS),
         foreign=foreign,
         nodes=nodes,
@@ -149,6 +152,7 @@ class _ClusterChecks:
     retry: float
     ready: Ready | None
     report_retry: ReportRetry | None
+    uninstalled_ids: frozenset[str]
     objects: ObjectChecks = field(init=False)
     results: asyncio.Queue[CheckResult | None] = field(default_factory=asyncio.Queue)
     _edges: dict[tuple[str, str], asyncio.Future[CheckOutcome]] = field(default_factory=dict)
@@ -173,6 +177,13 @@ class _ClusterChecks:
         await self._wait_for_start(endpoint)
         if not endpoint.exposed:
             await self._report_skipped("protocol", f"{endpoint.url} ({endpoint.service})", "inside the cluster only")
+            return
+        if endpoint.id in self.uninstalled_ids:
+            if not endpoint.node_port:
+                await self._check_name(
+                    endpoint, await self.edge("lb-address", self.remedies.service, self._check_address)
+                )
+            await self._skip_after_connection(endpoint, "its node is not installed yet")
             return
         path, cause = await self._check_path(endpoint)
         if not path.passed:

@@ -53,6 +53,8 @@ class CheckResult(AdvisedRecord, BaseModel):
     address: str = ""
 
 
+#: the check of whether one cluster reaches another's gateway, which also works before there are any nodes
+LINK_CHECK = "cluster-link"
 #: Prefix of the per-host keys in the `facts` of a ``cluster-path`` result. The value consists of three words: the pod's
 #: results for DNS, TCP and TLS. ``ok`` means success, ``-`` means not tested, and any other word identifies a failure.
 HOST_FACT = "host "

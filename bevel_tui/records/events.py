@@ -125,12 +125,32 @@ class StepWaiting(Event):
     nodes: tuple[NodeProgress, ...] = ()
 
 
+class StepStalled(Event):
+    """A running step has made no progress for `seconds`, or is held by a blocked link. It keeps waiting.
+
+    `causes` has the `id` of each finding that is known to be a cause now, and replaces the step's earlier list. Each
+    finding was sent in a `finding-raised` event; its `id` joins its code, cluster, namespace, kind and name with `/`.
+    `waiting_for` is what the step waits for. `is_holding` means that a blocked link keeps the new nodes from being
+    installed, which ``--ignore-links`` overrides. If `is_over` is true, the step has made progress again.
+    """
+
+    type: Literal["step-stalled"] = "step-stalled"
+    step: str
+    cluster: str
+    seconds: float = 0.0
+    waiting_for: tuple[str, ...] = ()
+    causes: tuple[str, ...] = ()
+    is_holding: bool = False
+    is_over: bool = False
+
+
 class StepFinished(Event):
     """The step has finished. `unchanged` means that no changes were needed.
 
     `duration` is in seconds. `code` is an error code ([Exit codes](exit-codes.md)). If a removal skipped the release
     because another tool such as Flux manages it, `kept_by` is the name of that tool. A step that was
-    skipped because its cluster takes no part in the run has the code `cluster-absent`.
+    skipped because its cluster takes no part in the run has the code `cluster-absent`. One that timed out while it
+    was only waiting for another step has the code `step-awaited`.
     """
 
     type: Literal["step-finished"] = "step-finished"
@@ -279,6 +299,15 @@ class CheckRetried(Event):
     seconds_left: float = 0.0
 
 
+class LinksTested(Event):
+    """The latest `cluster-link` results from one cluster, or from this machine. They replace earlier ones for the same
+    pair.
+    """
+
+    type: Literal["links-tested"] = "links-tested"
+    results: tuple[CheckResult, ...]
+
+
 class FindingRaised(Event):
     """A problem with a step that is waiting or has failed."""
 
@@ -322,6 +351,8 @@ class Notice(Event):
 
 #: `Notice.code`, and `StepFinished.code` of a skipped step: a cluster takes no part in the deployment
 CLUSTER_ABSENT = "cluster-absent"
+#: `StepFinished.code`: the step timed out while it was waiting for another step
+STEP_AWAITED = "step-awaited"
 #: `Notice.code`: a removal retained the volumes, keys and genesis
 DATA_KEPT = "data-kept"
 #: `Notice.code`: the notice lists what a removal is about to delete in one cluster
@@ -431,6 +462,7 @@ AnyEvent = Annotated[
     | ChangesPlanned
     | StepStarted
     | StepWaiting
+    | StepStalled
     | StepFinished
     | ReleaseApplied
     | ResourceChanged
@@ -440,6 +472,7 @@ AnyEvent = Annotated[
     | DnsReady
     | CheckDone
     | CheckRetried
+    | LinksTested
     | FindingRaised
     | LogLine
     | Notice

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Literal, TypeVar
 if TYPE_CHECKING:
     from bevel_tui.records.fields import SecretRef
 
-StepKind = Literal["namespace", "secret", "keys", "release", "handoff", "address", "dns", "check"]
+StepKind = Literal["namespace", "secret", "keys", "release", "handoff", "address", "dns", "links", "check"]
 ChartOrigin = Literal["ledger", "gateways", "own"]
 HandoffPolicy = Literal["frozen", "follow"]
 
@@ -559,6 +559,13 @@ class DnsStep(Step):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class LinkStep(Step):
+    """Test from a pod in `namespace` whether the gateways of `endpoints` can be reached. It is not part of the plan."""
+
+    endpoints: tuple[Endpoint, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class CheckStep(Step):
     """Check a cluster's endpoints from this machine after installation."""
 
@@ -577,6 +584,7 @@ KIND_OF: dict[type, StepKind] = {
     HandoffStep: "handoff",
     AddressStep: "address",
     DnsStep: "dns",
+    LinkStep: "links",
     CheckStep: "check",
 }
 

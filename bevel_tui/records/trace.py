@@ -110,6 +110,11 @@ class PathFacts:
     is_http_rejected: bool = False
     #: whether only the pods of the gateway's own cluster fail to connect
     is_hairpin: bool = False
+    #: for a firewall rule: the gateway's addresses and ports that cannot be reached, and the addresses of the machines
+    #: that the connections come from
+    blocked_addresses: tuple[str, ...] = ()
+    blocked_ports: tuple[int, ...] = ()
+    source_addresses: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -108,6 +108,10 @@ class StepView:
     #: the position among the steps that have the same place and purpose
     ordinal: int = 1
     is_rollback: bool = False
+    #: the latest report of a stall, unless the step has made progress since
+    stall: events.StepStalled | None = None
+    #: `StepFinished.code`
+    code: str | None = None
 
     @property
     def label(self) -> str:
@@ -162,6 +166,7 @@ class StepView:
     def finish(self, event: events.StepFinished) -> None:
         """Record the step's outcome."""
         self.kept_by = event.kept_by
+        self.code = event.code
         self.state = event.outcome
         self.finished = event.time
         self.duration = event.duration
@@ -179,6 +184,13 @@ class StepView:
         self.remedy = None
         self.waiting_for = ()
         self.findings.clear()
+        self.stall = None
+
+    def record_stall(self, event: events.StepStalled) -> None:
+        """Record that the step is stalled or has gone on, and drop the findings that are no longer its causes."""
+        outdated = set(self.stall.causes if self.stall is not None else ()).difference(event.causes)
+        self.findings = [finding for finding in self.findings if finding.id not in outdated]
+        self.stall = None if event.is_over else event
 
     def record_release(self, event: events.ReleaseApplied) -> None:
         """Record that Helm has applied the step's release."""
@@ -216,6 +228,8 @@ def _describe_work(step: StepView) -> str:
         return f"send {words} to {target}" if "->" in route else f"share {words}"
     if step.kind == "check":
         return "checks from a pod" if step.id == f"{step.cluster}/matrix" else "checks from this machine"
+    if step.kind == "links":
+        return "link test"
     if step.kind == "keys":
         return f"keys for {step.id.rpartition('/')[2]}"
     label = re.sub(r"-[0-9a-f]{8}$", "", step.label)  # the digest that distinguishes releases means nothing to users

@@ -68,6 +68,7 @@ class RunView:
     _labels: Counter[tuple[str, str]] = field(default_factory=Counter, repr=False)
     _counted: int = 0
     _purposes: Counter[tuple[str, str | None, str]] = field(default_factory=Counter, repr=False)
+    _links: dict[tuple[str, str], CheckResult] = field(default_factory=dict, repr=False)
     _retries: dict[tuple[str, ...], events.CheckRetried] = field(default_factory=dict, repr=False)
 
     @classmethod
@@ -177,6 +178,19 @@ class RunView:
         return tuple(result for cluster in self.clusters.values() for result in cluster.checks.values())
 
     @property
+    def links(self) -> tuple[CheckResult, ...]:
+        """The latest result of the early test of each link."""
+        return tuple(self._links.values())
+
+    def list_holding_steps(self) -> list[StepView]:
+        """Return the link steps that keep the new nodes from being installed, or did so when the run ended."""
+        return [step for step in self.list_steps("running", *BAD) if step.stall is not None and step.stall.is_holding]
+
+    def list_stalled_steps(self) -> list[StepView]:
+        """Return the running steps that make no progress. A link step's warning holds nothing up."""
+        return [step for step in self.list_steps("running") if step.stall is not None and step.kind != "links"]
+
+    @property
     def endpoints(self) -> tuple[events.EndpointSummary, ...]:
         """The network's endpoints. Empty until the run has finished."""
         return self.finished.endpoints if self.finished else ()
@@ -281,6 +295,8 @@ class RunView:
                 self._retries.pop(_identify_check(event.result), None)
             case events.CheckRetried():
                 self._retries[_identify_check(event.result)] = event
+            case events.LinksTested():
+                self._links.update({(result.vantage, result.cluster): result for result in event.results})
             case events.FindingRaised():
                 self._record_finding(event)
 
@@ -291,6 +307,10 @@ class RunView:
                 self._ensure_step(event.step, event.kind, event.cluster, event.namespace, event.release).start(event)
             case events.StepWaiting():
                 self._ensure_step(event.step, cluster=event.cluster).wait(event)
+            case events.StepStalled():
+                step = self._ensure_step(event.step, cluster=event.cluster)
+                step.record_stall(event)
+                self.findings = [(name, one) for name, one in self.findings if name != step.id or one in step.findings]
             case events.StepFinished():
                 self._ensure_step(event.step, event.kind, event.cluster).finish(event)
             case events.ReleaseApplied():
@@ -390,7 +410,7 @@ def _is_unpredictable(step: StepView, now: float, pace: float) -> bool:
         return step.state in BAD
     # checks start early and then wait for the nodes
     is_overdue = step.kind != "check" and step.elapsed(now) > 3 * step.estimate * pace + _GRACE_SECONDS
-    return is_overdue or step.has_findings or step.kind == "image"
+    return is_overdue or step.has_findings or step.stall is not None or step.kind == "image"
 
 
 def _identify_check(result: CheckResult) -> tuple[str, ...]:

@@ -15,7 +15,13 @@ from bevel_tui.cli.common.run_settings import require_valid_settings
 #: Help headings for the options that few people need, each with its options in order. All others come first.
 GROUPS = {
     "Clusters and organizations": ("--kubeconfig", "--context", "--as", "--namespace", "--domain"),
-    "Rare or destructive changes": ("--allow-destructive", "--forget-cluster", "--set-owner", "--corrections"),
+    "Rare or destructive changes": (
+        "--allow-destructive",
+        "--forget-cluster",
+        "--set-owner",
+        "--corrections",
+        "--ignore-links",
+    ),
     "Charts": ("--charts", "--gateway-charts"),
     "Other options": ("--snapshot", "--no-checks", "--vault", "--speed", "--color", "--debug", "--help"),
 }

@@ -293,6 +293,7 @@ deployment = options(
     forget,
     set_owner,
     corrections,
+    click.option("--ignore-links", is_flag=True, help="Install new nodes even if a link between clusters is blocked."),
     yes,
     output(
         *("text", "plain", "jsonl", "screen"),

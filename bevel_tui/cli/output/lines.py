@@ -16,7 +16,10 @@ from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records import events
 from bevel_tui.text.display.state_labels import Span, few, plural, strip_styles, style, word
 from bevel_tui.text.display.time_formats import duration, time_of_day
+from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import about
+from bevel_tui.views.deployment.run_stalls import HOLD_NOTE, IGNORE_OPTION
+from bevel_tui.views.hosts.host_rows import HERE, name_origin
 from bevel_tui.views.run_parts import StepView
 from bevel_tui.views.state import RunView
 from bevel_tui.views.trace import draw_hops
@@ -50,6 +53,8 @@ class LineRenderer(Renderer):
         self._width = 0
         self._last_output_time = 0.0
         self._printed_waits: dict[str, tuple[float, tuple[str, ...]]] = {}
+        self._printed_stalls: dict[str, tuple[float, bool]] = {}
+        self._printed_links: dict[str, tuple[str, str | None]] = {}
         self._printed_nodes: dict[tuple[str, str], float] = {}
         self._printed_findings: set[tuple[str | None, str, str]] = set()
         self._printed_warnings: set[tuple[str, str, str | None]] = set()
@@ -61,6 +66,8 @@ class LineRenderer(Renderer):
             events.ChangesPlanned: lambda event: None,  # the summary lists them
             events.StepStarted: self._print_step_started,
             events.StepWaiting: lambda event: self._print_waits(event.time),
+            events.StepStalled: self._print_stall,
+            events.LinksTested: self._print_links,
             events.StepFinished: self._print_step_finished,
             events.ReleaseApplied: self._print_release_applied,
             events.ResourceChanged: self._print_resource_change,
@@ -132,6 +139,10 @@ class LineRenderer(Renderer):
         """Print an indented continuation of the previous line."""
         self._printer.line(" " * (22 + self._width), (text, kind), hang=self._width + 22)
 
+    def _print_remedy(self, remedy: str) -> None:
+        for number, line in enumerate(remedy.splitlines()):
+            self._print_continuation(f"{'' if number else 'remedy:':<8}{line}")
+
     @staticmethod
     def _format_state(state: str) -> Span:
         return word(state), style(state)
@@ -177,6 +188,49 @@ class LineRenderer(Renderer):
                 text = f"{self.view.name(step)} is waiting for: {few(step.waiting_for)}"
                 self._print_line(now, step.cluster, ("waiting", style("waiting")), text)
 
+    def _print_stall(self, event: events.StepStalled) -> None:
+        """Print that a step is stalled, after the findings with its causes, or that it has gone on."""
+        name = self._name_step(event.step)
+        if event.is_over:
+            self._printed_findings = {key for key in self._printed_findings if key[0] != event.step}
+            _, had_causes = self._printed_stalls.pop(event.step, (0.0, False))
+            if had_causes:
+                self._report(event, ("cleared", style("ok")), f"{name} is no longer held up")
+            return
+        printed_at, had_causes = self._printed_stalls.get(event.step, (float("-inf"), False))
+        if had_causes == bool(event.causes) and (event.causes or event.time - printed_at < HEARTBEAT):
+            return
+        self._printed_stalls[event.step] = (event.time, bool(event.causes))
+        if event.is_holding:
+            self._report(event, ("held", style("warning")), f"{HOLD_NOTE} {IGNORE_OPTION}")
+        elif self.view.steps[event.step].kind == "links":
+            self._print_continuation("The deployment continues, but its final check fails unless this link works.")
+        elif event.causes:
+            self._report(
+                event, ("stalled", style("warning")), f"{name} keeps waiting, and continues once that is fixed"
+            )
+        else:
+            awaited = f"; it is waiting for: {'; '.join(event.waiting_for)}" if event.waiting_for else ""
+            self._report(
+                event,
+                ("waiting", style("waiting")),
+                f"{name} has made no progress for {duration(event.seconds)}{awaited}",
+            )
+
+    def _print_links(self, event: events.LinksTested) -> None:
+        """Print one line for an origin's links whenever their states change."""
+        states = {result.target: (result.status, result.code) for result in event.results}
+        if not event.results or states.items() <= self._printed_links.items():
+            return
+        self._printed_links.update(states)
+        parts = []
+        for status, label in (("ok", "passed"), ("failed", "blocked"), ("skipped", "unproven")):
+            targets = [result.cluster for result in event.results if result.status == status]
+            parts += [f"{label} to {join_names(targets, most=4)}"] if targets else []
+        origin = event.results[0].vantage
+        text = f"from {name_origin(origin)}: {'; '.join(parts)}"
+        self._print_line(event.time, "" if origin == HERE else origin, ("links", ""), text)
+
     def _print_node_waits(self, step: StepView, now: float) -> None:
         for node, reason in zip(step.awaited_nodes, step.waiting_for, strict=False):
             if now - self._printed_nodes.get((node.node, node.channel), float("-inf")) >= NODE_LINE_INTERVAL:
@@ -201,7 +255,7 @@ class LineRenderer(Renderer):
         after = f" after {duration(event.duration)}" if event.outcome in ("failed", "timed-out") else ""
         self._report(event, self._format_state(event.outcome), f"{self.view.name(step)}{after}{reason}")
         if event.remedy and event.remedy not in (finding.remedy for finding in step.findings):
-            self._print_continuation(f"remedy: {event.remedy}")
+            self._print_remedy(event.remedy)
 
     def _print_release_applied(self, event: events.ReleaseApplied) -> None:
         source = {"own": "bevel-tui's own charts"}.get(event.chart_source, event.chart_source)
@@ -265,7 +319,7 @@ class LineRenderer(Renderer):
                 if result.trace.cause:
                     self._print_continuation(f"cause: {result.trace.cause}")
             if result.remedy:
-                self._print_continuation(f"remedy: {result.remedy}")
+                self._print_remedy(result.remedy)
             for fact in result.evidence:
                 self._print_continuation(f"detail: {fact}", "dim")
         elif result.id == "protocol" and result.status == "ok":
@@ -292,7 +346,7 @@ class LineRenderer(Renderer):
         namespace_prefix = f"{finding.namespace}/" if finding.namespace else ""
         text = f"{finding.kind} {namespace_prefix}{finding.name}: {finding.cause} [{finding.code}]"
         self._print_line(event.time, finding.cluster, self._format_state(finding.severity), text)
-        self._print_continuation(f"remedy: {finding.remedy}")
+        self._print_remedy(finding.remedy)
         if finding.command:
             self._print_continuation(f"  $ {finding.command}")
         for fact in finding.evidence:

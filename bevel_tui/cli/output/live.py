@@ -16,11 +16,12 @@ from bevel_tui.cli.output.renderer import Renderer
 from bevel_tui.cli.output.transient_lines import TransientLines
 from bevel_tui.records.events import REMOVAL_LISTED, AnyEvent, Notice, RunFinished
 from bevel_tui.text.display.state_labels import Line, clean
-from bevel_tui.text.display.text_width import Canvas, wrap_text
+from bevel_tui.text.display.text_width import Canvas, wrap, wrap_text
 from bevel_tui.views.deployment.run_activity import draw_activity
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_problems import draw_action_items
 from bevel_tui.views.deployment.run_progress import draw_progress
+from bevel_tui.views.deployment.run_stalls import HOLD_NOTE, IGNORE_OPTION
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.state import RunView
 
@@ -42,6 +43,8 @@ def frame(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     lines = [canvas.fit(("bevel-tui ", "bold"), subject, ("  simulated" if view.simulated else "", "yellow"))]
     lines += draw_progress(view, now, within(2))
     needs = draw_action_items(view, within(0), now)
+    if view.list_holding_steps():
+        needs += wrap(within(0), f"{HOLD_NOTE} {IGNORE_OPTION}")
     room = canvas.height - len(lines) - max(len(needs), 3)
     if room >= 2:
         lines += draw(describe_run(view), within(room)).lines

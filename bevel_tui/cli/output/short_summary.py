@@ -161,7 +161,8 @@ def _describe_release_actions(view: RunView) -> str:
 
 def _describe_changed_steps(view: RunView) -> str:
     has_changed = any(
-        step.state == "ok" and step.kind not in ("check", "address", "dns", "cluster") for step in view.steps.values()
+        step.state == "ok" and step.kind not in ("check", "address", "dns", "links", "cluster")
+        for step in view.steps.values()
     )
     return _describe_release_actions(view) or ("objects only, no releases" if has_changed else "")
 

@@ -23,6 +23,7 @@ from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
 from bevel_tui.views.deployment.run_problems import list_run_problems, list_step_problems
 from bevel_tui.views.deployment.run_progress import count_steps, summarize_result
 from bevel_tui.views.deployment.run_results import REPORT_NOT_SAVED, collect_results
+from bevel_tui.views.deployment.run_stalls import IGNORE_OPTION
 from bevel_tui.views.findings.problems import from_run
 from bevel_tui.views.hosts.host_table import list_check_problems
 from bevel_tui.views.hosts.link_grid import build_run_grid
@@ -46,6 +47,8 @@ def write(printer: TextStream, view: RunView, *, next_steps: Sequence[str] = (),
         printer.write_unwrapped(*line)
     print_body = _print_failures if is_short else _print_everything
     print_body(printer, view, finished)
+    if view.list_holding_steps():
+        printer.start_section(f"No new node was installed, so its domain can still change. {IGNORE_OPTION}")
     _print_next_steps(printer, next_steps)
 
 

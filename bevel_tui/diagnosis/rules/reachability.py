@@ -76,6 +76,8 @@ _CHANGED_ROUTE_ERRORS = frozenset({"route-class", "route-passthrough", "route-el
 #: checks whose problems other rules report in more detail: cluster access, objects, and genesis block comparison
 _CHECKS_WITH_OWN_RULES = {
     "cluster-api",
+    "cluster-link",
+    "ledger-installed",
     "last-run",
     "lb-address",
     "ledger-agrees",

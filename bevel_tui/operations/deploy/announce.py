@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from typing import Literal
 
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
+from bevel_tui.operations.deploy.links.link_plan import plan_link_steps
 from bevel_tui.operations.deploy.probe.cross_cluster_checks import final_check_steps
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.change_list.proposal_rows import list_change_rows
@@ -29,9 +30,9 @@ def announce_steps(run: Run, proposal: Proposal) -> None:
 
 
 def _register_extra_steps(run: Run, proposal: Proposal) -> tuple[Step, ...]:
-    """Register the removals and final checks, which are not in the plan, and return all steps to execute."""
+    """Register the link tests, removals and final checks, which are not in the plan, and return all steps to execute."""
     steps = run.select_steps(proposal.plan.steps)
-    extra_steps = (*proposal.removed, *final_check_steps(steps))
+    extra_steps = (*plan_link_steps(proposal, run.options), *proposal.removed, *final_check_steps(steps))
     run.progress.steps.update({step.id: step for step in extra_steps})
     return (*steps, *extra_steps)
 

@@ -14,7 +14,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.interfaces import ChartProvider
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.run.backend_interface import MemberSource
+from bevel_tui.operations.deploy.run.backend_interface import Diagnoser, MemberSource
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.observed.ledger_members import LedgerMembers
 
@@ -68,7 +68,7 @@ class Backends:
     """Factories for a run's backends, which default to the real implementations.
 
     Each factory is called once per run and may raise BevelError. `driver` receives the environment for Helm processes,
-    with the preset's secrets removed.
+    with the preset's secrets removed. `diagnose` has no default, because `operations.watch` builds on this package.
     """
 
     connect: Connect = connect_client
@@ -76,3 +76,4 @@ class Backends:
     charts: Callable[[Network, RunOptions, Mapping[str, ConnectedCluster]], ChartProvider] = choose_charts
     reach: Callable[[Network, RunOptions], Reachability] = _make_reachability
     members: MemberSource = _read_members
+    diagnose: Diagnoser | None = None

@@ -11,6 +11,8 @@ from bevel_tui.clusters.connect_clusters import connect_some
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.diagnosis.refused_deployments import warn_about_refusals
 from bevel_tui.operations.connections import explain_api_errors
+from bevel_tui.operations.deploy.links.link_tester import LinkTester
+from bevel_tui.operations.deploy.links.unfinished_network import check_unfinished, find_unfinished
 from bevel_tui.operations.deploy.probe.check_step import CheckSettings, check_unmanaged_cluster, run_checks
 from bevel_tui.operations.deploy.probe.ledger_health import check_ledger_health, list_failed_nodes
 from bevel_tui.operations.deploy.propose import list_failed_checks, make_partial_proposal
@@ -23,6 +25,7 @@ from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import CheckDone
 from bevel_tui.records.steps import CheckStep
+from bevel_tui.tasks import gather_or_stop
 
 
 async def check_network(run: Run) -> bool:
@@ -34,6 +37,12 @@ async def check_network(run: Run) -> bool:
     refusals = await run.cancel.unless_stopped(list_failed_checks(run.proposal, run.clusters)) or []
     reach = run.backends.reach(run.network, run.options)
     by_id = {step.id: step for step in steps}
+    unfinished = await find_unfinished(run)
+    reach.uninstalled_ids = (
+        frozenset(one.id for node in unfinished.nodes for one in node.endpoints) if unfinished else frozenset()
+    )
+    tester = LinkTester(run.network, run.plan, run.clusters, reach, lambda event: None)
+    from_pods = run.options.vantage in ("clusters", "both")
     managed_ids = (step.id for step in steps if step.managed and step.cluster in run.clusters)
     settings = CheckSettings(
         reach=reach,
@@ -45,7 +54,7 @@ async def check_network(run: Run) -> bool:
         retry=run.options.retry,
         together=True,
         here=run.options.vantage != "clusters",
-        inside=run.options.vantage in ("clusters", "both"),
+        inside=from_pods and not (unfinished and unfinished.is_first),
         transaction=partial(list_failed_nodes, run.proposal, run.clusters) if run.options.transaction else None,
         evaluate=partial(check_ledger_health, run.proposal, run.clusters, retry=run.options.retry),
     )
@@ -60,11 +69,19 @@ async def check_network(run: Run) -> bool:
                 return await check_unmanaged_cluster(reach, any_access, step, run.emit)
             if own_access is None:
                 return await _check_unreadable_cluster(run, settings, access, step, cluster_errors[step.cluster])
-            result = await run_checks(settings, access, step)
-            return _report_refusals(run, step, refusals) or result
+            if unfinished is None:
+                result = await run_checks(settings, access, step)
+                return _report_refusals(run, step, refusals) or result
+            links, result = await gather_or_stop(
+                check_unfinished(run, tester, step, unfinished, from_pods=from_pods), run_checks(settings, access, step)
+            )
+            return _report_refusals(run, step, refusals) or (links if links.outcome != "ok" else result)
 
     tasks = [Task(step.id, budget=run.options.budget("check")) for step in steps]
-    await execute(tasks, perform, cancel=run.cancel, observe=run.report_step)
+    try:
+        await execute(tasks, perform, cancel=run.cancel, observe=run.report_step)
+    finally:
+        await tester.close()
     return True
 
 

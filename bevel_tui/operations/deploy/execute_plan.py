@@ -6,17 +6,19 @@ import contextlib
 from collections.abc import Hashable, Iterable, Mapping
 
 from bevel_tui.operations.deploy.install.rolling_restart import order_node_changes
+from bevel_tui.operations.deploy.links.link_step import prepare_link_tests
 from bevel_tui.operations.deploy.probe.cross_cluster_checks import cancel_early_checks, plan_final_checks
 from bevel_tui.operations.deploy.run.handoffs import Handoffs
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHold, execute
 from bevel_tui.operations.deploy.run_step import run_step
+from bevel_tui.operations.deploy.stall_causes import StallCauses
 from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.early_start_conditions import collect_waits
 from bevel_tui.plan.ownership import list_required_clusters, run_needs
-from bevel_tui.records.steps import CheckStep, HandoffStep, ReleaseStep, Step, StepNeed
+from bevel_tui.records.steps import CheckStep, HandoffStep, LinkStep, ReleaseStep, Step, StepNeed
 
 #: The milestone that every step reaches as soon as it starts.
 BEGUN = "begun"
@@ -36,6 +38,7 @@ def create_run_context(run: Run, proposal: Proposal) -> RunContext:
         cancel=run.cancel,
         control=run.control,
         progress=run.progress,
+        stalls=run.stalls,
         work=run.work,
         tools=run.tools,
         checks=plan_final_checks(proposal, run.select_steps(proposal.plan.steps)),
@@ -44,13 +47,16 @@ def create_run_context(run: Run, proposal: Proposal) -> RunContext:
 
 
 async def execute_plan(run: Run, ctx: RunContext, steps: tuple[Step, ...]) -> None:
-    """Run `steps`, followed by the final checks."""
+    """Run `steps` and the tests of their new links, followed by the final checks."""
     await _order_steps(ctx, steps)
+    links = await prepare_link_tests(ctx, steps)
+    causes = StallCauses(ctx, links.tester, run.backends.diagnose)
+    run.stalls.find_causes = causes.find
     progress = run.progress
     options = run.options
     tasks = []
     positions = {name: position for position, name in enumerate(progress.needs)}
-    for step in sorted(run.select_steps(steps), key=lambda step: positions[step.id]):
+    for step in sorted((*run.select_steps(steps), *links.steps), key=lambda step: positions[step.id]):
         tasks.append(_make_task(ctx, step, progress.needs[step.id], progress.partial_needs.get(step.id, {})))
     for step in ctx.checks.final_steps:
         # Final checks also run after failures, because they compare their results with those of failed checks.
@@ -65,15 +71,15 @@ async def execute_plan(run: Run, ctx: RunContext, steps: tuple[Step, ...]) -> No
         with contextlib.ExitStack() as permits:
             for name in ctx.clusters.keys() & list_required_clusters(step):
                 permits.enter_context(run.proposal.permit.use(step.id, ctx.clusters[name].context))
+            if isinstance(step, LinkStep):
+                return await links.perform(step, hold)
             return await run_step(ctx, step, hold, task.budget, again=is_retry)
 
     async def investigate(task: Task, result: Result) -> Result:
         step = progress.steps[task.id]
         if not isinstance(step, ReleaseStep) or step.id not in ctx.started_releases:
             return result
-        from bevel_tui.operations.deploy.probe.failed_step_paths import trace_failed_step  # only needed after a failure
-
-        return await trace_failed_step(ctx, step, result)
+        return await causes.explain_failure(step, result)
 
     try:
         await execute(
@@ -88,6 +94,9 @@ async def execute_plan(run: Run, ctx: RunContext, steps: tuple[Step, ...]) -> No
             work=run.work,
         )
     finally:
+        await run.stalls.stop_searches()
+        await causes.close()
+        await links.tester.close()
         await cancel_early_checks(ctx)
 
 

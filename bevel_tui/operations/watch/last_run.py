@@ -9,6 +9,8 @@ from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
+from pydantic import ValidationError
+
 from bevel_tui import locations
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.objects import JsonView
@@ -20,14 +22,13 @@ LAST_RUN = "last-run"
 #: how many journals to search, newest first
 _MAX_JOURNALS = 30
 _FAILED = frozenset({"failed", "timed-out", "unusable", "unreachable"})
-_TYPES = ('"type":"run-started"', '"type":"step-finished"', '"type":"run-finished"')
+_TYPES = ('"type":"run-started"', '"type":"step-finished"', '"type":"links-tested"', '"type":"run-finished"')
 
 
-def read_last_failure(network: str, clusters: dict[str, str]) -> CheckResult | None:
-    """Return the failure of a network's last deployment, or None if it did not fail or this machine has no journal for
-    it.
+def read_last_run(network: str, clusters: dict[str, str]) -> list[CheckResult]:
+    """Return the failure of a network's last deployment on this machine, and the links that it last found blocked.
 
-    `clusters` maps the network's cluster names to their names in the snapshot.
+    That deployment may still be running. `clusters` maps the network's cluster names to their names in the snapshot.
     """
     for path in locations.list_journals()[:_MAX_JOURNALS]:
         unread_events = _parse_events(path)
@@ -36,14 +37,34 @@ def read_last_failure(network: str, clusters: dict[str, str]) -> CheckResult | N
         if not is_same_network or started.get("command") == "check":
             continue
         events = [started, *unread_events]
-        if started.get("command") != "deploy" or events[-1].get("outcome") not in _FAILED:
-            return None
-        return _build_result(network, clusters, events)
-    return None
+        outcome = events[-1].get("outcome") if events[-1].get("type") == "run-finished" else None
+        if started.get("command") != "deploy" or outcome == "ok":
+            return []
+        failure = _build_result(network, clusters, events) if outcome in _FAILED else None
+        links = [] if outcome == "unreachable" else _list_blocked_links(network, clusters, events)
+        return [*filter(None, [failure]), *links]
+    return []
+
+
+def _list_blocked_links(network: str, clusters: dict[str, str], events: list[JsonView]) -> list[CheckResult]:
+    """Return the links from pods whose latest test failed. The diagnosis can test from this machine by itself."""
+    latest = {result.text("target"): result for event in events for result in event.parts("results")}
+    links = []
+    for stored in latest.values():
+        if stored.get("status") == "failed" and stored.get("vantage") != "here":
+            with suppress(ValidationError):
+                link = CheckResult.model_validate(stored.json)
+                places = {
+                    "cluster": clusters.get(link.cluster, link.cluster),
+                    "vantage": clusters.get(link.vantage, link.vantage),
+                }
+                links.append(link.model_copy(update={**places, "facts": {**link.facts, "network": network}}))
+    return links
 
 
 def _parse_events(path: Path) -> Iterator[JsonView]:
-    """Yield the journal events for the start and end of a run and the end of each step, skipping unreadable lines."""
+    """Yield the journal events for the start and end of a run, the end of each step and the link tests,
+    skipping unreadable lines."""
     try:
         for line in read_lines(path):
             compact_line = line.replace('": "', '":"')

@@ -48,7 +48,7 @@ from bevel_tui.operations.watch.cluster_matching import (
     place_preset,
     snapshot_names,
 )
-from bevel_tui.operations.watch.last_run import read_last_failure
+from bevel_tui.operations.watch.last_run import read_last_run
 from bevel_tui.operations.watch.watched_kinds import API_VERSION, KINDS
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.proposal import Planner, make_caching_planner
@@ -699,8 +699,8 @@ async def _read_once(
     async with Watching(wanted, is_single=True) as watching, run_tasks(_show_partial_snapshots(watching, show)):
         results = await _examine_while_connecting(watching, within, probe)
         snapshot = await complete_snapshot(watching)
-        failures = [read_last_failure(one.name, watching.names(one.name)) for one in watching.running_networks()]
-        results += filter(None, failures)
+        for network in watching.running_networks():
+            results += read_last_run(network.name, watching.names(network.name))
         if results:  # a copy would have to be evaluated again
             snapshot = replace(snapshot, checks=(*snapshot.checks, *results))
     if not snapshot.clusters:

@@ -27,6 +27,8 @@ if TYPE_CHECKING:
 
 #: (network, sending node, nodes that must receive the transaction) -> result
 BetweenNodes = Callable[["Network", NodeInterface, Sequence[NodeInterface]], Coroutine[object, object, CheckResult]]
+#: (network, organization, all exposed endpoints) -> groups of endpoints. One endpoint of each group must be reachable.
+LinkNeeds = Callable[["Network", "Organization", Sequence[Endpoint]], Iterable[Sequence[Endpoint]]]
 #: (network, pod runner, nodes to avoid) -> result
 FromPod = Callable[["Network", PodRunner, FailedNodes], Coroutine[object, object, CheckResult]]
 
@@ -232,6 +234,8 @@ class Checks:
     """Replaces `transaction` if the gateways do not expose an interface for it (``exposure.rpc: none``)."""
     no_transaction: str = ""
     """The reason why no transaction can be sent, for platforms with neither `transaction` nor `pod_transaction`."""
+    link_needs: LinkNeeds = lambda network, organization, endpoints: ()
+    """What an organization's nodes must reach in order to join the ledger. Other blocked links never hold a run."""
     exposure_probes: Mapping[str, Ask] = field(default_factory=dict)
     """Read-only admin requests, keyed by `Endpoint.probe`.
 

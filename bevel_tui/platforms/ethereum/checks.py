@@ -10,6 +10,7 @@ from functools import partial
 
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.platforms.common.checks import Checks, LedgerRecovery, ReachedNode, RoundTimers, ValidatorRules
+from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.ethereum import exposure, pod_checks, pod_transaction, private_transaction
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.consensus_limits import (
@@ -42,7 +43,7 @@ from bevel_tui.reachability.protocols.rlpx import probe_rlpx
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.network import Network
+from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import Endpoint
 
@@ -215,7 +216,17 @@ def _find_vote_method(network: Network) -> str:
     return METHODS[network.platform.type, read_settings(network).consensus]
 
 
+def _list_link_needs(
+    network: Network, organization: Organization, endpoints: Sequence[Endpoint]
+) -> Iterator[list[Endpoint]]:
+    """A new node only knows the founder's nodes, and one of them is enough to get the ledger."""
+    first = founder(network).name
+    if organization.name != first and not network.platform.joins_chain:
+        yield [one for one in endpoints if (one.organization, one.protocol) == (first, "tcp")]
+
+
 CHECKS = Checks(
+    link_needs=_list_link_needs,
     start=START,
     recovery=LedgerRecovery(RPC, HTTP_PORT, _read_height, _list_partners),
     round_timers=_describe_round_timers,

@@ -227,6 +227,8 @@ class PodReport:
     context: str | None = None
     resolver_machines: tuple[str, ...] = ()
     finished_at: float | None = None
+    #: the addresses of the cluster's machines, if they were read
+    source_addresses: tuple[str, ...] = ()
 
     @property
     def skipped(self) -> str:
@@ -412,6 +414,7 @@ def _add_trace(result: CheckResult, report: PodReport, wrong: Sequence[PodFailur
         evaluate_hop("gateway", "gateway", responses, "this machine got no response either"),
         evaluate_hop("pod", "node", responses, "this machine got no response either"),
     )
+    closed = [one.address.rsplit(":", 1) for one in wrong if one.outcome in UNCONNECTED]
     facts = PathFacts(
         is_forwarded=here.is_forwarded,
         source_ranges=here.source_ranges,
@@ -420,6 +423,8 @@ def _add_trace(result: CheckResult, report: PodReport, wrong: Sequence[PodFailur
         probe_machine=report.probe_log.machine,
         resolver_machines=report.resolver_machines,
         is_hairpin=result.code == "path-hairpin",
+        blocked_addresses=tuple(dict.fromkeys(address for address, _ in closed)),
+        blocked_ports=tuple(sorted({int(port) for _, port in closed})),
     )
     trace = PathTrace(failure.host, result.cluster, failure.outcome, hops, facts, report.cluster)
     return attach_trace(result, trace, report.context)

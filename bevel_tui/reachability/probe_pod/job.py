@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from bevel_tui.kubernetes_objects.restricted_job import restricted_job
-from bevel_tui.reachability.probe_pod.script import PARALLEL, SCRIPT, HopProbe, HostProbe
+from bevel_tui.reachability.probe_pod.script import PARALLEL, PORTS_AT_ONCE, SCRIPT, HostProbe, LinkProbe, Probe
 from bevel_tui.records.objects import MutableObject
 
 #: the label on the Job and its pod, which the cleanup uses to find them
@@ -16,11 +16,17 @@ CONTAINER = "probe"
 START = 90.0
 
 
-def longest_duration(questions: Sequence[HostProbe | HopProbe], timeout: float) -> float:
+def longest_duration(questions: Sequence[Probe], timeout: float) -> float:
     """Return the worst-case run time of a started pod in seconds, assuming that every request times out."""
-    tries = max((len(question.tries) for question in questions if isinstance(question, HostProbe)), default=0)
-    longest = 2.0 + 2.0 * timeout * max(tries, 1)
+    longest = max((2.0 + _estimate_duration(question, timeout) for question in questions), default=0.0)
     return longest * (1 + (len(questions) - 1) // PARALLEL) if questions else 0.0
+
+
+def _estimate_duration(question: Probe, timeout: float) -> float:
+    if isinstance(question, LinkProbe):
+        return question.wait_seconds + 2.0 * timeout * (2 + len(question.ports) // PORTS_AT_ONCE)
+    tries = len(question.tries) if isinstance(question, HostProbe) else 0
+    return 2.0 * timeout * max(tries, 1)
 
 
 def job(
@@ -28,7 +34,7 @@ def job(
     namespace: str,
     labels: Mapping[str, str],
     image: str,
-    questions: Sequence[HostProbe | HopProbe],
+    questions: Sequence[Probe],
     *,
     timeout: float,
 ) -> MutableObject:

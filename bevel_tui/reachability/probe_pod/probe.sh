@@ -90,12 +90,14 @@ send() { # protocol, host, address, port, seconds; sets `word`, and `said` to cu
   esac
 }
 hop() { send "$@"; say hop "$1" "$2" "$3" "$4" "$word"; }
+fingerprint() { # of the first certificate in the output of `send`
+  printf '%s\n' "$said" | sed '1,/BEGIN CERTIFICATE/d; /END CERTIFICATE/,$d' | grep '^[A-Za-z0-9+/=]*$' \
+    | base64 -d | sha256sum | cut -d ' ' -f 1
+}
 certificate_from_curl() {
   send tls "$3" "$2" "$1" "$t"
   case "$word,$said" in
-    ok,*'BEGIN CERTIFICATE'*)
-      say tls "$3" "$1" "$2" served "$(printf '%s\n' "$said" | sed '1,/BEGIN CERTIFICATE/d; /END CERTIFICATE/,$d' \
-        | grep '^[A-Za-z0-9+/=]*$' | base64 -d | sha256sum | cut -d ' ' -f 1)" ;;
+    ok,*'BEGIN CERTIFICATE'*) say tls "$3" "$1" "$2" served "$(fingerprint)" ;;
     ok,*|unknown,*) say tls "$3" "$1" "$2" unknown - ;;
     silent,*|timeout,*) say tls "$3" "$1" "$2" timeout - ;;
     *) say tls "$3" "$1" "$2" closed - ;;
@@ -143,13 +145,16 @@ await_policy() { # a NetworkPolicy controller such as kube-router rejects a new 
     case "$(connect "$@")" in *' refused '*) sleep 1 ;; *) return ;; esac
   done
 }
-look() {
-  waited=
-  host="${1%%/*}"
+look_up() { # sets `host`, `addresses`, and `began`
+  host="$1"
   began=$(date +%s 2>/dev/null)
   addresses=$(resolve "$host")
   [ -n "$addresses" ] || why "$host" "$(($(date +%s) - began))"
   say name "$host" "$(printf '%s' "${addresses:--}" | tr '\n' ',')"
+}
+look() {
+  waited=
+  look_up "${1%%/*}"
   rest="$1"
   while [ "$rest" != "${rest#*/}" ]; do
     rest="${rest#*/}"
@@ -173,6 +178,51 @@ trace() {
   if [ "$word" = refused ]; then sleep 2; send "$@" "$t"; fi # see await_policy
   say hop "$@" "$word"
 }
+request() { # protocol:port, name, address, seconds; sets `word`
+  said=
+  if [ "${1%:*}" = tcp ] || ! have curl; then
+    word=$(t="$4"; connect "${1#*:}" "$3" "$2" | cut -d ' ' -f 6)
+    [ "$word" != open ] || word=connected
+    return
+  fi
+  send "${1%:*}" "$2" "$3" "${1#*:}" "$4"
+  case "$word,$status" in ok,400) word=bad-request ;; backend,*) word=ok ;; esac
+  case "$code" in 35) [ "$word" = ok ] || word=not-tls ;; esac
+}
+knock() { # protocol:port, address, seconds; sets `word` and `name`
+  name="$host"
+  request "$1" "$name" "$2" "$3"
+  # The host's route may lead to a node that is not ready, whereas the gateway itself answers for any other name.
+  case "$word" in closed|silent|not-tls|bad-request) name="UNROUTED.${host#*.}"; request "$1" "$name" "$2" "$3" ;; esac
+}
+await_gateway() { # protocol:port, seconds
+  while [ $(($(date +%s) - began)) -lt "$2" ]; do
+    for address in $addresses; do
+      knock "$1" "$address" 1
+      case "$word" in ok|connected) return ;; esac
+    done
+    sleep 0.3 2>/dev/null || sleep 1
+  done
+}
+test_port() { # protocol:port, address
+  knock "$1" "$2" "$t"
+  case "$word,$said" in ok,*'BEGIN CERTIFICATE'*) shown=$(fingerprint) ;; *) shown=- ;; esac
+  say link "$host" "${1#*:}" "$2" "$word" "$name" "$shown"
+}
+test_link() {
+  # shellcheck disable=SC2046 # the fields contain no spaces
+  set -- $(printf '%s' "${1#+}" | tr / ' ')
+  look_up "$1"
+  [ -z "$addresses" ] || await_gateway "$3" "$2"
+  shift 2
+  started=0
+  for one in "$@"; do
+    for address in $addresses; do test_port "$one" "$address" & done
+    started=$((started + 1))
+    [ $((started % PORTS_AT_ONCE)) -ne 0 ] || wait
+  done
+  wait
+}
 [ -z "${PROBE_MACHINE:-}" ] || say machine "$PROBE_MACHINE"
 if [ -r /proc/net/route ]; then
   grep -qv '^Iface' /proc/net/route || say missing IPv4
@@ -181,7 +231,7 @@ if [ -r /proc/net/route ]; then
 fi
 count=0
 for target in "$@"; do
-  case "$target" in @*) trace "$target" ;; *) look "$target" ;; esac &
+  case "$target" in @*) trace "$target" ;; +*) test_link "$target" ;; *) look "$target" ;; esac &
   count=$((count + 1))
   [ $((count % PARALLEL)) -eq 0 ] && wait
 done

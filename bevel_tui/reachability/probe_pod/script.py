@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Literal, get_args
+from typing import Literal, NamedTuple, get_args
 
 from bevel_tui.reachability.protocols.address_families import is_dual_stack, name_family
 from bevel_tui.records.trace import OUTCOME_WORDS, HopOutcome
@@ -19,6 +19,10 @@ from bevel_tui.text.shell import read_script
 MARK = "bevel-tui-probe/1"
 #: the number of hosts that are checked at the same time
 PARALLEL = 16
+#: the number of one gateway's ports that a link test connects to at the same time
+PORTS_AT_ONCE = 4
+#: the first label of a hostname that no route matches, so that the gateway responds by itself
+UNROUTED = "bevel-tui-probe"
 #: the timeout for the requests of a trace
 HOP_SECONDS = 3
 
@@ -42,6 +46,8 @@ SCRIPT = (
     .replace("MARK", MARK)
     .replace("TIMESTAMP", TIMESTAMP)
     .replace("PARALLEL", str(PARALLEL))
+    .replace("PORTS_AT_ONCE", str(PORTS_AT_ONCE))
+    .replace("UNROUTED", UNROUTED)
     .strip()
     + "\n"
 )
@@ -95,6 +101,52 @@ class HopProbe:
 
 
 @dataclass(frozen=True, slots=True)
+class LinkProbe:
+    """A test of a gateway's ports, at the addresses of `host`.
+
+    Each of `ports` has a protocol: tcp only connects, whereas http and https send a request that fills a whole packet.
+    The test first waits up to `wait_seconds` for the first port to respond.
+    """
+
+    host: str
+    ports: tuple[tuple[str, int], ...]
+    wait_seconds: int = 0
+
+    @property
+    def argument(self) -> str:
+        """The command line argument for the script, such as ``+host/10/http:80/tcp:15010``."""
+        ports = "/".join(f"{protocol}:{port}" for protocol, port in self.ports)
+        return f"+{self.host}/{self.wait_seconds}/{ports}"
+
+    @property
+    def unrouted_name(self) -> str:
+        """The name for a second request, which shows whether a failure was the gateway's or only the node's."""
+        return f"{UNROUTED}.{self.host.partition('.')[2]}"
+
+    @classmethod
+    def parse(cls, argument: str) -> LinkProbe:
+        """Parse one of the script's arguments. Raise ValueError if it is invalid."""
+        host, wait_seconds, *entries = argument.removeprefix("+").split("/")
+        ports = (entry.split(":") for entry in entries)
+        return cls(host, tuple((protocol, int(port)) for protocol, port in ports), int(wait_seconds))
+
+
+Probe = HostProbe | HopProbe | LinkProbe
+
+
+class PortReading(NamedTuple):
+    """The result of a `LinkProbe` for one port at one address.
+
+    ``connected`` means that the connection was accepted, and nothing was sent. `certificate` is the SHA-256 of the
+    certificate that was served for `name`, if it could be read.
+    """
+
+    outcome: HopOutcome | Literal["connected"]
+    name: str = ""
+    certificate: str = ""
+
+
+@dataclass(frozen=True, slots=True)
 class ProbeLog:
     """The results parsed from a probe pod's log.
 
@@ -106,6 +158,7 @@ class ProbeLog:
     - `resolver_failures` holds the hosts whose lookup failed for another reason than a missing record.
     - `machine` is the Kubernetes node that ran the pod.
     - `untested` holds the addresses of dual-stack hosts whose family the pod cannot use. They have no results.
+    - `links` holds the results of the `LinkProbe`s by (host, port), and then by address.
     """
 
     names: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
@@ -117,6 +170,7 @@ class ProbeLog:
     resolver_failures: Mapping[str, HopOutcome] = field(default_factory=dict)
     machine: str = ""
     untested: frozenset[str] = frozenset()
+    links: Mapping[tuple[str, int], Mapping[str, PortReading]] = field(default_factory=dict)
 
     def answers(self, host: str, port: int) -> list[str]:
         """Return the responses in `health` from all addresses of a host on the given port."""
@@ -132,6 +186,7 @@ def read(lines: Iterable[str]) -> ProbeLog:
     hops: dict[HopProbe, HopOutcome] = {}
     resolver_failures: dict[str, HopOutcome] = {}
     outcomes = {str(outcome): outcome for outcome in OUTCOME_WORDS}
+    links: dict[tuple[str, int], dict[str, PortReading]] = {}
     missing_families: set[str] = set()
     machine = ""
     complete = False
@@ -152,6 +207,10 @@ def read(lines: Iterable[str]) -> ProbeLog:
                 health[host, int(port), address] = answer
             case ["hop", protocol, host, address, port, outcome] if port.isdigit() and outcome in outcomes:
                 hops[HopProbe(protocol, host, address, int(port))] = outcomes[outcome]
+            case ["link", host, port, address, outcome, name, shown] if port.isdigit():
+                # The script cannot classify every error of curl, but such a request has at least connected.
+                reading = PortReading(outcomes.get(outcome, "connected"), name, shown.strip("-"))
+                links.setdefault((host, int(port)), {})[address] = reading
             case ["resolver", host, outcome] if outcome in outcomes:
                 resolver_failures[host] = outcomes[outcome]
             case ["machine", name]:
@@ -160,7 +219,7 @@ def read(lines: Iterable[str]) -> ProbeLog:
                 missing_families.add(family)
             case ["end", _]:
                 complete = True
-    log = ProbeLog(names, tcp, tls, complete, health, hops, resolver_failures, machine)
+    log = ProbeLog(names, tcp, tls, complete, health, hops, resolver_failures, machine, links=links)
     return _omit_family(log, missing_families.pop()) if len(missing_families) == 1 else log
 
 

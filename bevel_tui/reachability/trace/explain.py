@@ -15,7 +15,7 @@ from bevel_tui.reachability.trace.resolvers import advise_on_upstream, advise_on
 from bevel_tui.reachability.trace.suspects import describe_other_suspects
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.commands import CommandAccess, kubectl
-from bevel_tui.records.gateways.node_ports import format_forwarding
+from bevel_tui.records.gateways.node_ports import format_forwarding, format_ports
 from bevel_tui.records.remedy import Basis, Explanation, Remedy
 from bevel_tui.records.trace import LOST, OUTCOME_WORDS, UNCONNECTED, HopAttempt, HopKind, HopOutcome, PathTrace
 from bevel_tui.text import address_names
@@ -64,11 +64,14 @@ def _describe_failed_attempts(trace: PathTrace) -> Iterable[str]:
                 yield f"{hop.name}, {_SENDERS[one.sender]}: {one.target} on {one.machine} {OUTCOME_WORDS[one.outcome]}"
 
 
-def explain_trace(trace: PathTrace) -> Explanation:
-    """Return the cause of a traced failure, and its remedy. Where a field is empty, the check's own text applies."""
+def explain_trace(trace: PathTrace, alike: Sequence[PathTrace] = ()) -> Explanation:
+    """Return the cause of a traced failure, and its remedy. Where a field is empty, the check's own text applies.
+
+    `alike` has the pod's other paths with the same failure, which one set of firewall rules should cover.
+    """
     stop = find_stop(trace)
     if trace.origin != "here":
-        return _explain_pod_lookup(trace) if stop == "dns" else _explain_pod_connection(trace)
+        return _explain_pod_lookup(trace) if stop == "dns" else _explain_pod_connection(trace, alike)
     if stop is None and trace.get_hop("address").status == "passed":
         cause = f"A request for {trace.host} failed, but succeeded when it was repeated."
         return _explain(
@@ -143,7 +146,7 @@ def _explain_address(trace: PathTrace) -> Explanation:
         return _explain_error_alone(trace, failure)
     place = "on its node port" if has_node_port else "in its pod"
     cause = f"The gateway in {trace.cluster} responds {place}, but its public address {failure}."
-    remedy = _advise_on_front(trace)
+    remedy = advise_on_front(trace)
     if address.status == "untested" and not trace.facts.source_ranges:
         cause = f"The gateway in {trace.cluster} responds {place}, but this machine cannot reach its private address {address.name}."
         remedy = f"Check that this machine is on the cluster's network or VPN. If it is: {remedy}"
@@ -172,10 +175,11 @@ def _explain_error_alone(trace: PathTrace, failure: str) -> Explanation:
     if not trace.facts.is_forwarded or trace.outcome not in {*UNCONNECTED, "not-tls", "bad-request"}:
         return Explanation()
     cause = f"The public address of the gateway in {trace.cluster} is not working: {failure}."
-    return _explain_with_object(cause, _advise_on_front(trace), "describe service", trace.facts.gateway)
+    return _explain_with_object(cause, advise_on_front(trace), "describe service", trace.facts.gateway)
 
 
-def _advise_on_front(trace: PathTrace) -> str:
+def advise_on_front(trace: PathTrace) -> str:
+    """Return the remedy for a load balancer or router that does not lead to a working gateway."""
     facts = trace.facts
     address = trace.get_hop("address").name
     machines = "any Kubernetes node of the cluster"
@@ -229,7 +233,7 @@ def _explain_closed_gateway(trace: PathTrace) -> Explanation | None:
     ):
         return None
     cause = f"The gateway in {trace.cluster} responds in its pod, but NetworkPolicy {_join(policies)} restricts who can connect to it."
-    remedy = f"Allow the clients in that policy. If it already does: {_advise_on_front(trace)}"
+    remedy = f"Allow the clients in that policy. If it already does: {advise_on_front(trace)}"
     return _explain_with_object(cause, remedy, "describe networkpolicy", policies[0])
 
 
@@ -414,7 +418,23 @@ def _explain_silent_resolver(trace: PathTrace) -> Explanation:
     return _explain(cause, remedy, "kube-system", "get pods -l k8s-app=kube-dns -o wide")
 
 
-def _explain_pod_connection(trace: PathTrace) -> Explanation:
+def advise_on_firewall(source: str, traces: Sequence[PathTrace]) -> str:
+    """Return the firewall rules that open the paths from one place, with a line for each destination.
+
+    A blocked packet never arrives, so the address that NAT gives it cannot be known.
+    """
+    machines = _join(traces[0].facts.source_addresses)
+    origin = "this machine" if source == HERE else f"the outgoing addresses of {source}"
+    candidates = f" (without NAT: {machines})" if machines else ""
+    rules = []
+    for trace in traces:
+        address, port = split_target(trace.get_hop("address").name)
+        ports = format_ports(trace.facts.blocked_ports or filter(None, [port]))
+        rules.append(f"TCP {ports} to {', '.join(trace.facts.blocked_addresses) or address} ({trace.cluster})")
+    return "\n".join((f"In the egress rules, security groups and firewalls, allow from {origin}{candidates}:", *rules))
+
+
+def _explain_pod_connection(trace: PathTrace, alike: Sequence[PathTrace] = ()) -> Explanation:
     facts = trace.facts
     source = trace.origin
     target = trace.cluster
@@ -439,7 +459,7 @@ def _explain_pod_connection(trace: PathTrace) -> Explanation:
     elif trace.outcome == "closed":
         remedy = f"Allow the addresses of {source} in the access rules of {target}'s load balancer and gateway, and of any proxy in between."
     else:
-        remedy = f"Allow connections from the nodes in {source} to {target}: check egress rules, security groups, and the firewall in front of {target}."
+        remedy = advise_on_firewall(source, [trace, *alike])
     if facts.source_ranges and trace.outcome in UNCONNECTED:
         remedy = f"The gateway admits only {_join(facts.source_ranges)}, so add the addresses of {source} to its source ranges. Otherwise: {remedy}"
     explanation = _explain("", remedy, facts.probe_namespace, "" if facts.is_hairpin else "get networkpolicy")

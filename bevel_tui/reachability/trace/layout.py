@@ -41,7 +41,7 @@ class PathLayout:
         self.pod_port = _find_target_port(self.service, self.service_port, self.pod)
         self.gateway = self._find_service(gateway)
         self.node_port = _find_port(self.gateway, port).number("nodePort")
-        self._ready_gateway_pods = [pod for pod in self._list_running_pods(self.gateway) if pod.is_ready]
+        self.ready_gateway_pods = [pod for pod in self._list_running_pods(self.gateway) if pod.is_ready]
 
     def _find_service(self, name: str) -> KubeService:
         return next((one for one in self.objects.services if f"{one.namespace}/{one.name}" == name), KubeService())
@@ -58,13 +58,13 @@ class PathLayout:
     def gateway_pods(self) -> list[Pod]:
         """The gateway pods to test. The one next to the node is included, because it needs no link between machines."""
         machine = self.pod.pod_spec.node_name
-        return sorted(self._ready_gateway_pods, key=lambda pod: pod.pod_spec.node_name != machine)[:_MAX_GATEWAY_PODS]
+        return sorted(self.ready_gateway_pods, key=lambda pod: pod.pod_spec.node_name != machine)[:_MAX_GATEWAY_PODS]
 
     @property
     def is_gateway_down(self) -> bool:
         """Whether the gateway is known to have no ready pod."""
         is_known = bool(self.gateway.selector) and self.gateway.namespace in self.objects.pod_namespaces
-        return is_known and not self._ready_gateway_pods
+        return is_known and not self.ready_gateway_pods
 
     def find_gateway_port(self, pod: Pod) -> int:
         """Return the port of a gateway pod that receives the traffic."""
@@ -90,7 +90,7 @@ class PathLayout:
             before += self.objects.policies.list_blocking(None, pod, self.find_gateway_port(pod))
             behind += self.objects.policies.list_blocking(pod, self.pod, self.pod_port) if self.pod else ()
         node_ports = {port: _find_port(self.gateway, port).number("nodePort") for port in sorted(failing_ports)}
-        machines = (f"{pod.pod_spec.node_name} ({self.find_machine_address(pod)})" for pod in self._ready_gateway_pods)
+        machines = (f"{pod.pod_spec.node_name} ({self.find_machine_address(pod)})" for pod in self.ready_gateway_pods)
         ranges = self.gateway.spec.texts("loadBalancerSourceRanges")
         has_balancer = self.gateway.type == "LoadBalancer"
         return PathFacts(

@@ -73,5 +73,16 @@ def format_forwarding(node_ports: Mapping[int, int]) -> str:
     return ", ".join(" -> ".join(map(_format_range, zip(*run, strict=True))) for run in runs)
 
 
+def format_ports(ports: Iterable[int]) -> str:
+    """Format ports as ranges, such as ``80, 15010-15012``."""
+    runs: list[tuple[int, ...]] = []
+    for port in sorted(set(ports)):
+        if runs and runs[-1][-1] == port - 1:
+            runs[-1] += (port,)
+        else:
+            runs.append((port,))
+    return ", ".join(map(_format_range, runs))
+
+
 def _format_range(ports: tuple[int, ...]) -> str:
     return str(ports[0]) if len(ports) == 1 else f"{ports[0]}-{ports[-1]}"

@@ -287,11 +287,21 @@ class PodContext:
                 reason = "EOF"
             raise self.fail(f"{error_prefix}: dial tcp {endpoint}: {reason}") from None
 
+    async def wait_while_dropped(self, address: str, default_port: int) -> None:
+        """Wait for as long as the packets to ``host[:port]`` are dropped, like a client that has no timeout."""
+        host, _, port = address.partition(":")
+        while True:
+            faults = InClusterFaults(self.site)
+            addresses = faults.names(host) or self.world.names.addresses(host)
+            if all(faults.path(f"{one}:{port or default_port}") not in ("timeout", "silent") for one in addresses):
+                return
+            await self.world.clock.sleep(10.0)
+
     async def _connect_outside(self, address: str, host: str, port: int, trust: bytes) -> bytes:
         context = _create_client_context(trust)
         dialer = Dialer(routes=self.world.dial)
         failure = InClusterFaults(self.site).path(f"{address}:{port}")
-        if failure == "timeout":
+        if failure in ("timeout", "silent"):
             await self.world.clock.sleep(3.0)  # the connection timeout of Fabric's clients
             raise TimeoutError(address)
         if failure == "closed":

@@ -7,7 +7,8 @@ The ConfigMap `bevel-tui-sandbox-inside` in kube-system overrides what pods in t
 injected with kubectl. These keys use glob patterns:
 
 - ``names`` has lines of the form ``PATTERN ADDRESS...``. With no address, the hostname does not resolve.
-- ``paths`` has lines of the form ``PATTERN refused|timeout|closed|unreachable``, matched against ``address:port``.
+- ``paths`` has lines of the form ``PATTERN refused|timeout|closed|unreachable|silent``, matched against
+  ``address:port``. ``silent`` is a connection that opens and then loses its large packets.
 
 The key ``resolver`` (``no-resolver`` or ``no-upstream``) makes lookups fail. `faults/path_faults` adds more keys.
 Pods report that they have no IPv6, unless the key ``dual-stack`` exists.
@@ -22,12 +23,18 @@ import re
 import socket
 import ssl
 from collections.abc import Callable, Iterator
+from itertools import starmap
+from typing import cast
 
 from bevel_tui.reachability.dns_records import is_ip
+from bevel_tui.reachability.links.local_probe import read_port
 from bevel_tui.reachability.probe_pod.job import ROLE
-from bevel_tui.reachability.probe_pod.script import MARK, NO_ANSWER, HopProbe, HostProbe
+from bevel_tui.reachability.probe_pod.script import MARK, NO_ANSWER, HopProbe, HostProbe, LinkProbe, PortReading
 from bevel_tui.reachability.protocols.certificates import unverified_context
+from bevel_tui.reachability.protocols.dialer import Dialer
+from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.objects import KubeObject, Object, Pod
+from bevel_tui.records.trace import UNCONNECTED, HopOutcome
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, endpoint_pods, is_service_name, resolve_in_cluster
 from bevel_tui.sandbox.workloads.services import target_port
 from bevel_tui.sandbox.workloads.shared_state import Site, World
@@ -53,6 +60,8 @@ async def simulate(world: World, site: Site, spec: Object, log: Callable[[str], 
         log(f"{MARK} missing IPv6")
 
     async def run(argument: str) -> list[str]:
+        if argument.startswith("+"):
+            return await _probe_link(world, site, LinkProbe.parse(argument), timeout)
         if not argument.startswith("@"):
             return await _probe_host(world, site, HostProbe.parse(argument), timeout)
         probe = HopProbe.parse(argument)
@@ -84,7 +93,7 @@ async def _probe_host(world: World, site: Site, question: HostProbe, timeout_sec
                 probe = HopProbe("tcp" if kind == "stream" else "http", host, address, port)
                 lines.append(_describe_hop(probe, failure or "ok"))
                 continue
-            if kind == "tcp" and failure == "closed":
+            if kind == "tcp" and failure in ("closed", "silent"):
                 failure = None
             if kind == "health" or is_service_name(site, host):
                 label, result = _check_service(world, site, host, port, kind, failure)
@@ -93,6 +102,40 @@ async def _probe_host(world: World, site: Site, question: HostProbe, timeout_sec
                     await world.clock.sleep(timeout_seconds)
                 label, result = await _check_gateway(world.dial.get(f"{address}:{port}"), host, kind, failure)
             lines.append(f"{label} {host} {port} {address} {result}")
+    return lines
+
+
+async def _probe_link(world: World, site: Site, probe: LinkProbe, timeout_seconds: float) -> list[str]:
+    faults = InClusterFaults(site)
+    host = probe.host
+    if faults.resolver and not is_ip(host):
+        return [f"resolver {host} {faults.resolver}", f"name {host} -"]
+    addresses = faults.names(host)
+    if addresses is None:
+        addresses = [host] if is_ip(host) else _resolve_host(world, site, host)
+
+    async def knock(protocol: str, port: int, address: str) -> PortReading:
+        failure = faults.path(f"{address}:{port}")
+        if failure in UNCONNECTED or f"{address}:{port}" not in world.dial:
+            return PortReading(cast("HopOutcome", failure or "refused"))
+        if protocol == "tcp" or failure:
+            return PortReading("connected" if protocol == "tcp" else cast("HopOutcome", failure))
+        target = Target(host, port, address, Dialer(world.dial), timeout_seconds)
+        return await read_port(probe, protocol, target)
+
+    for _ in range(probe.wait_seconds if addresses else 0):
+        if (await knock(*probe.ports[0], addresses[0])).outcome in ("ok", "connected"):
+            break
+        await world.clock.sleep(1.0)
+    requests = [(protocol, port, address) for protocol, port in probe.ports for address in addresses]
+    readings = await gather_or_stop(*starmap(knock, requests))
+    if any(reading.outcome in ("timeout", "silent") for reading in readings):
+        await world.clock.sleep(timeout_seconds)
+    lines = [f"name {host} {','.join(addresses) or '-'}"]
+    for (_, port, address), reading in zip(requests, readings, strict=True):
+        lines.append(
+            f"link {host} {port} {address} {reading.outcome} {reading.name or host} {reading.certificate or '-'}"
+        )
     return lines
 
 

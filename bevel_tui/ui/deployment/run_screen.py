@@ -51,7 +51,19 @@ from bevel_tui.views.run_parts import BAD, StepView
 REDRAW_EVERY = 0.1
 _TABS = ("step", "events", "logs")
 #: Actions whose availability depends on the state of the run
-_RUN_ACTIONS = ("pause", "extend", "cancel", "retry", "reach", "copy", "practise", "watch", "send", "manage")
+_RUN_ACTIONS = (
+    "ignore_links",
+    "pause",
+    "extend",
+    "cancel",
+    "retry",
+    "reach",
+    "copy",
+    "practise",
+    "watch",
+    "send",
+    "manage",
+)
 _NEEDS_HELP = (
     "Shows what the run needs from you, or its result. "
     "You can copy DNS records in your provider's format. The run continues once they exist."
@@ -99,6 +111,13 @@ class DeployScreen(BaseScreen):
         Binding("ctrl+o", "jump", "Jump", show=False, id="jump", tooltip="Label each panel with a letter"),
         Binding("ctrl+q", "app.quit", "Quit", show=False, id="quit", priority=True),
         Binding("t", "retry", "Retry", id="run.retry", tooltip="Retry the failed steps"),
+        Binding(
+            "a",
+            "ignore_links",
+            "Go on anyway",
+            id="run.ignore-links",
+            tooltip="Install the nodes although a link is blocked",
+        ),
         Binding("w", "watch", "Dashboard", id="run.watch", tooltip="Watch the deployed network"),
         Binding("c", "cancel", "Cancel", id="run.cancel", tooltip="Stop the run, and optionally roll it back"),
         Binding("y", "copy", "Copy", id="run.copy", tooltip="Copy DNS records, fixes or the example call"),
@@ -241,6 +260,8 @@ class DeployScreen(BaseScreen):
         """Update the hint line to suggest the next key to press, if the run needs the user to act."""
         view = self.session.view
         templates = {"retry": "Fix the cause, then press {} to retry."}
+        if self.check_action("ignore_links", ()):
+            templates["copy"] = "The links are tested again every few seconds. Press {} to copy the fix."
         if needs_records:
             templates["copy"] = "Press {} to copy the records, optionally in your DNS provider's format."
             if write_sandbox_update(view):
@@ -402,6 +423,8 @@ class DeployScreen(BaseScreen):
             return True
         if not self.session.running or view.interrupted:
             return False
+        if action == "ignore_links":
+            return any(step.state == "running" for step in view.list_holding_steps())
         if action == "retry":
             return bool(view.list_steps(*BAD))
         return action in ("pause", "extend") and not view.held
@@ -422,6 +445,11 @@ class DeployScreen(BaseScreen):
         else:
             control.pause()
             self.notify("Running steps continue, but no new ones start. Press p to resume.", title="Paused")
+
+    def action_ignore_links(self) -> None:
+        text = "A step will probably stall until the link works, and the domains can no longer be changed."
+        go_on = DialogButton("i", "Install the nodes anyway", self.session.control.ignore_links, danger=True)
+        show_choice_dialog(self.app, "Go on although a link is blocked?", text, go_on, until=self.session.ended)
 
     def action_retry(self) -> None:
         """Retry the selected step if it has failed, and otherwise retry all failed steps."""

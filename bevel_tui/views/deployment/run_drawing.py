@@ -10,10 +10,19 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from bevel_tui.records.checks import CheckResult, split_target
-from bevel_tui.views.checks import find_links
+from bevel_tui.views.checks import CELL, find_links
 from bevel_tui.views.deployment.check_causes import find_release_step, list_check_causes
 from bevel_tui.views.deployment.run_problems import list_wrong_records
-from bevel_tui.views.deployment.run_topics import CHECKS, CLUSTER, DNS, GATEWAY, RunTopic, assign_topics, order_titles
+from bevel_tui.views.deployment.run_topics import (
+    CHECKS,
+    CLUSTER,
+    DNS,
+    GATEWAY,
+    LINKS,
+    RunTopic,
+    assign_topics,
+    order_titles,
+)
 from bevel_tui.views.drawing import (
     AFFECTED,
     PLANNED,
@@ -124,7 +133,9 @@ def _describe_cluster(
         for name, own in cluster.organizations.items()
         if name is not None
     )
-    states = [phase.state for phase in phases or ()] or [node.state for box in boxes for node in box.nodes]
+    # Links to idle ports are unproven in every deployment, which says nothing about the cluster.
+    states = [phase.state for phase in phases or () if (phase.title, phase.state) != (LINKS, "unknown")]
+    states = states or [node.state for box in boxes for node in box.nodes]
     box = ClusterBox(cluster.name, boxes, find_worst(states))
     if phases is None:
         return replace(box, gateway=" ".join(cluster.addresses), domain=", ".join(cluster.domains))
@@ -170,6 +181,8 @@ def _describe_topic(
         return Phase(title, state, "removed" if state == "ok" else f"{done} of {len(steps)} removed", nodes)
     if title == CHECKS:
         return _describe_checks(view, cluster.name, steps, state)
+    if title == LINKS:
+        return _describe_links(view, cluster.name, state)
     if title == GATEWAY:
         return Phase(title, state, _describe_gateway(cluster, steps, state))
     if title == DNS:
@@ -194,6 +207,21 @@ def _describe_dns(cluster: ClusterProgress, state: str) -> Phase:
             return Phase(DNS, state, "awaiting records")
         return Phase(DNS, "warning", "has wrong records" if list_wrong_records(awaited) else "needs records")
     return Phase(DNS, state, ", ".join(f"*.{domain}" for domain in cluster.domains))
+
+
+def _describe_links(view: RunView, cluster: str, state: str) -> Phase:
+    """Summarize a cluster's row of the grid, in which the final checks replace the early tests."""
+    statuses = {one.cluster: one.status for one in view.links if one.vantage == cluster}
+    finals = (one for one in view.checks if (one.id, one.vantage) == (CELL, cluster) and one.status != "skipped")
+    statuses |= {one.cluster: one.status for one in finals}
+    blocked = sum(status == "failed" for status in statuses.values())
+    if blocked:
+        return Phase(LINKS, "failed", f"{blocked} blocked")
+    if state != "ok":
+        return Phase(LINKS, state, "testing" if state == "running" else "")
+    if statuses and "skipped" not in statuses.values():
+        return Phase(LINKS, "ok", f"{len(statuses)} passed")
+    return Phase(LINKS, "unknown", "unproven")
 
 
 def _describe_checks(view: RunView, cluster: str, steps: Sequence[StepView], state: str) -> Phase:

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.dns import DomainState
-from bevel_tui.records.events import DnsChange, DnsWaiting
+from bevel_tui.records.events import STEP_AWAITED, DnsChange, DnsWaiting
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.state_labels import Line, glyph, plural, style
@@ -16,6 +16,7 @@ from bevel_tui.text.display.text_width import Canvas, draw_frame, wrap
 from bevel_tui.text.display.time_formats import duration
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment.check_causes import list_check_causes
+from bevel_tui.views.deployment.run_stalls import draw_blocked_links, draw_unexplained_stalls
 from bevel_tui.views.deployment.run_topics import qualify_step_name
 from bevel_tui.views.findings.finding_normalization import normalize_sentence
 from bevel_tui.views.findings.problems import draw_problem_frame, from_check, from_finding, from_run, merge_equal
@@ -45,7 +46,7 @@ def draw_action_items(view: RunView, canvas: Canvas, now: float = 0.0) -> list[L
     Return no lines if the user has nothing to do.
     """
     titled = [*(("", problem) for problem in list_run_problems(view)), *list_failed_checks(view)[:3]]
-    lines = _draw_impact(view, canvas)
+    lines = _draw_impact(view, canvas) + draw_blocked_links(view, canvas)
     for title, problem in titled:
         lines += draw_problem_frame(problem, canvas, evidence=len(titled) == 1 and canvas.height > TALL, title=title)
     by_actor: dict[str, list[DnsWaiting]] = {}  # one frame for each party that creates records
@@ -53,7 +54,8 @@ def draw_action_items(view: RunView, canvas: Canvas, now: float = 0.0) -> list[L
         by_actor.setdefault("sandbox" if _is_created_by_sandbox(view, event) else event.mode, []).append(event)
     for actor, events in by_actor.items():
         lines += _frame_records(view, actor, events, canvas, now)
-    return lines
+    has_cause = any(problem.severity == "error" for _, problem in titled)
+    return lines if has_cause else lines + draw_unexplained_stalls(view, canvas, now)
 
 
 def _draw_impact(view: RunView, canvas: Canvas) -> list[Line]:
@@ -71,7 +73,8 @@ def list_step_problems(step: StepView, *, is_brief: bool = True) -> list[Problem
     findings = _select_findings(step, is_brief=is_brief)
     if not is_brief:
         findings = [one.with_facts(Facts()) if one.code in _JOB_FAILURES else one for one in findings]
-    problems = [from_finding(finding, None if step.kind == "check" else place) for finding in findings]
+    affected = {"check": None, "links": ""}.get(step.kind, place)
+    problems = [from_finding(finding, affected) for finding in findings]
     is_explained = any(finding.severity == "error" or finding.cause == step.reason for finding in step.findings)
     if step.state in BAD and not is_explained:
         remedy = step.remedy or (_CONTINUE if step.state == "timed-out" else "")
@@ -124,8 +127,17 @@ def _list_problems_of_steps(view: RunView, *, is_brief: bool) -> Iterator[Proble
     """
     first_problems: dict[tuple[str, ...], Problem] = {}
     has_failed_checks = any(check.status == "failed" for check in view.checks)
+    has_other_failure = any(step.code != STEP_AWAITED for step in view.list_steps(*BAD))
+    # A link step's warning would repeat the finding of the step that the link has stalled.
+    stalling_ids = {
+        one.id for step in view.list_steps("running", *BAD) if step.kind != "links" for one in step.findings
+    }
     for step in view.list_steps("running", *BAD):
         is_explained = step.kind == "check" and has_failed_checks and not step.findings
+        is_explained |= step.code == STEP_AWAITED and has_other_failure and not step.findings
+        is_explained |= (
+            step.kind == "links" and bool(step.findings) and all(one.id in stalling_ids for one in step.findings)
+        )
         names = (step.label, *(finding.name for finding in step.findings))
         for problem in () if is_explained else list_step_problems(step, is_brief=is_brief):
             words = (normalize_sentence(problem.cause, names), problem.remedy) if problem.severity == "error" else ()

@@ -19,12 +19,21 @@ CLUSTER = "Cluster"
 IMAGES = "Images"
 GATEWAY = "Gateway"
 DNS = "DNS"
+LINKS = "Links"
 SETUP = "Setup"
 TRANSFERS = "Ledger copies"
 CHECKS = "Checks"
-_BY_KIND = {"cluster": CLUSTER, "image": IMAGES, "transfer": TRANSFERS, "address": GATEWAY, "dns": DNS, "check": CHECKS}
+_BY_KIND = {
+    "cluster": CLUSTER,
+    "image": IMAGES,
+    "transfer": TRANSFERS,
+    "address": GATEWAY,
+    "dns": DNS,
+    "links": LINKS,
+    "check": CHECKS,
+}
 _BY_CHART_WORD = {"chaincode": "Chaincode", "channel": "Channels", "genesis": "Genesis", "keys": "Keys", "key": "Keys"}
-_FIRST = (CLUSTER, IMAGES, TRANSFERS, GATEWAY, DNS)
+_FIRST = (CLUSTER, IMAGES, TRANSFERS, GATEWAY, DNS, LINKS)
 _IN_A_SENTENCE = {GATEWAY: "gateways", DNS: "DNS", SETUP: "the setup", "CAs": "CAs", "Genesis": "the genesis"}
 
 
@@ -53,7 +62,7 @@ def assign_topics(view: RunView) -> dict[str, RunTopic]:
 
 def _assign_preparations(view: RunView, topics: dict[str, RunTopic]) -> None:
     """Give each step that has no topic the topic of the nearest step that depends on it."""
-    waiting = deque(name for name, topic in topics.items() if topic.title != CHECKS)
+    waiting = deque(name for name, topic in topics.items() if topic.title not in (LINKS, CHECKS))
     while waiting:
         step = view.steps[waiting.popleft()]
         for need in _list_local_needs(view, step):
@@ -106,7 +115,9 @@ def describe_work(view: RunView) -> str:
         return "Reading the clusters and the charts"
     if running == {CHECKS} or view.command == "check":
         return "Checking whether the network is reachable"
-    titles = [title for title in order_titles(view, topics) if title in running and title != CHECKS]
+    if running == {LINKS}:
+        return "Testing the links between the clusters"
+    titles = [title for title in order_titles(view, topics) if title in running - {LINKS, CHECKS}]
     subjects = join_names([name_topic(title) for title in titles[:3]]) or "the network"
     return f"{'Removing' if view.command == 'destroy' else 'Deploying'} {subjects}"
 

@@ -148,7 +148,7 @@ def build_link_grid(
 
 def build_run_grid(view: RunView, planned: Collection[tuple[str, str]] = ()) -> LinkGrid:
     """Build the grid from a run's link test and checks. `planned` is as for `build_link_grid`."""
-    results = (*getattr(view, "links", ()), *view.checks)
+    results = (*view.links, *view.checks)
     away = view.list_absent_clusters()
     return build_link_grid(results, list(view.clusters), is_running=view.finished is None, planned=planned, away=away)
 

@@ -580,6 +580,7 @@ class MemoryReachability:
 
     def __init__(self) -> None:
         self.delay = 0.0
+        self.uninstalled_ids = frozenset()
         self.failing: set[str] = set()
         #: clusters whose pods have looked; (from, to) that do not get through
         self.probed_clusters: list[str] = []

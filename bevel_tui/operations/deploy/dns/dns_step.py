@@ -19,13 +19,12 @@ from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.gateways.common import exposed_endpoints
 from bevel_tui.operations.deploy.dns import external_dns
-from bevel_tui.operations.deploy.dns.wait_cluster_dns import has_address_names, query_early
+from bevel_tui.operations.deploy.dns.wait_cluster_dns import has_address_names
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result
 from bevel_tui.plan.decide.decision import pair_releases
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer
 from bevel_tui.plan.step_queries import add_needed_ids, get_gateway_of, map_needs, select_releases
 from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id
 from bevel_tui.platforms.registry import platform
@@ -102,7 +101,7 @@ async def _wait_for_records(
         state = None
     if state is None:
         return wait.explain_stop()
-    await _report_ready(ctx, step, state)
+    _report_ready(ctx, step, state)
     if is_moving:
         return await _wait_for_caches(ctx, step)
     return Result("ok" if wait.waiting_for or is_written else "unchanged")
@@ -208,8 +207,8 @@ class _RecordWait:
             ctx.report_wait(step, *waiting_for)
 
 
-async def _report_ready(ctx: RunContext, step: DnsStep, state: GateState) -> None:
-    """Report that the hostnames resolve to the gateway, and warm up the cluster's DNS before pods need them."""
+def _report_ready(ctx: RunContext, step: DnsStep, state: GateState) -> None:
+    """Report that the hostnames resolve to the gateway."""
     ctx.emit(
         DnsReady(
             step=step.id,
@@ -226,8 +225,6 @@ async def _report_ready(ctx: RunContext, step: DnsStep, state: GateState) -> Non
     if state.is_only_inside:
         text = f"Pods in cluster {step.cluster} can resolve names in {step.domain}, but this machine cannot. {ONLY_INSIDE_REMEDY}"
         ctx.warn(step, text, code=ONLY_INSIDE)
-    with contextlib.suppress(ApiError, Forbidden, NoAnswer):
-        await ctx.cancel.unless_stopped(query_early(ctx, step.cluster))
 
 
 async def _check_address_names(ctx: RunContext, step: DnsStep, addresses: tuple[str, ...]) -> Result:
@@ -253,7 +250,7 @@ async def _check_address_names(ctx: RunContext, step: DnsStep, addresses: tuple[
         if state is None:
             break
         if state.ready:
-            await _report_ready(ctx, step, state)
+            _report_ready(ctx, step, state)
             return Result("unchanged")
         if state.elsewhere and address not in state.elsewhere:
             cause = f"The name servers for {step.domain} return {' '.join(state.elsewhere)} instead of {address}."

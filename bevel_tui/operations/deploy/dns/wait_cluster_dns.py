@@ -3,7 +3,7 @@
 A DNS record that resolves on this machine may not resolve in a cluster yet, because the cluster's resolvers have cached
 a negative response or forward the domain to other servers. Besu and GoQuorum resolve their peers only once, at startup,
 so they would never find them. One probe pod per cluster looks up all hostnames that the cluster's releases are waiting
-for.
+for. The link test's pod usually has the answers already.
 """
 
 from __future__ import annotations
@@ -12,7 +12,6 @@ import asyncio
 from typing import TYPE_CHECKING
 
 from bevel_tui.operations.deploy.run.run_context import RunContext
-from bevel_tui.plan.decide.decision import pair_releases
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import DnsStep, ReleaseStep, Step
@@ -69,28 +68,18 @@ async def wait_for_names(ctx: RunContext, step: ReleaseStep) -> bool:
     return True
 
 
-async def query_early(ctx: RunContext, cluster: str) -> None:
-    """Look up the hostnames as soon as they point to the gateway, while the releases are still waiting for other steps.
-
-    If no pod can run the query yet, or some hostnames do not resolve, `wait_for_names` tries again later.
-    """
-    decided = pair_releases(_list_waiting_releases(ctx, cluster), ctx.decisions)
-    step = next((step for step, decision in decided if decision.action != "none"), None)
-    if step is None or not await ctx.evaluate(lambda now: now.running.namespace(cluster, step.namespace).manifest):
-        return
-    async with ctx.query_locks[cluster]:
-        await _query_names(ctx, step)
-
-
 async def _query_names(ctx: RunContext, step: ReleaseStep) -> PodReport:
     """Look up all hostnames that the cluster's releases need, from the step's namespace, and record which resolve."""
-    names = {
-        name for release in _list_waiting_releases(ctx, step.cluster) for need in release.waits for name in need.names
-    }
+    names = list_awaited_names(ctx, step.cluster)
     report = await ctx.tools.reach.resolve_inside(ctx.access(step), str(step.namespace), sorted(names))
+    record_names(ctx, report)
+    return report
+
+
+def record_names(ctx: RunContext, report: PodReport) -> None:
+    """Record the hostnames that a probe pod has resolved, so that no release waits for them."""
     if report.probe_log is not None:
         ctx.resolved_names[report.cluster] |= {name for name, addresses in report.probe_log.names.items() if addresses}
-    return report
 
 
 async def _try_query(ctx: RunContext, step: ReleaseStep) -> bool:
@@ -122,7 +111,7 @@ def _give_up(ctx: RunContext, step: ReleaseStep, missing: list[str], *, failed: 
     ctx.warn(step, f"{text} {remedy}")
 
 
-def _list_waiting_releases(ctx: RunContext, cluster: str) -> list[ReleaseStep]:
-    """Return the cluster's releases that wait for hostnames to resolve."""
+def list_awaited_names(ctx: RunContext, cluster: str) -> set[str]:
+    """Return the hostnames that the cluster's releases wait for."""
     releases = (step for step in ctx.plan.steps if isinstance(step, ReleaseStep) and step.cluster == cluster)
-    return [step for step in releases if any(need.until == "resolved" for need in step.waits)]
+    return {name for release in releases for need in release.waits for name in need.names}

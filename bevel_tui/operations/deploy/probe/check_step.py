@@ -221,7 +221,7 @@ async def _check_from_here(settings: CheckSettings, access: ConnectedCluster, st
     reach = settings.reach
     gateway = find_gateway_step(settings.plan, step.cluster)
     rounds.forget(step.cluster)
-    rounds.endpoints[step.cluster] = step.endpoints
+    rounds.endpoints[step.cluster] = tuple(one for one in step.endpoints if one.id not in reach.uninstalled_ids)
     async for result in reach.check(
         access, step, gateway, settings.retry, settled=settings.together, ready=settings.ready
     ):

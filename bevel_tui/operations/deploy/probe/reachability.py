@@ -34,7 +34,7 @@ from bevel_tui.reachability.gateway_addresses import choose_addresses, is_privat
 from bevel_tui.reachability.ledger_probes import Ask, NodeInterface, NodeQueries, ProtocolProbe
 from bevel_tui.reachability.probe_pod import cluster_paths, external_nodes, service_checks
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-from bevel_tui.reachability.probe_pod.script import HOP_SECONDS, HopProbe, HostProbe
+from bevel_tui.reachability.probe_pod.script import HOP_SECONDS, HostProbe, LinkProbe, Probe, ProbeLog
 from bevel_tui.reachability.protocols.address_families import choose_address
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
@@ -130,6 +130,7 @@ class LiveReachability:
 
     def __init__(self, network: Network, options: RunOptions) -> None:
         self.report_retry: ReportRetry | None = None
+        self.uninstalled_ids: frozenset[str] = frozenset()
         self._network = network
         self._options = options
         self._platform = platform(network.platform.type)
@@ -403,6 +404,7 @@ class LiveReachability:
             others=self._gateways,
             ready=partial(keys.read_when_ready, ready) if ready is not None else None,
             report_retry=self.report_retry,
+            uninstalled_ids=self.uninstalled_ids,
         )
         try:
             async for result in results:
@@ -554,14 +556,23 @@ class LiveReachability:
         """Resolve `names` from a pod in `namespace`."""
         return await self._run_probe(access, [HostProbe(name) for name in names], namespace)
 
-    async def probe_inside(self, access: ConnectedCluster, namespace: str, questions: Sequence[HostProbe]) -> PodReport:
+    async def probe_inside(self, access: ConnectedCluster, namespace: str, questions: Sequence[Probe]) -> PodReport:
         """Run connection tests from a pod in `namespace`."""
         return await self._run_probe(access, questions, namespace)
+
+    async def probe_from_here(self, near: ConnectedCluster, probe: LinkProbe) -> ProbeLog:
+        """Test a gateway from this machine. Raises ApiError."""
+        from bevel_tui.reachability.links.local_probe import run_link_probe  # `status` never tests links
+
+        addresses: Sequence[str] = (probe.host,)
+        if not is_ip(probe.host):
+            addresses = (await self._choose_resolver(near).lookup(probe.host, is_in_use=True)).addresses
+        return await run_link_probe(probe, addresses, await read_dialer(near), self._network.probe.timeout)
 
     async def _run_probe(
         self,
         access: ConnectedCluster,
-        questions: Sequence[HostProbe | HopProbe],
+        questions: Sequence[Probe],
         namespace: str = "",
         seconds: float | None = None,
     ) -> PodReport:

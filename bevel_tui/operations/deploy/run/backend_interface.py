@@ -15,11 +15,14 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.observed.ledger_members import LedgerMembers
+from bevel_tui.records.findings import Diagnosis
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.helm.driver import HelmDriver
 
 MemberSource = Callable[[Mapping[str, ConnectedCluster], LedgerMembers], Awaitable[Mapping[str, Mapping[str, str]]]]
+#: takes a network and a kubeconfig, and returns what `bevel-tui diagnose --no-checks` would report
+Diagnoser = Callable[[Network, str | None], Awaitable[Diagnosis]]
 
 
 class BackendFactories(Protocol):
@@ -44,3 +47,7 @@ class BackendFactories(Protocol):
     @property
     def members(self) -> MemberSource:
         """The function that reads the member list from the ledger."""
+
+    @property
+    def diagnose(self) -> Diagnoser | None:
+        """The function that diagnoses the network when a step stalls."""

@@ -6,10 +6,11 @@ from collections.abc import Hashable, Iterable, Mapping
 from dataclasses import replace
 
 from bevel_tui.operations.deploy.run.step_results import Progress
-from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result
+from bevel_tui.operations.deploy.run.task_scheduler import DONE, RAN, Result
 from bevel_tui.plan.policy_chart import list_admitted_namespaces
 from bevel_tui.records.errors import EXIT, ExitCode
-from bevel_tui.records.events import EndpointSummary, PlannedStep, RunOutcome
+from bevel_tui.records.events import STEP_AWAITED, EndpointSummary, PlannedStep, RunOutcome
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import CheckStep, ReleaseStep, Step
 
 #: The roles of the nodes that applications connect to, in order of preference.
@@ -66,12 +67,19 @@ def duration_of(result: Result | None) -> float:
 
 
 def find_worst_step(progress: Progress) -> str | None:
-    """Return the step to name in the error message: the first that failed, or else the first that timed out."""
-    for outcome in ("failed", "timed-out"):
-        for step in progress.steps:
-            if step in progress.results and progress.results[step].outcome == outcome:
-                return step
-    return None
+    """Return the step to name in the error message: the first that failed, or else the first that timed out.
+
+    Of those that timed out, one with a remedy comes first, and one that only waited for another step last.
+    """
+
+    def rank(step: str) -> tuple[bool, bool, bool]:
+        result = progress.results[step]
+        problem = result.problem or Problem("")
+        is_late = result.outcome == "timed-out"
+        return is_late, is_late and not problem.remedy, problem.code == STEP_AWAITED
+
+    ended = (step for step in progress.steps if step in progress.results)
+    return min((step for step in ended if progress.results[step].outcome in RAN - DONE), key=rank, default=None)
 
 
 def to_planned_step(step: Step, *, existed: bool = False) -> PlannedStep:

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from bevel_tui.reachability.dns.updates import UpdateResult
     from bevel_tui.reachability.dns.wait import GateState
     from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-    from bevel_tui.reachability.probe_pod.script import HostProbe
+    from bevel_tui.reachability.probe_pod.script import LinkProbe, Probe, ProbeLog
 
 
 class Reachability(Protocol):
@@ -28,6 +28,8 @@ class Reachability(Protocol):
 
     #: A callback that the run sets in order to show a failure while its check is being retried.
     report_retry: ReportRetry | None
+    #: The IDs of the endpoints whose nodes an unfinished deployment has not installed. Only their names are checked.
+    uninstalled_ids: frozenset[str]
 
     def gate(
         self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], *, wait_timeout: float | None = None
@@ -133,8 +135,12 @@ class Reachability(Protocol):
         """Resolve `names` from a pod in `namespace`."""
         ...
 
-    async def probe_inside(self, access: ConnectedCluster, namespace: str, questions: Sequence[HostProbe]) -> PodReport:
+    async def probe_inside(self, access: ConnectedCluster, namespace: str, questions: Sequence[Probe]) -> PodReport:
         """Run connection tests from a pod in `namespace`."""
+        ...
+
+    async def probe_from_here(self, near: ConnectedCluster, probe: LinkProbe) -> ProbeLog:
+        """Test a gateway from this machine. `near` is its cluster, or any of this operator's own. Raises ApiError."""
         ...
 
     def elsewhere(self, near: ConnectedCluster, step: CheckStep) -> AsyncIterator[CheckResult]:

@@ -20,6 +20,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.check_barriers import CheckProgress
 from bevel_tui.operations.deploy.run.event_log import Emitter
 from bevel_tui.operations.deploy.run.handoffs import Handoffs
+from bevel_tui.operations.deploy.run.stall_watch import StallWatch
 from bevel_tui.operations.deploy.run.step_results import Progress
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.decide.decision import Decision
@@ -53,7 +54,7 @@ class Schedule:
 class RunContext:
     """The state that steps share while a proposal is executed. Use it only from the event loop's thread.
 
-    `progress`, `clusters` and `leases` are shared with the `Run`. `control` is None for an unattended run.
+    `progress`, `stalls`, `clusters` and `leases` are shared with the `Run`. `control` is None for an unattended run.
     """
 
     proposal: Proposal
@@ -67,6 +68,7 @@ class RunContext:
     control: RunControl | None
     tools: StepTools
     progress: Progress
+    stalls: StallWatch
     #: Initially the proposal's decisions. A step's entry is replaced if it is re-evaluated after a failure or removal.
     decisions: dict[str, Decision]
     work: WorkSignal = field(default_factory=WorkSignal)

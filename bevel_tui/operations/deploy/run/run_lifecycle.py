@@ -33,6 +33,7 @@ from bevel_tui.operations.deploy.run.outcome_exit_code import (
     measure_critical_path,
     to_planned_step,
 )
+from bevel_tui.operations.deploy.run.stall_watch import StallWatch
 from bevel_tui.operations.deploy.run.step_results import Progress
 from bevel_tui.operations.deploy.run.step_tools import StepTools, open_tools
 from bevel_tui.operations.deploy.run.task_scheduler import ControlCallbacks, Result, Task
@@ -55,6 +56,7 @@ from bevel_tui.records.events import (
     RunStarted,
     StepFinished,
     StepRequeued,
+    StepStalled,
     StepStarted,
     StepWaiting,
 )
@@ -120,12 +122,6 @@ _UNVERIFIED = (
 )
 
 
-def _end_observation_on_wait(event: AnyEvent) -> None:
-    """Drop the request cache when the run waits or retries, because cached responses would hide any change."""
-    if isinstance(event, StepWaiting | DnsWaiting | CheckRetried | RunHeld | StepRequeued):
-        end_observation()
-
-
 class Run:
     """One run of `deploy`, `check` or `destroy`. Owns the connections, events and results, and reports the outcome."""
 
@@ -150,9 +146,10 @@ class Run:
         self.options = options
         self.cancel = cancel
         self.backends = backends
-        self.emit = Emitter(self.id, journal=options.journal, on_event=_end_observation_on_wait)
+        self.emit = Emitter(self.id, journal=options.journal, on_event=self._observe_event)
         self.progress = Progress()
         self.work = WorkSignal()
+        self.stalls = StallWatch(self.emit, self.progress, self.work)
         self.clusters: dict[str, ConnectedCluster] = {}
         #: The Leases that this run holds, by cluster.
         self.leases: dict[str, Lease] = {}
@@ -162,6 +159,11 @@ class Run:
         self._started = False
         self._reported_notices: list[Notice] = []
         self._open_tools = contextlib.AsyncExitStack()
+
+    def _observe_event(self, event: AnyEvent) -> None:
+        if isinstance(event, StepWaiting | StepStalled | DnsWaiting | CheckRetried | RunHeld | StepRequeued):
+            end_observation()  # cached responses would hide the change that the run is waiting for
+        self.stalls.observe(event)
 
     @cached_property
     def proposal(self) -> Proposal:
@@ -275,7 +277,9 @@ class Run:
         if isinstance(self.options.timeout, IdleTimeout):
             self.work.listeners.append(partial(budget.restart, self.options.timeout))
         self.attended = RunCallbacks(self, budget) if self.control is not None else None
-        watch = asyncio.create_task(self._report_stops())
+        watches = [asyncio.create_task(self._report_stops())]
+        if self.command.name != "check":
+            watches.append(asyncio.create_task(self.stalls.run()))
         complete = False
         error: BevelError | None = None
         crash: Exception | None = None
@@ -293,7 +297,7 @@ class Run:
             crash = bug
         finally:
             budget.pause()
-            await stop_tasks(watch)
+            await stop_tasks(*watches)
             try:
                 self.started(self.progress.steps.values() or self.plan.steps)
                 self._report_end(loop.time() - started_at, self._determine_ending(complete, error, crash))
@@ -372,6 +376,7 @@ class Run:
                 )
             )
             return
+        result = self.stalls.explain_timeout(step.id, result)
         self.progress.record_result(step.id, result)
         problem = result.problem or Problem("")
         self.emit(

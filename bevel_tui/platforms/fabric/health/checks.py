@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Iterator, Sequence
 from functools import partial
 
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.platforms.common.checks import Checks, JobNeeds, LedgerRecovery
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
 from bevel_tui.platforms.common.node_questions import NodeQuestion, NodeReply, QuestionSession
+from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.common.pod_commands import PodRunner
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.fabric.health.find_exposures import find_exposures, probe_log_level
@@ -18,7 +20,14 @@ from bevel_tui.platforms.fabric.health.rebuilds import find_rebuild
 from bevel_tui.platforms.fabric.health.relay import describe_relay
 from bevel_tui.platforms.fabric.health.rewinds import TRANSACTION_CHARTS, list_undone_changes
 from bevel_tui.platforms.fabric.health.transaction import prove
-from bevel_tui.platforms.fabric.names import chaincodes, channels, list_partners, split_by_channel
+from bevel_tui.platforms.fabric.names import (
+    chaincodes,
+    channels,
+    fabric_roles,
+    list_partners,
+    releases,
+    split_by_channel,
+)
 from bevel_tui.reachability.ledger_comparison import compare_nodes, describe_channels, is_synchronized
 from bevel_tui.reachability.ledger_probes import ProtocolProbe
 from bevel_tui.reachability.probe_pod.service_checks import PodProbe, ResponseResult, unhealthy_component
@@ -26,7 +35,7 @@ from bevel_tui.reachability.protocols.http import http
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.network import Network
+from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import Endpoint
 
@@ -134,7 +143,20 @@ def _describe_metrics(network: Network) -> NodeMetrics:
 
 POD_PROBES = {OPERATIONS: PodProbe("healthz", _evaluate_health)}
 
+
+def _list_link_needs(
+    network: Network, organization: Organization, endpoints: Sequence[Endpoint]
+) -> Iterator[list[Endpoint]]:
+    """Nodes enrol at their CA's public name. Orderers connect to all others, and peers without any to the founder's."""
+    secure = [endpoint for endpoint in endpoints if endpoint.over_tls]
+    yield [one for one in secure if (one.organization, one.probe) == (organization.name, "fabric-ca")]
+    for owner in network.organizations if fabric_roles(organization).orderers else [founder(network)]:
+        orderers = {release.name for release in releases(network, owner) if release.role == "orderer"}
+        yield [one for one in secure if one.organization == owner.name and one.release in orderers]
+
+
 CHECKS = Checks(
+    link_needs=_list_link_needs,
     probes={
         OPERATIONS: ProtocolProbe(_probe_operations),
         "fabric-ca": ProtocolProbe(probe_ca),

@@ -100,6 +100,7 @@ class _Enrolment:
         """
         address = self._read_setting("CA")
         error_prefix = f"Error: POST failure of request: POST https://{address}/enroll"
+        await self.context.wait_while_dropped(address, 7054)  # the real client retries without printing an error
         try:
             await self.context.connect(address, self.ca_certificate, error_prefix, 7054)
         except ContainerFailed as error:

@@ -1,35 +1,25 @@
-"""Trace the network paths that a failed release depends on.
+"""Trace the network paths that a stalled or failed release depends on, up to the nodes.
 
-Some Jobs connect to other nodes through a gateway, so a closed firewall fails them before the run reaches its checks.
-Their logs rarely say more than "deadline exceeded". This module runs those checks for the release's paths alone, from
-this machine and from a pod in the release's namespace, and reports each broken path as a finding of the step.
+Some Jobs connect to other nodes through a gateway, and their logs rarely say more than "deadline exceeded". This module
+runs the checks for the release's paths alone, from this machine and from a pod in the release's namespace.
 """
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Sequence
 from dataclasses import replace
 
 from bevel_tui.clusters.endpoint_addresses import find_gateway_step, locate_endpoints
-from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.diagnosis.rules.reachability import choose_finding_code
 from bevel_tui.operations.deploy.probe.check_step import is_served_by
 from bevel_tui.operations.deploy.run.run_context import RunContext
-from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.step_queries import add_needed_ids, map_needs, select_releases
 from bevel_tui.reachability.probe_pod import cluster_paths
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.errors import BevelError
-from bevel_tui.records.events import FindingRaised
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import CheckStep, Endpoint, ReleaseStep, Step
 from bevel_tui.records.trace import UNCONNECTED
 from bevel_tui.tasks import gather_all
-
-#: How long a trace may delay the step's result, in seconds.
-_TIMEOUT_SECONDS = 90.0
 
 
 def list_needed_endpoints(steps: Sequence[Step], step: ReleaseStep) -> list[Endpoint]:
@@ -54,37 +44,15 @@ def list_needed_endpoints(steps: Sequence[Step], step: ReleaseStep) -> list[Endp
     return named if names_other_cluster else [*named, *inherited]
 
 
-async def trace_failed_step(ctx: RunContext, step: ReleaseStep, result: Result) -> Result:
-    """Report the broken paths of a release that has failed or timed out, and add the first one to its result."""
-    endpoints = [one for one in list_needed_endpoints(ctx.plan.steps, step) if _should_respond(ctx, one)]
+async def trace_endpoints(ctx: RunContext, step: ReleaseStep, endpoints: Sequence[Endpoint]) -> list[Finding]:
+    """Return a finding for each cluster in which a release cannot reach one of `endpoints`. Raises ApiError."""
     checks = []
     for check in ctx.plan.steps:
         own_endpoints = tuple(one for one in endpoints if one.cluster == check.cluster)
         if isinstance(check, CheckStep) and own_endpoints:
             checks.append(replace(check, endpoints=own_endpoints))
-    if not checks:
-        return result
-    ctx.report_wait(step, "a trace of the connections that it needs")
-    try:
-        async with asyncio.timeout(_TIMEOUT_SECONDS):
-            failures = await ctx.cancel.unless_stopped(_test_paths(ctx, step, checks))
-    except (ApiError, BevelError, TimeoutError):
-        ctx.warn(step, f"The connections of release {step.release} could not be traced. Run `bevel-tui check`.")
-        return result
-    if not failures:
-        return result
-    findings = [_make_finding(step, failure) for failure in failures]
-    for finding in findings:
-        ctx.emit(FindingRaised(step=step.id, finding=finding))
-    problem = result.problem or Problem("")
-    cause = f"{problem.cause.rstrip('.')}. {findings[0].cause}"
-    return replace(result, problem=replace(problem, cause=cause, remedy=findings[0].remedy))
-
-
-def _should_respond(ctx: RunContext, endpoint: Endpoint) -> bool:
-    """Return whether the node and its route are up, as far as this run is responsible for them."""
-    releases = [one.id for one in select_releases(ctx.plan.steps) if one.managed and is_served_by(endpoint, one)]
-    return not ctx.progress.find_unfinished(releases)
+    failures = await _test_paths(ctx, step, checks) if checks else []
+    return [_make_finding(step, failure) for failure in failures]
 
 
 async def _test_paths(ctx: RunContext, step: ReleaseStep, checks: Sequence[CheckStep]) -> list[CheckResult]:
@@ -97,8 +65,6 @@ async def _test_paths(ctx: RunContext, step: ReleaseStep, checks: Sequence[Check
     paths = {}
     if questions and ctx.options.vantage != "here":
         report = await ctx.tools.reach.probe_inside(ctx.access(step), str(step.namespace), questions)
-        if report.skipped:
-            ctx.warn(step, f"The connections of release {step.release} were not tested from a pod: {report.skipped}.")
         results = cluster_paths.evaluate([report], asked, here)
         paths = {result.cluster: result for result in results if result.id == cluster_paths.PATH}
     failures = (_choose_failure(paths.get(cluster), local.problems) for cluster, local in here.items())
@@ -151,6 +117,5 @@ def _make_finding(step: ReleaseStep, failure: CheckResult) -> Finding:
         cause=trace.cause if trace and trace.cause else f"{summary[0].upper()}{summary[1:].rstrip('.')}.",
         evidence=failure.evidence,
         remedy="Run `bevel-tui check` for details.",
-        terminal=True,
         trace=trace,
     ).with_advice(failure.advice)

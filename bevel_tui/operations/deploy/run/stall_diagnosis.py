@@ -1,0 +1,68 @@
+"""Choose the findings of a full diagnosis that can explain a stalled step."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import AsyncIterator, Collection, Sequence
+from functools import partial
+
+from bevel_tui.clusters.kube.api_errors import ApiError
+from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.run.backend_interface import Diagnoser
+from bevel_tui.operations.deploy.run.shared_results import SharedResults
+from bevel_tui.operations.deploy.run.step_results import Progress
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.steps import Step
+
+#: For how many seconds stalled steps share a diagnosis.
+_SHARED_SECONDS = 10.0
+#: These are about what is not installed, or about the user's permission to look, rather than about a fault.
+_UNRELATED_CODES = frozenset({"HELM-MISSING", "HELM-PENDING", "RUN-FAILED", "NET-LINK", "RBAC-READ", "AUTH-DENIED"})
+
+
+class StallDiagnosis:
+    """Diagnoses a run's network on behalf of its stalled steps. Call `close` at the end."""
+
+    def __init__(
+        self,
+        network: Network,
+        progress: Progress,
+        clusters: Collection[str],
+        kubeconfig: str | None,
+        diagnose: Diagnoser | None,
+    ) -> None:
+        self._progress = progress
+        self._clusters = clusters
+        self._diagnose = diagnose and partial(diagnose, network, kubeconfig)
+        self._diagnoses = SharedResults[Diagnosis](_SHARED_SECONDS)
+
+    async def close(self) -> None:
+        """Stop a diagnosis that is still running."""
+        await self._diagnoses.close()
+
+    async def find(self, step_id: str) -> AsyncIterator[Sequence[Finding]]:
+        """Yield the result of `find_causes`, for a run that has no other tests."""
+        yield await self.find_causes(step_id)
+
+    async def find_causes(self, step_id: str) -> list[Finding]:
+        """Return the root causes that concern a step, or none if the clusters cannot be read."""
+        step = self._progress.steps.get(step_id)
+        if self._diagnose is None or step is None:
+            return []
+        with contextlib.suppress(ApiError, BevelError):
+            diagnosis = await self._diagnoses.get("", self._diagnose)
+            causes = [root for root in diagnosis.roots if self._is_related(step, diagnosis, root)]
+            return sorted(causes, key=lambda cause: cause.cluster != step.cluster)[:3]
+        return []
+
+    def _is_related(self, step: Step, diagnosis: Diagnosis, root: Finding) -> bool:
+        """A step of the ledger can wait for any node, whereas a gateway or a namespace only depends on its own objects."""
+        if root.severity != "error" or root.code in _UNRELATED_CODES or root.cluster not in self._clusters:
+            return False
+        is_ledger_step = step.kind == "check" or (step.kind == "release" and step.organization is not None)
+        steps = self._progress.steps.values() if is_ledger_step else (step,)
+        places = {(one.cluster, one.namespace) for one in steps}
+        affected = [finding for finding in diagnosis.findings if root in diagnosis.chain(finding)]
+        is_cluster_wide = root.cluster == step.cluster and root.namespace in (None, "", "kube-system")
+        return is_cluster_wide or any((one.cluster, one.namespace) in places for one in affected if one.namespace)

@@ -1,0 +1,44 @@
+"""Show why a run is not moving: the grid of links if one is blocked, and what the stalled steps are waiting for."""
+
+from __future__ import annotations
+
+from bevel_tui.reachability.links.link_results import LINK_FINDING
+from bevel_tui.text.display.state_labels import Line, glyph, plural, style
+from bevel_tui.text.display.text_width import Canvas, draw_frame, wrap
+from bevel_tui.text.display.time_formats import duration
+from bevel_tui.views.deployment.run_topics import qualify_step_name
+from bevel_tui.views.hosts.link_grid import build_link_grid, draw_link_grid
+from bevel_tui.views.run_parts import BAD
+from bevel_tui.views.state import RunView
+
+HOLD_NOTE = "New nodes are installed once the link works."
+IGNORE_OPTION = "To install them anyway, deploy with --ignore-links."
+#: the cause and the fix must fit below the grid on a small terminal
+_MAX_GRID_LINES = 5
+_MAX_STEPS = 3
+
+
+def draw_blocked_links(view: RunView, canvas: Canvas) -> list[Line]:
+    """Draw the grid of links if one of them is a problem for a step, and otherwise nothing."""
+    findings = (finding for step in view.list_steps("running", *BAD) for finding in step.findings)
+    if all(finding.code != LINK_FINDING for finding in findings):
+        return []
+    grid = build_link_grid(view.links, list(view.clusters), away=view.list_absent_clusters())
+    return draw_link_grid(grid, Canvas(canvas.width, _MAX_GRID_LINES, canvas.unicode))
+
+
+def draw_unexplained_stalls(view: RunView, canvas: Canvas, now: float) -> list[Line]:
+    """Draw a frame that says in full what the stalled steps are waiting for. That is no fault, so it has no colour."""
+    inner = Canvas(canvas.width - 4, unicode=canvas.unicode)
+    waits: dict[tuple[str, ...], list[str]] = {}
+    idle_seconds = 0.0
+    for step in view.list_stalled_steps():
+        if step.stall is not None:
+            waits.setdefault(step.stall.waiting_for, []).append(qualify_step_name(step))
+            idle_seconds = max(idle_seconds, step.stall.seconds + max(0.0, now - step.stall.time))
+    lines: list[Line] = []
+    for reasons, (name, *others) in list(waits.items())[:_MAX_STEPS]:
+        subject = f"{name} and {plural(len(others), 'more step')}" if others else name
+        lines += wrap(inner, (subject, "bold"), f": waiting for {'; '.join(reasons)}" if reasons else "", hang=2)
+    heading = (f"{glyph('waiting', unicode=canvas.unicode)} No progress for {duration(idle_seconds)}", style("waiting"))
+    return draw_frame(lines, canvas, [heading], note="no fault found so far") if lines else []
