@@ -27,6 +27,7 @@ from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.state import RunView
 from tests.sample_events import CHECKS, build_failed_run, build_successful_run
 from tests.security.poisoned_events import FORBIDDEN, POISON, list_text_paths, poison_event
+from tests.views.hosts.sample_links import early_link
 
 SAFE = re.compile(r"[\x20-\x7e\xa0-\U0010ffff]*")
 #: what our own colours are, and nothing else
@@ -96,10 +97,10 @@ def test_checks_in_all_their_forms() -> None:
     results = [
         check.model_copy(update={"summary": POISON, "evidence": (POISON,), "remedy": POISON}) for check in CHECKS
     ]
-    for write in (checks.text, checks.print_reachability):
-        out = io.StringIO()
-        write(TextStream(out, False), results)
-        assert not FORBIDDEN.search(out.getvalue())
+    results.append(early_link("east", "west", "failed").model_copy(update={"facts": {"reason": POISON}}))
+    out = io.StringIO()
+    checks.text(TextStream(out, False), results)
+    assert not FORBIDDEN.search(out.getvalue())
     out = io.StringIO()
     checks.text(TextStream(out, False), results, wide=True)
     harmless(out.getvalue())

@@ -100,7 +100,7 @@ def test_the_wizard_from_start_to_a_reachable_network(tmp_path: Path) -> None:
         screen.wait("besu-network", "simulated", "is deployed")
         break_and_repair(screen)
         screen.keys("r")
-        screen.wait("Hostnames", "can be reached")
+        screen.wait("Links", "can be reached")
         screen.keys("o")
         screen.wait("Connect an application")
         screen.keys("End")

@@ -34,6 +34,8 @@ _AVAILABLE_LINES = 18
 #: Maximum height of the grid, with and without a failure.
 _SHORT_GRID = 6
 _LONG_GRID = 14
+#: Width of the hostname table in a pipe, which leaves room for long names.
+_WIDE_PIPE = 140
 #: Maximum number of evidence items shown per problem.
 _MAX_EVIDENCE = 3
 
@@ -104,8 +106,8 @@ def print_grid(printer: TextStream, grid: LinkGrid) -> None:
             printer.line(*line)
 
 
-def _make_canvas(printer: TextStream) -> Canvas:
-    return Canvas(printer.width - 1 if printer.width else 79, unicode=printer.unicode)
+def _make_canvas(printer: TextStream, pipe_width: int = 79) -> Canvas:
+    return Canvas(printer.width - 1 if printer.width else pipe_width, unicode=printer.unicode)
 
 
 def _print_problems(printer: TextStream, problems: Sequence[Problem], canvas: Canvas, room: int) -> None:
@@ -150,7 +152,7 @@ def _print_hostnames(printer: TextStream, grid: LinkGrid) -> None:
     links = [replace(link, rows=tuple(row for row in link.rows if row.host)) for link in shown]
     if any(link.rows for link in links):
         printer.start_section(("Hostnames", "bold"))
-    for _, entry in draw_hostnames(links, _make_canvas(printer)):
+    for _, entry in draw_hostnames(links, _make_canvas(printer, _WIDE_PIPE)):
         printer.line(*entry.line)
 
 

@@ -10,7 +10,6 @@ from bevel_tui.text.display.state_labels import Line, plural
 from bevel_tui.text.display.text_filter import is_match
 from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.checks import LINK
 from bevel_tui.views.findings.problems import draw_problem, from_check
 from bevel_tui.views.hosts import host_table
 from bevel_tui.views.hosts.host_rows import HERE, PENDING, HostRow, is_bad, name_origin
@@ -28,7 +27,7 @@ _STATE_WORDS = {
 
 def summarize_grid(grid: LinkGrid) -> tuple[str, str]:
     """Return a state and a sentence about the hostnames, or about the links if the early test is all that is known."""
-    early = [link for link in grid.links.values() if link.result is not None and link.result.id == LINK]
+    early = [link for link in grid.links.values() if link.is_early]
     blocked = [link for link in early if link.state == BLOCKED]
     if blocked:
         return "failed", _describe_blocked_links(blocked, len(grid.links))

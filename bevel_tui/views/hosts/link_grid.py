@@ -59,6 +59,11 @@ class ClusterLink:
         return self.origin, self.target
 
     @property
+    def is_early(self) -> bool:
+        """Whether the state comes from the test that runs before the ledger exists."""
+        return self.result is not None and self.result.id == LINK
+
+    @property
     def problem(self) -> CheckResult | None:
         """The check that shows why the link is blocked, or else the most severe problem behind the link."""
         if self.state == BLOCKED:
@@ -102,9 +107,12 @@ class LinkGrid:
         return min(self.links.values(), key=_rank_link, default=None)
 
 
-def _rank_link(link: ClusterLink) -> tuple[bool, bool, bool]:
+def _rank_link(link: ClusterLink) -> tuple[bool, ...]:
+    """Rank a link that failed the early test first, because other failures may only mean that nodes are missing."""
+    is_blocked = link.state == BLOCKED
     problem = link.problem
-    return link.state != BLOCKED, problem is None, problem is None or problem.status != "failed"
+    has_failed = problem is not None and problem.status == "failed"
+    return not (is_blocked and link.is_early), not is_blocked, not has_failed, problem is None
 
 
 def build_link_grid(

@@ -99,6 +99,11 @@ def test_a_warning_behind_a_link_that_passed_is_shown_and_selected():
     assert "Renew it." in strip_styles(explain_link(link, Canvas(78))[-1])
 
 
+def test_a_link_that_failed_the_early_test_is_selected_before_a_failed_hostname():
+    grid = build_link_grid([host("failed"), early_link("north", "east", "failed")], THREE)
+    assert grid.find_most_urgent().ends == ("north", "east")
+
+
 def test_passed_links_alone_do_not_show_that_the_network_is_reachable():
     grid = build_link_grid(early_links(THREE), THREE)
     assert summarize_grid(grid) == ("unknown", "12 of 12 links passed, but no hostnames were checked")
