@@ -16,8 +16,8 @@ from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.step_queries import find_gateway
-from bevel_tui.reachability.gateway_addresses import choose_addresses
+from bevel_tui.plan.step_queries import find_gateway, has_several_gateways
+from bevel_tui.reachability.gateway_addresses import choose_addresses, find_address_problem
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView, KubeObject
 from bevel_tui.records.steps import AddressStep, ClusterFact, Endpoint, ObjectRef, Recorded
@@ -46,7 +46,11 @@ async def find_address(fact: ClusterFact, cluster: str, client: ClusterClient, p
         raise BevelError(
             Code.STEP_FAILED, f"no Kubernetes node in cluster {cluster} has an IPv4 address", remedy=ADDRESS_REMEDY
         )
-    gateway_addresses = await read_gateway_addresses(client, find_gateway(plan.steps, cluster))
+    gateway = find_gateway(plan.steps, cluster)
+    gateway_addresses = await read_gateway_addresses(client, gateway)
+    unusable = find_address_problem(gateway, gateway_addresses, has_other_clusters=has_several_gateways(plan.steps))
+    if unusable:
+        raise BevelError(Code.STEP_FAILED, f"in cluster {cluster}, {unusable.cause}", remedy=unusable.remedy)
     ipv4_addresses = choose_addresses([address for address in gateway_addresses if is_ipv4(address)])
     if ipv4_addresses:
         return ipv4_addresses[0]

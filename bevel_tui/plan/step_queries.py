@@ -103,3 +103,8 @@ def list_private_keys(steps: Iterable[Step], source: ObjectRef, cluster: str) ->
     """Return the data keys of an object that the steps declare private."""
     products = (product for step in select_releases(steps) if step.cluster == cluster for product in step.produces)
     return tuple(key for product in products if product.ref == source for key in product.private)
+
+
+def has_several_gateways(steps: Iterable[Step]) -> bool:
+    """Return whether the nodes of one cluster have to reach the gateway of another."""
+    return len({step.cluster for step in steps if isinstance(step, AddressStep)}) > 1

@@ -22,6 +22,7 @@ from bevel_tui.reachability.check_kind import EXPOSURE_ROUTE, FAMILY_UNTESTED, C
 from bevel_tui.reachability.dns.checks import NameChecks
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns_records import is_ip, normalize_address, normalize_addresses
+from bevel_tui.reachability.gateway_addresses import find_address_problem
 from bevel_tui.reachability.ledger_probes import NO_NODE_QUERIES, Ask, NodeQueries, ProtocolProbe
 from bevel_tui.reachability.protocols import tls
 from bevel_tui.reachability.protocols.address_families import is_dual_stack, is_missing_route, name_family
@@ -318,12 +319,28 @@ class _ClusterChecks:
         """Check that the host points to the gateway. IP addresses are compared without a DNS lookup."""
         host = endpoint.host
         if is_ip(host) or endpoint.address is not None:
-            return await self.edge("dns-address", host, lambda: self.names.literal(endpoint), gateway)
+            return await self.edge(
+                "dns-address", host, lambda: self._blame_gateway(self.names.literal(endpoint)), gateway
+            )
         zone = await self._zone(host) if gateway.passed else gateway
-        resolution = await self.edge("dns-resolves", host, lambda: self.names.resolves(host), zone)
+        resolution = await self.edge("dns-resolves", host, lambda: self._blame_gateway(self.names.resolves(host)), zone)
         return await self.edge(
-            "dns-address", host, lambda: self.names.check_gateway_address(host, resolution), resolution
+            "dns-address",
+            host,
+            lambda: self._blame_gateway(self.names.check_gateway_address(host, resolution)),
+            resolution,
         )
+
+    async def _blame_gateway(self, name_check: Awaitable[CheckOutcome]) -> CheckOutcome:
+        """Run a check of a name. If it fails and no record could fix that, report the gateway's address instead."""
+        outcome = await name_check
+        has_other_clusters = any(cluster != self.cluster for cluster in self.names.others.values())
+        problem = find_address_problem(
+            self.remedies.gateway, self.names.addresses, has_other_clusters=has_other_clusters
+        )
+        if problem is None or outcome.passed:
+            return outcome
+        return replace(outcome, words=problem.cause, remedy=problem.remedy, code=problem.code)
 
     async def _zone(self, host: str) -> CheckOutcome:
         """Check the host's DNS zone. Hosts in the same zone share one check."""

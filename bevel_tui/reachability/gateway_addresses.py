@@ -10,6 +10,19 @@ import ipaddress
 from collections.abc import Sequence
 from functools import lru_cache
 
+from bevel_tui.records.problem import Problem
+from bevel_tui.records.steps import AddressStep
+
+#: the code of a check that fails because the gateway has no usable address
+UNUSABLE_ADDRESS = "dns-gateway-unusable"
+EXISTING_GATEWAY_REMEDY = (
+    "Ask the gateway's owner to expose it through a load balancer. If it has one, set that address in "
+    "clusters[].existing_gateway.address."
+)
+_BROADCAST = "255.255.255.255"
+#: Other loopback addresses are left out, because simulated clusters use them.
+_LOCALHOST = frozenset({"127.0.0.1", "::1"})
+
 #: RFC 1918, 4193 and 6598, link-local and loopback. Python's `is_private` would also include the documentation ranges.
 _PRIVATE_NETWORKS = tuple(
     ipaddress.ip_network(text)
@@ -51,7 +64,7 @@ def is_publishable(address: str) -> bool:
     """Return whether a DNS record that points to this address could work outside the cluster."""
     if is_ip(address):
         parsed = ipaddress.ip_address(address)
-        return not (parsed.is_unspecified or parsed.is_link_local or parsed.is_multicast)
+        return not (parsed.is_unspecified or parsed.is_link_local or parsed.is_multicast or address == _BROADCAST)
     labels = address.rstrip(".").lower().split(".")
     # Kubernetes names a Service NAME.NAMESPACE.svc, followed by the cluster's own domain
     is_service = labels[2:3] == ["svc"] and (len(labels) == 3 or "cluster" in labels[3:] or is_private(address))
@@ -80,20 +93,45 @@ def _prefer_public(addresses: list[str]) -> list[str]:
     return [address for address in addresses if address in public or ":" not in address]
 
 
-def describe_unpublishable(addresses: Sequence[str]) -> str:
-    """Explain why no DNS record can point to a gateway with these addresses.
+def describe_unusable(addresses: Sequence[str], *, has_other_clusters: bool = False) -> str:
+    """Explain why no client can reach a gateway with these addresses.
 
-    Return "" if one can, or if there are no addresses.
+    Return "" if one can, or if there are no addresses. 127.0.0.1 is a valid target for a DNS record, but it leads the
+    pods of other clusters to themselves.
     """
-    if not addresses or choose_addresses(addresses):
-        return ""
-    return f"the gateway has only {', '.join(addresses)}, which cannot be reached from outside its cluster"
+    targets = choose_addresses(addresses)
+    if addresses and not targets:
+        return f"the gateway has only {', '.join(addresses)}, which cannot be reached from outside its cluster"
+    if targets and has_other_clusters and _LOCALHOST.issuperset(targets):
+        return f"the gateway has only {', '.join(targets)}, which the other clusters cannot reach"
+    return ""
 
 
-UNPUBLISHABLE_REMEDY = (
-    "Ask the gateway's owner to expose it through a load balancer. If it has one, set that address in "
-    "clusters[].existing_gateway.address."
-)
+def advise_usable_address(gateway: AddressStep | None, *, has_other_clusters: bool = False) -> str:
+    """Return the remedy for a gateway that has no usable address, which depends on where its address comes from."""
+    if gateway is None or not (gateway.needs or gateway.address or gateway.public_address):
+        return EXISTING_GATEWAY_REMEDY
+    if gateway.address:
+        return "Set clusters[].existing_gateway.address to an address at which pods and clients reach the gateway."
+    if gateway.public_address:
+        return "Set clusters[].gateway_address to an address at which pods and clients reach the gateway."
+    remedy = (
+        "Set clusters[].gateway_address to an address at which pods and clients reach the gateway (on Docker Desktop, "
+        "this machine's LAN address), and deploy again. Or use a load balancer that assigns such addresses, like MetalLB."
+    )
+    if has_other_clusters:
+        return f"{remedy} To try several clusters on one machine, deploy with --local."
+    return f"{remedy} A new network in one cluster needs no gateway: see the presets fabric-laptop and besu-laptop."
+
+
+def find_address_problem(
+    gateway: AddressStep | None, addresses: Sequence[str], *, has_other_clusters: bool = False
+) -> Problem | None:
+    """Return why waiting cannot make the gateway reachable at `addresses`, or None if one of them is usable."""
+    cause = describe_unusable(addresses, has_other_clusters=has_other_clusters)
+    if not cause:
+        return None
+    return Problem(cause, advise_usable_address(gateway, has_other_clusters=has_other_clusters), code=UNUSABLE_ADDRESS)
 
 
 def _is_loopback(address: str) -> bool:

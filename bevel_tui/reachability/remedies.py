@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from bevel_tui.reachability.dns_records import records, zone_line
-from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, describe_unpublishable, is_private
+from bevel_tui.reachability.gateway_addresses import find_address_problem, is_private
 from bevel_tui.reachability.protocols.streams import FailureKind
 from bevel_tui.records.commands import ShellCommand, kubectl
 from bevel_tui.records.remedy import Remedy
@@ -122,7 +122,8 @@ class Remedies:
 
     def create(self, host: str) -> str:
         """Return the remedy for a missing DNS record."""
-        return UNPUBLISHABLE_REMEDY if describe_unpublishable(self.addresses) else f"Create: {self.records(host)}"
+        problem = find_address_problem(self.gateway, self.addresses)
+        return problem.remedy if problem else f"Create: {self.records(host)}"
 
     def replace(self, host: str, answered: Sequence[str]) -> str:
         """Return the remedy for a DNS record that points to the wrong target."""

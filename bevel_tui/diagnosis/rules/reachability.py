@@ -26,6 +26,7 @@ from bevel_tui.diagnosis.rules.network_policies import report_blocked_gateway, r
 from bevel_tui.diagnosis.rules.private_data_wait import find_wait_at_host
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.reachability.channel_health import ChannelHealth, evaluate_channels, select_majority_ledger
+from bevel_tui.reachability.gateway_addresses import UNUSABLE_ADDRESS
 from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
@@ -49,6 +50,7 @@ _CODE_BY_CHECK = {
 _LEDGER_CODES = {"ledger-no-peers": "LEDGER-PEERS", "ledger-halted": "LEDGER-HEIGHT"}
 #: finding codes by error code, for DNS problems that are more specific than a missing record
 _DNS_CODES = {
+    UNUSABLE_ADDRESS: "GW-ADDRESS",
     **dict.fromkeys(("external-dns-not-owner", "external-dns-unowned"), "DNS-OWNER"),
     **dict.fromkeys(("dns-secondary-behind", "dns-servers-disagree", "dns-split-horizon"), "DNS-SPLIT"),
     **dict.fromkeys(("dns-rebind-protection", "dns-resolver-fails"), "DNS-SPLIT"),
@@ -87,7 +89,7 @@ _CHECKS_WITH_OWN_RULES = {
 #: error codes for problems that other rules detect from cluster objects: a missing external-dns and a shared owner ID
 _ERRORS_WITH_OWN_RULES = {"external-dns-absent", "external-dns-owner-shared"}
 #: error codes for problems that do not resolve as the deployment progresses
-_PERSISTENT_ERRORS = frozenset({"external-dns-error", "external-dns-credentials"})
+_PERSISTENT_ERRORS = frozenset({"external-dns-error", "external-dns-credentials", UNUSABLE_ADDRESS})
 #: finding codes for a ledger that has stalled even though its nodes are running
 _STALLED_CODES = frozenset({"LEDGER-HEIGHT", "LEDGER-PEERS"})
 #: how long a chain that produces blocks continuously can go without one before it counts as stalled
@@ -185,6 +187,8 @@ def _describe_failure(result: CheckResult, subject: ClusterItem, name_count: int
     summary = result.summary.rstrip(".")
     if name_count > 1 and subject.kind == "Domain":
         label = f"{name_count} names under {subject.name}"
+    if result.code == UNUSABLE_ADDRESS:
+        return f"In cluster {result.cluster}, {summary}."
     if result.id == "tcp-connect" and label in summary:
         return f"The gateway in {result.cluster} is unreachable: {summary}."
     return f"{summary}." if summary.startswith(f"{label} ") else f"{label}: {summary}."
@@ -391,7 +395,7 @@ def _locate_check(snapshot: Snapshot, result: CheckResult, code: str) -> Cluster
     place = partial(ClusterItem, result.cluster)
     host, port = split_target(result.target)
     endpoints = snapshot.list_endpoints(result.cluster)
-    if code == "SVC-PORT":
+    if code in ("SVC-PORT", "GW-ADDRESS"):
         gateway = next((e.gateway for e in endpoints if e.gateway), "")
         if gateway:
             return place("Service", *gateway.split("/", 1))

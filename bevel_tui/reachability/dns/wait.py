@@ -20,7 +20,7 @@ from bevel_tui.reachability.dns.answers import Answer, Lookup, Server
 from bevel_tui.reachability.dns.explain_wrong_answers import PROXY_ADVICE, is_proxied, resolver_fault
 from bevel_tui.reachability.dns.private_zones import PROBE_LABEL
 from bevel_tui.reachability.dns_records import is_ip, records, resolves_to_gateway, zone_lines
-from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, choose_addresses, describe_unpublishable
+from bevel_tui.reachability.gateway_addresses import choose_addresses, describe_unusable
 from bevel_tui.records.events import DnsChange, DnsRecord
 from bevel_tui.tasks import gather_or_stop
 from bevel_tui.text import address_names
@@ -289,9 +289,9 @@ def _describe_servers(lookup: Lookup) -> dict[str, str]:
 
 
 def _describe_wait(domain: str, lookup: Lookup, expected: Sequence[str], mode: Mode) -> str:
-    unpublishable = describe_unpublishable(expected)
+    unpublishable = describe_unusable(expected)
     if unpublishable:
-        return f"an address that DNS can publish: {unpublishable}. {UNPUBLISHABLE_REMEDY}"
+        return f"an address that DNS can publish: {unpublishable}"
     actor = {"external-dns": "external-dns to create ", "rfc2136": "the server to accept "}.get(mode, "")
     place = f" in the private zone {lookup.zone.name}" if lookup.source == "private-zone" and lookup.zone.name else ""
     return f"{actor}the records for {domain}{place} ({lookup.name}: {_describe_wrong_answer(lookup, expected)})"

@@ -17,7 +17,7 @@ from functools import cached_property
 from bevel_tui.gateways.common import exposed_endpoints
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, UnknownKind, apply_to_each, collect_each
-from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, is_ip, is_private, is_publishable
+from bevel_tui.reachability.gateway_addresses import EXISTING_GATEWAY_REMEDY, is_ip, is_private, is_publishable
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.gateways import listeners
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAYS
@@ -194,7 +194,7 @@ class _SharedGateway:
             return
         if all(not is_publishable(address) or self._is_cluster_ip(address) for address in addresses):
             cause = f"{self._title} only listens on {', '.join(addresses)}, which cannot be reached from outside its cluster"
-            yield Problem(cause, UNPUBLISHABLE_REMEDY, code=_CODE)
+            yield Problem(cause, EXISTING_GATEWAY_REMEDY, code=_CODE)
 
     def _is_cluster_ip(self, address: str) -> bool:
         """Return whether `address` is a cluster IP, which controllers report when their Service has no load balancer."""

@@ -25,14 +25,14 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result
 from bevel_tui.plan.decide.decision import pair_releases
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.step_queries import add_needed_ids, get_gateway_of, map_needs, select_releases
+from bevel_tui.plan.step_queries import add_needed_ids, get_gateway_of, has_several_gateways, map_needs, select_releases
 from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.dns.checks import ONLY_INSIDE, ONLY_INSIDE_REMEDY
 from bevel_tui.reachability.dns.updates import UpdateError
 from bevel_tui.reachability.dns.wait import GateState
 from bevel_tui.reachability.dns_records import is_ip
-from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, choose_addresses, describe_unpublishable
+from bevel_tui.reachability.gateway_addresses import choose_addresses, find_address_problem
 from bevel_tui.reachability.remedies import advise_nat
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import Code
@@ -62,11 +62,9 @@ async def perform(ctx: RunContext, step: DnsStep) -> Result:
     addresses = ctx.progress.gateway_addresses.get(step.address_step, ())
     if has_address_names(ctx, step):
         return await _check_address_names(ctx, step, addresses)
-    if step.mode in ("rfc2136", "external-dns"):
-        reason = describe_unpublishable(addresses)
-        if reason:
-            text = f"Cannot create DNS records for cluster {step.cluster}: {reason}."
-            return Result.failed(text, UNPUBLISHABLE_REMEDY, code=Code.GATEWAY_ADDRESS)
+    refusal = await _refuse_unusable_address(ctx, step, addresses)
+    if refusal:
+        return refusal
     previous = await _find_previous_gateway(ctx, step)
     if previous is not None:
         stopped = await _wait_for_new_gateway(ctx, step, previous)
@@ -81,6 +79,31 @@ async def perform(ctx: RunContext, step: DnsStep) -> Result:
         if previous is not None:
             await _take_names_from(ctx, step, previous)
     return await _wait_for_records(ctx, step, addresses, is_written=is_written, is_moving=previous is not None)
+
+
+async def _refuse_unusable_address(ctx: RunContext, step: DnsStep, addresses: tuple[str, ...]) -> Result | None:
+    """Return a failure if no DNS record can lead to the gateway, or None if the step can go on.
+
+    A hosts file together with a rewrite in the cluster's DNS can make even ``localhost`` work. So if the names already
+    resolve to the gateway, or the preset says not to wait for them, this only warns.
+    """
+    gateway = get_gateway_of(ctx.plan.steps, step)
+    problem = find_address_problem(gateway, addresses, has_other_clusters=has_several_gateways(ctx.plan.steps))
+    if problem is None:
+        return None
+    cannot_write = step.mode in ("rfc2136", "external-dns") and not choose_addresses(addresses)
+    if step.mode != "skip" and (cannot_write or not await _is_resolving(ctx, step, addresses)):
+        cause = f"No DNS record can lead to cluster {step.cluster}: {problem.cause}."
+        return Result.failed(cause, problem.remedy, code=Code.GATEWAY_ADDRESS)
+    ctx.warn(step, f"In cluster {step.cluster}, {problem.cause}. {problem.remedy}", code=problem.code)
+    return None
+
+
+async def _is_resolving(ctx: RunContext, step: DnsStep, addresses: tuple[str, ...]) -> bool:
+    """Query DNS once, and return whether the hostnames resolve to `addresses`."""
+    async with contextlib.aclosing(ctx.tools.reach.gate(ctx.access(step), step, addresses, wait_timeout=0)) as states:
+        state = await anext(states)
+    return state.ready
 
 
 async def _take_names_from(ctx: RunContext, step: DnsStep, previous: AddressStep) -> None:

@@ -12,7 +12,9 @@ from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.network.rules.load_balancers import describe_tls_termination
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, skip_for
+from bevel_tui.reachability.gateway_addresses import EXISTING_GATEWAY_REMEDY
 from bevel_tui.records.commands import kubectl
+from bevel_tui.records.errors import Code
 from bevel_tui.records.events import AddressKnown
 from bevel_tui.records.gateways.gateway_service import convert_to_service
 from bevel_tui.records.gateways.node_ports import describe_forwarding, list_machines
@@ -22,6 +24,8 @@ from bevel_tui.text.shell import quoted
 
 #: Seconds to wait for missing ports after the Service has an address.
 PORT_TIMEOUT_SECONDS = 30.0
+_TYPES_WITHOUT_ADDRESS = ("ClusterIP", "NodePort", "ExternalName")
+_UNDO_CHANGE = "Undo the manual change to the Service. `bevel-tui diagnose` prints the command."
 
 
 async def perform(ctx: RunContext, step: AddressStep) -> Result:
@@ -38,8 +42,7 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
         await _record_addresses(ctx, step, service)
         return Result("unchanged")
     if step.node_ports and step.managed and service and service.type != "NodePort":
-        remedy = "Undo the manual change to the Service. `bevel-tui diagnose` prints the command."
-        return Result.failed(f"{step.title} is of type {service.type} instead of NodePort.", remedy)
+        return Result.failed(f"{step.title} is of type {service.type} instead of NodePort.", _UNDO_CHANGE)
     object_cache = ctx.tools.watcher.object_cache(step.cluster, client, step.service.namespace)
     kind = step.service.kind
     await object_cache.follow((kind, "Event"))
@@ -61,6 +64,9 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
             await _record_addresses(ctx, step, service)
             return Result("ok")
         if gateway and not has_address:
+            refusal = await _refuse_service_type(ctx, step, service)
+            if refusal:
+                return refusal
             await assign_local_address(ctx.access(step), gateway)
         waiting = _describe_wait(step, service, missing)
         if waiting != reported:
@@ -74,6 +80,20 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
             seconds_left -= 1.0
         await object_cache.changed(stamp, 1.0)
     return Result("cancelled", "stopped while waiting for an address")
+
+
+async def _refuse_service_type(ctx: RunContext, step: AddressStep, cached: KubeService) -> Result | None:
+    """Return a failure if the gateway's Service is of a type that never gets an address, or else None. Raises ApiError."""
+    if step.node_ports or step.service.kind != "Service":
+        return None
+    if cached.type not in _TYPES_WITHOUT_ADDRESS or ctx.progress.find_unfinished(step.needs):
+        return None
+    # The cache may not yet have the change that the gateway's release has just made.
+    service = KubeService(await read_gateway_service(ctx.access(step).client.get, step))
+    if service.type != cached.type or balancer_addresses(service):
+        return None
+    cause = f"{step.title} is of type {service.type}, so no load balancer will give it an address."
+    return Result.failed(cause, _UNDO_CHANGE if step.needs else EXISTING_GATEWAY_REMEDY, code=Code.GATEWAY_ADDRESS)
 
 
 async def assign_local_address(access: ConnectedCluster, service: Object) -> None:

@@ -22,8 +22,9 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.gateways.auto_domains import find_undecided
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.deployed_domains import apply_deployed_domains
-from bevel_tui.plan.step_queries import get_gateway_of
+from bevel_tui.plan.step_queries import get_gateway_of, has_several_gateways
 from bevel_tui.reachability.dns.terraform import detect_provider
+from bevel_tui.reachability.gateway_addresses import find_address_problem
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
 from bevel_tui.records.objects import KubeService
@@ -80,6 +81,10 @@ async def _read_domain_state(
         return state.model_copy(update={"problem": f"{missing_part} {gateway.title}"})
     async with aclosing(reach.gate(access, step, gateway_addresses, wait_timeout=0)) as states:
         dns_state = await anext(states)
+    unusable = find_address_problem(gateway, gateway_addresses, has_other_clusters=has_several_gateways(plan.steps))
+    if unusable and not dns_state.ready:
+        problem = f"a usable address: {unusable.cause}. {unusable.remedy}"
+        return state.model_copy(update={"addresses": gateway_addresses, "problem": problem})
     announced = {key: text for key, text in service.annotations.items() if key in ANNOTATIONS}
     hindrance = ""
     if not dns_state.ready:

@@ -19,12 +19,12 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.gateway_service import find_gateway_service
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
-from bevel_tui.plan.step_queries import add_needed_ids, map_needs
+from bevel_tui.plan.step_queries import add_needed_ids, has_several_gateways, map_needs
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.reachability.gateway_addresses import (
-    UNPUBLISHABLE_REMEDY,
+    advise_usable_address,
     choose_addresses,
-    describe_unpublishable,
+    describe_unusable,
     is_ip,
 )
 from bevel_tui.records.errors import BevelError, Code
@@ -64,40 +64,44 @@ def decide_domains(
             continue
         addresses = balancer_addresses(service)
         if addresses:
-            address = choose_address(step.cluster, addresses, simulated=running.clusters[step.cluster].is_simulated)
+            address = choose_address(
+                step,
+                addresses,
+                simulated=running.clusters[step.cluster].is_simulated,
+                has_other_clusters=has_several_gateways(plan.steps),
+            )
             domains[step.cluster] = address_names.make_domain(address, network.dns.service)
     decided_network = set_undecided_domains(network, domains)
     _refuse_equal_domains(decided_network)
     return decided_network
 
 
-def choose_address(cluster: str, addresses: Iterable[str], *, simulated: bool = False) -> str:
+def choose_address(
+    gateway: AddressStep, addresses: Iterable[str], *, simulated: bool = False, has_other_clusters: bool = False
+) -> str:
     """Return the gateway address to embed in hostnames. Raise BevelError(GATEWAY_ADDRESS) if none is suitable."""
     addresses = tuple(addresses)
+    remedy = advise_usable_address(gateway, has_other_clusters=has_other_clusters)
+    reason = describe_unusable(addresses, has_other_clusters=has_other_clusters)
+    if reason:
+        message = f"Cannot derive hostnames for cluster {gateway.cluster}: {reason}."
+        raise BevelError(Code.GATEWAY_ADDRESS, message, remedy=remedy)
     ipv4_addresses = choose_addresses([address for address in addresses if is_ip(address) and ":" not in address])
     for address in ipv4_addresses:
         if simulated or not IPv4Address(address).is_loopback:
             return address
-    _refuse_addresses(cluster, addresses, ipv4_addresses)
-
-
-def _refuse_addresses(cluster: str, addresses: Sequence[str], ipv4_addresses: Sequence[str]) -> NoReturn:
-    place = f"The gateway in cluster {cluster}"
     if ipv4_addresses:
         raise BevelError(
             Code.GATEWAY_ADDRESS,
-            f"{place} has the address {ipv4_addresses[0]}, which is reachable only from this machine. Other clusters cannot use names "
-            "that contain this address.",
-            remedy="Use a load balancer whose addresses the other clusters can reach, such as MetalLB. The command "
-            "`minikube tunnel` assigns 127.0.0.1 when minikube runs in Docker on macOS or Windows. " + _OWN_DOMAIN,
+            f"The gateway in cluster {gateway.cluster} has the address {ipv4_addresses[0]}, which is reachable only from "
+            "this machine. Pods cannot use names that contain this address.",
+            remedy=remedy,
         )
-    reason = describe_unpublishable(addresses)
-    if reason:
-        raise BevelError(
-            Code.GATEWAY_ADDRESS,
-            f"Cannot derive hostnames for cluster {cluster}: {reason}.",
-            remedy=UNPUBLISHABLE_REMEDY,
-        )
+    _refuse_addresses(gateway.cluster, addresses)
+
+
+def _refuse_addresses(cluster: str, addresses: Sequence[str]) -> NoReturn:
+    place = f"The gateway in cluster {cluster}"
     names = [address for address in addresses if not is_ip(address)]
     if names:
         raise BevelError(

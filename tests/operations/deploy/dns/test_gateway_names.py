@@ -18,10 +18,14 @@ from bevel_tui.operations.deploy.inspection.read_running_network import read_dec
 from bevel_tui.plan.decide.gateways import auto_domains
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
+from bevel_tui.records.steps import AddressStep, ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.text import address_names
 
 SPEED = 25.0
+GATEWAY = AddressStep(
+    id="east/address", cluster="east", needs=("east/gateway",), service=ObjectRef("v1", "Service", "a", "b")
+)
 
 
 def load_auto(name: str) -> Any:
@@ -92,22 +96,23 @@ def test_names_are_checked_for_the_longest_address() -> None:
 
 
 @pytest.mark.parametrize(
-    ("addresses", "words"),
+    ("addresses", "words", "field"),
     [
-        (["127.0.0.1"], "only from this machine"),
-        (["lb-1.elb.amazonaws.com"], "only a hostname"),
-        (["2001:db8::1"], "no IPv4 address"),
+        (["127.0.0.1"], "only from this machine", "gateway_address"),
+        (["localhost"], "only localhost", "gateway_address"),
+        (["lb-1.elb.amazonaws.com"], "only a hostname", "domain"),
+        (["2001:db8::1"], "no IPv4 address", "domain"),
     ],
 )
-def test_unfit_address_of_a_gateway_is_refused(addresses: list[str], words: str) -> None:
+def test_unfit_address_of_a_gateway_is_refused(addresses: list[str], words: str, field: str) -> None:
     with pytest.raises(BevelError, match=words) as refused:
-        auto_domains.choose_address("east", addresses)
+        auto_domains.choose_address(GATEWAY, addresses)
     assert refused.value.code == "gateway-address"
-    assert "clusters[].domain" in refused.value.remedy
+    assert f"clusters[].{field}" in refused.value.remedy
 
 
 def test_gateway_with_both_families_is_named_by_ipv4() -> None:
-    assert auto_domains.choose_address("east", ["2001:db8::1", "203.0.113.10"]) == "203.0.113.10"
+    assert auto_domains.choose_address(GATEWAY, ["2001:db8::1", "203.0.113.10"]) == "203.0.113.10"
 
 
 async def run(events: Any) -> list[Any]:
