@@ -60,6 +60,7 @@ CodeRole = Literal[
     "quotes-address",  # quotes the address of a component that refused a connection
     "quotes-field",  # may quote a field that the API server rejected
     "crosses-namespaces",  # can explain a network's problem from outside its namespaces
+    "awaits-link",  # a deployment has not got further, which a blocked link may explain
     "awaits-address",  # expected of a gateway that has no address yet
     "awaits-certificate",  # cert-manager's objects may explain it
     "awaits-approval",  # a pending CertificateSigningRequest may explain it

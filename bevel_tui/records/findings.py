@@ -16,6 +16,8 @@ from bevel_tui.records.trace import HopOutcome, PathTrace
 Severity = Literal["error", "warning", "info"]
 #: what a known log line implies about the current state, where the diagnosis can check that against other evidence
 LogClaim = Literal["no-leader", "no-space", "unresolved-name", "wrong-certificate", "other-genesis"]
+#: the code of a finding about a blocked link between clusters
+LINK_FINDING = "NET-LINK"
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 
 from bevel_tui.reachability.check_kind import FAMILY_UNTESTED
-from bevel_tui.records.checks import CATEGORIES, CheckResult, CheckStatus
+from bevel_tui.records.checks import CATEGORIES, LINK_CHECK, CheckResult, CheckStatus
 
 #: the order of checks, from the address to the ledger; other IDs come last in their category
 _CHECK_ORDER = (
@@ -78,7 +78,7 @@ def ledgers(results: Iterable[CheckResult]) -> tuple[CheckResult, ...]:
 #: the check whose results fill the table's cells
 CELL = "cluster-path"
 #: the test of the same links that runs before the ledger exists
-LINK = "cluster-link"
+LINK = LINK_CHECK
 #: statuses from most to least severe; a check that was skipped after a failure carries no information
 _BY_SEVERITY: tuple[CheckStatus, ...] = ("failed", "warning", "ok", "skipped")
 #: the checks that test the connection to a gateway

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui import api
-from bevel_tui.operations.deploy.probe.failed_step_paths import list_needed_endpoints
+from bevel_tui.operations.deploy.probe.needed_paths import list_needed_endpoints
 from bevel_tui.plan.observed.stored_records import FAILED_CHECKS, inventory_ref
 from bevel_tui.platforms.common.versions.version_facts import list_version_notes
 from bevel_tui.records.errors import ExitCode

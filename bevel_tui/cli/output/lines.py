@@ -32,7 +32,8 @@ NODE_LINE_INTERVAL = 30.0
 HEARTBEAT = 60.0
 
 #: These kinds of steps are quick, so only their completion is printed.
-_QUIET = frozenset({"namespace", "secret", "keys", "handoff", "check"})
+_QUIET = frozenset({"namespace", "secret", "keys", "handoff", "links", "check"})
+_LINK_STATES = {"ok": "passed", "failed": "blocked", "warning": "blocked", "skipped": "unproven"}
 _RUN = ("run", "bold")
 
 
@@ -223,10 +224,11 @@ class LineRenderer(Renderer):
         if not event.results or states.items() <= self._printed_links.items():
             return
         self._printed_links.update(states)
-        parts = []
-        for status, label in (("ok", "passed"), ("failed", "blocked"), ("skipped", "unproven")):
-            targets = [result.cluster for result in event.results if result.status == status]
-            parts += [f"{label} to {join_names(targets, most=4)}"] if targets else []
+        targets: dict[tuple[str, str], list[str]] = {}
+        for result in event.results:
+            reason = f" ({result.facts['reason']})" if "reason" in result.facts else ""
+            targets.setdefault((_LINK_STATES[result.status], reason), []).append(result.cluster)
+        parts = [f"{state} to {join_names(names, most=4)}{reason}" for (state, reason), names in targets.items()]
         origin = event.results[0].vantage
         text = f"from {name_origin(origin)}: {'; '.join(parts)}"
         self._print_line(event.time, "" if origin == HERE else origin, ("links", ""), text)

@@ -35,7 +35,7 @@ from bevel_tui.diagnosis.rules.dependencies import (
     parse_key,
 )
 from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, is_pod_unreachable_from_gateway
-from bevel_tui.records.findings import Clue, FindingDraft, list_causes
+from bevel_tui.records.findings import LINK_FINDING, Clue, FindingDraft, list_causes
 from bevel_tui.records.remedy import Basis
 from bevel_tui.records.snapshot import Snapshot
 
@@ -243,6 +243,8 @@ class _CauseSearch:
         changes = (change for ledger in self._ledgers for change in ledger.list_changes(finding))
         yield from (one for one in self._resolvers if is_explained_by_resolver(finding, one))
         clocks = (clock for ledger in self._ledgers for clock in ledger.list_wrong_clocks(finding))
+        if finding.code in list_codes("awaits-link"):
+            yield from (one for one in self._ranked if (one.code, one.severity) == (LINK_FINDING, "error"))
         if finding.code == BLOCKED:
             yield from (one for one in self._ranked if is_cause_of_refusal(one, finding))
         if finding.code != OUTAGE:  # see `_explain_outage`

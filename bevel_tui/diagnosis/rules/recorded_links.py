@@ -15,7 +15,7 @@ from bevel_tui.diagnosis.relations.network_presence import (
 )
 from bevel_tui.records.checks import LINK_CHECK
 from bevel_tui.records.commands import bevel_tui_command
-from bevel_tui.records.findings import FindingDraft
+from bevel_tui.records.findings import LINK_FINDING, FindingDraft
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
 from bevel_tui.text.display.time_formats import format_period
 
@@ -30,10 +30,11 @@ def report_recorded_links(snapshot: Snapshot) -> Iterator[FindingDraft]:
             continue
         age = format_period(snapshot.taken - (result.checked_at or snapshot.taken))
         finding = ClusterItem(result.vantage, "Path", "", result.target).report(
-            "NET-LINK",
+            LINK_FINDING,
             f"When the deployment last tested it, {age} ago, {result.summary}.",
             result.remedy or "",
             command=bevel_tui_command(network.name, "check"),
+            severity="error" if result.status == "failed" else "warning",
         )
         yield replace(finding, trace=result.trace)
 

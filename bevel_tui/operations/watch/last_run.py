@@ -13,6 +13,7 @@ from pydantic import ValidationError
 
 from bevel_tui import locations
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.findings import LINK_FINDING
 from bevel_tui.records.objects import JsonView
 from bevel_tui.text.bounded_parsers import load_json
 from bevel_tui.text.text_files import read_lines
@@ -22,7 +23,13 @@ LAST_RUN = "last-run"
 #: how many journals to search, newest first
 _MAX_JOURNALS = 30
 _FAILED = frozenset({"failed", "timed-out", "unusable", "unreachable"})
-_TYPES = ('"type":"run-started"', '"type":"step-finished"', '"type":"links-tested"', '"type":"run-finished"')
+_TYPES = (
+    '"type":"run-started"',
+    '"type":"step-finished"',
+    '"type":"links-tested"',
+    f'"code":"{LINK_FINDING}"',
+    '"type":"run-finished"',
+)
 
 
 def read_last_run(network: str, clusters: dict[str, str]) -> list[CheckResult]:
@@ -47,18 +54,28 @@ def read_last_run(network: str, clusters: dict[str, str]) -> list[CheckResult]:
 
 
 def _list_blocked_links(network: str, clusters: dict[str, str], events: list[JsonView]) -> list[CheckResult]:
-    """Return the links from pods whose latest test failed. The diagnosis can test from this machine by itself."""
+    """Return the links from pods whose latest test failed. Those that have held up no step are warnings.
+
+    The diagnosis can test from this machine by itself.
+    """
     latest = {result.text("target"): result for event in events for result in event.parts("results")}
+    findings = (event.part("finding") for event in events)
+    held = {
+        one.text("cluster") for one in findings if (one.get("code"), one.get("severity")) == (LINK_FINDING, "error")
+    }
     links = []
     for stored in latest.values():
-        if stored.get("status") == "failed" and stored.get("vantage") != "here":
-            with suppress(ValidationError):
-                link = CheckResult.model_validate(stored.json)
-                places = {
-                    "cluster": clusters.get(link.cluster, link.cluster),
-                    "vantage": clusters.get(link.vantage, link.vantage),
-                }
-                links.append(link.model_copy(update={**places, "facts": {**link.facts, "network": network}}))
+        if stored.get("status") != "failed" or stored.get("vantage") == "here":
+            continue
+        with suppress(ValidationError):
+            link = CheckResult.model_validate(stored.json)
+            changes = {
+                "cluster": clusters.get(link.cluster, link.cluster),
+                "vantage": clusters.get(link.vantage, link.vantage),
+                "status": "failed" if link.vantage in held else "warning",
+                "facts": {**link.facts, "network": network},
+            }
+            links.append(link.model_copy(update=changes))
     return links
 
 

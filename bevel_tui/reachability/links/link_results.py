@@ -13,14 +13,12 @@ from bevel_tui.reachability.trace.explain import advise_on_firewall, advise_on_f
 from bevel_tui.reachability.trace.hops import evaluate_hop
 from bevel_tui.records.checks import LINK_CHECK, CheckResult, CheckStatus
 from bevel_tui.records.commands import CommandAccess
-from bevel_tui.records.findings import Finding, Severity
+from bevel_tui.records.findings import LINK_FINDING, Finding, Severity
 from bevel_tui.records.gateways.node_ports import format_ports
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.trace import UNCONNECTED, HopAttempt, HopOutcome, PathTrace, Sender
 from bevel_tui.text.enumerations import join_names
 
-#: the code of the findings about links
-LINK_FINDING = "NET-LINK"
 _STATUSES: dict[str, CheckStatus] = {"passed": "ok", "blocked": "failed"}
 _REASONS: dict[HopOutcome, str] = {
     "refused": "connection refused",
@@ -52,8 +50,10 @@ def make_link_result(link: Link, report: PodReport) -> CheckResult:
         vantage=link.origin,
         checked_at=report.finished_at,
     )
+    if link.state == "starting":
+        return result.model_copy(update={"facts": {"reason": "gateway is starting"}})
     if link.state != "blocked":
-        return result
+        return result.model_copy(update={"facts": {"reason": "no nodes yet"}}) if link.ports else result
     details = {"facts": {"reason": _REASONS[link.outcome]}, "trace": _build_trace(link, report)}
     return result.model_copy(update=details).with_advice(_advise([link], report))
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bevel_tui.reachability.links.link_results import LINK_FINDING
+from bevel_tui.records.findings import LINK_FINDING
 from bevel_tui.text.display.state_labels import Line, glyph, plural, style
 from bevel_tui.text.display.text_width import Canvas, draw_frame, wrap
 from bevel_tui.text.display.time_formats import duration

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui.operations.deploy.run.event_log import Journal
-from bevel_tui.operations.watch.last_run import read_last_failure
+from bevel_tui.operations.watch.last_run import read_last_run
 from bevel_tui.records.events import Event, PlannedStep, RunFinished, RunStarted, StepFinished
 
 STEP = PlannedStep(id="release/east/org/node", kind="release", cluster="east", namespace="org", release="node")
@@ -32,11 +32,11 @@ def _write(run: str, *events: Event) -> None:
 
 def test_the_first_failed_step_is_returned(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
-    assert read_last_failure("net", {}) is None
+    assert read_last_run("net", {}) == []
     _write("1", STARTED, FAILED, RunFinished(outcome="failed", exit_code=4, duration=1))
     _write("2", STARTED.model_copy(update={"network": "other"}), RunFinished(outcome="ok", exit_code=0, duration=1))
     _write("3", STARTED.model_copy(update={"command": "check"}), RunFinished(outcome="ok", exit_code=0, duration=1))
-    failure = read_last_failure("net", {"east": "east of net"})
+    (failure,) = read_last_run("net", {"east": "east of net"})
     assert failure is not None
     assert (failure.cluster, failure.target, failure.summary) == ("east of net", STEP.id, "The chart is missing")
     assert (failure.remedy, failure.facts["release"], failure.evidence) == ("Add it.", "org/node", ("more",))
@@ -46,4 +46,4 @@ def test_a_later_success_ends_the_failure(tmp_path: Path, monkeypatch: pytest.Mo
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
     _write("1", STARTED, FAILED, RunFinished(outcome="failed", exit_code=4, duration=1))
     _write("2", STARTED, RunFinished(outcome="ok", exit_code=0, duration=1))
-    assert read_last_failure("net", {}) is None
+    assert read_last_run("net", {}) == []

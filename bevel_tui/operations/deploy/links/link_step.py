@@ -157,7 +157,6 @@ class _ClusterLinks:
         """Repeat the test until no needed link is blocked or starting. Return False if a gateway has failed."""
         pause = _FIRST_PAUSE
         targets = {endpoint.cluster for group in self._groups for endpoint in group}
-        self._ctx.report_wait(self._step, f"a pod to test the links from {self._step.cluster}")
         while True:
             row = await self._test_links()
             cutting = row.list_cutting_links(self._groups)

@@ -82,13 +82,14 @@ class LinkTester:
 
     async def read_gateways(self, endpoints: Sequence[Endpoint]) -> list[GatewayReading]:
         """Read the gateways of the endpoints, and the nodes behind them."""
-        by_cluster: dict[str, list[Endpoint]] = {}
+        by_cluster: dict[str, list[Endpoint]] = {cluster.name: [] for cluster in self._network.clusters}
         for endpoint in endpoints:
             by_cluster.setdefault(endpoint.cluster, []).append(endpoint)
         reads = []
         for cluster, own in by_cluster.items():
-            read = partial(read_gateway, self._network, self._plan, self._clusters.get(cluster), own)
-            reads.append(self._gateways.get(tuple(one.id for one in own), read))
+            if own:
+                read = partial(read_gateway, self._network, self._plan, self._clusters.get(cluster), own)
+                reads.append(self._gateways.get(tuple(one.id for one in own), read))
         return await gather_all(reads)
 
     async def test_from_pod(

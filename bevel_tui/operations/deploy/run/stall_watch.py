@@ -205,7 +205,7 @@ class StallWatch:
     def _describe_wait(self, step: _RunningStep) -> tuple[str, ...]:
         if step.kind == "check":
             return tuple(self._retries.get(step.cluster, {}).values())[:3] or ("the results of the checks",)
-        return step.waiting_for
+        return step.waiting_for or (("the probe pod's results",) if step.kind == "links" else ())
 
     # ------------------------------------------------------------ time limits
 

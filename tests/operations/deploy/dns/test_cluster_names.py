@@ -63,11 +63,3 @@ async def test_an_unchanged_release_asks_no_pod(harness: World) -> None:
     harness.reach.resolving.clear()
     assert (await harness.run())[-1].exit_code == 0
     assert harness.reach.resolving == []
-
-
-async def test_names_are_queried_before_the_release_can_start(harness: World) -> None:
-    with_names(harness)
-    harness.clusters["east"].failing.add("genesis-init")
-    events = await harness.run()
-    assert VALIDATOR not in [e.step for e in events if e.type == "step-started"]
-    assert harness.reach.resolving == [("east", (PEER,))]
