@@ -46,7 +46,7 @@ def command(
       bevel-tui plan my-network.yaml --manifests peer0
     """
     from bevel_tui.cli.output.pager import paged
-    from bevel_tui.plan.build import refuse_new_network
+    from bevel_tui.plan.build import refuse_new_network, refuse_rejected_values
 
     with paged():
         network = options.load_network(preset, decide=False)
@@ -62,6 +62,7 @@ def command(
         else:
             if run_options.charts is None:
                 refuse_new_network(network)
+            refuse_rejected_values(network)
             with pause_garbage_collection():
                 _print_plan(network, "text" if output == "wide" else output)
     return ExitCode.OK

@@ -153,6 +153,13 @@ def refuse_new_network(network: Network, *, has_own_charts: bool = False) -> Non
         raise _make_preset_error(network, errors)
 
 
+def refuse_rejected_values(network: Network, applied: Network | None = None) -> None:
+    """Raise BevelError(PRESET_INVALID) for values that another program would reject, unless `applied` has them too."""
+    errors = rules.list_rejected_values(network, applied)
+    if errors:
+        raise _make_preset_error(network, errors)
+
+
 def _make_preset_error(network: Network, errors: Sequence[PresetProblem]) -> BevelError:
     return BevelError(
         Code.PRESET_INVALID,

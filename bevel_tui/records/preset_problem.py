@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Literal
 
@@ -13,6 +14,9 @@ YamlPath = tuple[str | int, ...]
 
 #: `PresetProblem.code` for a component that deploys but cannot work; only allowed in a network that already has it
 UNUSABLE = "unusable"
+#: `PresetProblem.code` for a value that the next program would reject. Earlier versions accepted such values, so a
+#: network that already has one can still be inspected, changed and removed.
+REJECTED = "value-rejected"
 
 _WORD = re.compile(r"[\w./-]+")
 
@@ -39,6 +43,15 @@ def error(code: str, path: YamlPath, message: str, field: str = "") -> PresetPro
 def warning(code: str, path: YamlPath, message: str) -> PresetProblem:
     """Return a problem that the user can choose to accept."""
     return PresetProblem("warning", code, path, message)
+
+
+def check_value(
+    path: YamlPath, value: str | None, find_problem: Callable[[str], str | None]
+) -> Iterator[PresetProblem]:
+    """Yield a `REJECTED` error if the field at `path` is set and `find_problem` returns a message for its value."""
+    message = None if value is None else find_problem(value)
+    if message:
+        yield error(REJECTED, path, printable(message, 2000))
 
 
 def format_path(path: YamlPath) -> str:

@@ -33,6 +33,7 @@ from tests.network.documents import (
     organization,
     with_values,
 )
+from tests.network.foreign_values import REJECTED_VALUES
 from tests.network.strategies import networks
 from tests.platforms.besu.partners import BANK, make_file, make_settings
 from tests.platforms.fabric.partners import make_entry
@@ -720,6 +721,7 @@ def test_every_rule_is_seen_to_find_something() -> None:
     judged.append(build_network(with_values(FABRIC, ("platform.chaincodes", [{**SERVER, **stranger}]))))
     partner = [("platform.external_organizations", [make_entry("carrierMSP")]), ("platform.version", "2.2.2")]
     judged.append(build_network(FABRIC, *partner, ("platform.channels", [{"name": "a", "participants": ["bank"]}])))
+    judged += [build_network(document, (field, value)) for document, field, value, _ in REJECTED_VALUES]
     silent = {rule for name in PLATFORMS for rule in list_rules(name)}
     for n in judged:
         silent -= {rule for rule in silent.intersection(list_rules(n.platform.type)) if list(rule(n))}

@@ -7,6 +7,7 @@ nodes, or a reversed range. A platform's rules only receive networks of that pla
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
@@ -15,6 +16,7 @@ from bevel_tui.network.rules import (
     clusters,
     dns_vault_charts,
     exposure,
+    foreign_syntax,
     gateway,
     gateway_address,
     load_balancers,
@@ -25,7 +27,7 @@ from bevel_tui.network.rules import (
 from bevel_tui.platforms.common.computed_once import compute_once
 from bevel_tui.platforms.common.versions.supported_node_versions import CANNOT_START
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.preset_problem import UNUSABLE, PresetProblem
+from bevel_tui.records.preset_problem import REJECTED, UNUSABLE, PresetProblem
 
 Rule = Callable[[Network], Iterator[PresetProblem]]
 
@@ -44,6 +46,7 @@ def list_rules(platform_name: str) -> tuple[Rule, ...]:
         dns_vault_charts,
         exposure,
         pods,
+        foreign_syntax,
     )
     return tuple(rule for subject in subjects for rule in subject.RULES)
 
@@ -57,12 +60,26 @@ _TOLERATED_IF_ADOPTED = frozenset(
 
 def is_refusal(problem: PresetProblem) -> bool:
     """Return whether the problem is fatal for any network. Some errors only block new networks, not running ones."""
-    return problem.severity == "error" and problem.code not in (CANNOT_START, UNUSABLE)
+    return problem.severity == "error" and problem.code not in (CANNOT_START, UNUSABLE, REJECTED)
 
 
 def problems(network: Network) -> list[PresetProblem]:
     """Return all problems with a network, errors first and otherwise in the order of `list_rules`."""
     return list(_find_problems(network))
+
+
+def list_rejected_values(network: Network, earlier: Network | None = None) -> list[PresetProblem]:
+    """Return the values that another program would reject, except for those that `earlier` already had."""
+    rejected = [problem for problem in problems(network) if problem.code == REJECTED]
+    if earlier is None or not rejected:
+        return rejected
+    added = Counter(map(_identify_value, rejected)) - Counter(map(_identify_value, problems(earlier)))
+    return [problem for problem in rejected if _identify_value(problem) in added]
+
+
+def _identify_value(problem: PresetProblem) -> tuple[str, ...]:
+    """Return a key that stays the same when the entries of a list move."""
+    return (*(part for part in problem.path if isinstance(part, str)), problem.message)
 
 
 @compute_once  # a preset is checked when it is read, and again when it is planned
@@ -71,6 +88,11 @@ def _find_problems(network: Network) -> tuple[PresetProblem, ...]:
         _tolerate_running_names(network, problem)
         for rule in list_rules(network.platform.type)
         for problem in rule(network)
+    ]
+    # a more specific rule may already have refused the same field
+    refused_paths = {problem.path for problem in all_problems if is_refusal(problem)}
+    all_problems = [
+        problem for problem in all_problems if problem.code != REJECTED or problem.path not in refused_paths
     ]
     return tuple(sorted(all_problems, key=lambda problem: problem.severity != "error"))
 
@@ -89,4 +111,4 @@ def _tolerate_running_names(network: Network, problem: PresetProblem) -> PresetP
     return problem
 
 
-__all__ = ["CANNOT_START", "is_refusal", "list_rules", "problems"]
+__all__ = ["CANNOT_START", "is_refusal", "list_rejected_values", "list_rules", "problems"]

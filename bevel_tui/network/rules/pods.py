@@ -41,7 +41,8 @@ def _list_pods(network: Network) -> Iterator[tuple[YamlPath, Pods]]:
         yield ("clusters", index, "pods"), cluster.pods
 
 
-def _list_pod_settings(network: Network) -> Iterator[tuple[YamlPath, PodSettings]]:
+def list_pod_settings(network: Network) -> Iterator[tuple[YamlPath, PodSettings]]:
+    """Yield the pod settings of the network, its clusters and their roles, each with its path."""
     for path, pods in _list_pods(network):
         yield path, pods
         yield from (((*path, "roles", role), settings) for role, settings in pods.roles.items())
@@ -90,7 +91,7 @@ def _refuse_values(path: YamlPath, values: Mapping[str, object]) -> Iterator[Pre
 
 def check_labels(network: Network) -> Iterator[PresetProblem]:
     """Refuse labels that would change which pods a Job or a policy selects."""
-    for path, settings in _list_pod_settings(network):
+    for path, settings in list_pod_settings(network):
         for key in filter(_SELECTING_LABELS.fullmatch, settings.labels):
             yield error("label-reserved", (*path, "labels", key), "this label is reserved; choose another key")
 
@@ -137,7 +138,7 @@ def check_mirror(network: Network) -> Iterator[PresetProblem]:
     if parse_registry_host(server) in DOCKER_HUB_ALIASES:
         message = f"Kubernetes does not use a login for {server} when it pulls from Docker Hub; use docker.io"
         yield warning("registry-docker-hub", ("registry", "server"), message)
-    elif not any(settings.mirror or settings.images for _, settings in _list_pod_settings(network)):
+    elif not any(settings.mirror or settings.images for _, settings in list_pod_settings(network)):
         yield warning(
             "registry-without-mirror",
             ("registry",),
@@ -148,7 +149,7 @@ def check_mirror(network: Network) -> Iterator[PresetProblem]:
 
 def check_amounts(network: Network) -> Iterator[PresetProblem]:
     """Warn about quantities that are far too small or too large, which usually means that the unit is wrong."""
-    for path, settings in _list_pod_settings(network):
+    for path, settings in list_pod_settings(network):
         for field in RESOURCE_FIELDS.values():
             resources: Resources = getattr(settings, field)
             for name, maximum in _MAX_REQUESTS.items():

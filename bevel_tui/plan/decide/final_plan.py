@@ -19,7 +19,7 @@ from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.outside_validators import check_rule_changes, is_rule_change
 from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.network.rpc_effects import list_rpc_effects
-from bevel_tui.plan.build import refuse_new_network
+from bevel_tui.plan.build import refuse_new_network, refuse_rejected_values
 from bevel_tui.plan.decide.absence.missed_changes import find_last_states, restore_last_steps
 from bevel_tui.plan.decide.gate.destructive_changes import list_moved, starts_new_ledger
 from bevel_tui.plan.decide.gateways import auto_domains
@@ -88,6 +88,7 @@ def plan_command(preset: Network, running: ObservedState, command: Command) -> P
     if recorded_state is None:
         return _plan_new_network(proposal)
     if command.goal.runs_preset:
+        refuse_rejected_values(proposal.network, recorded_state.applied)
         proposal = replace(proposal, notices=tuple(_report_retained_settings(preset, proposal.network, recorded_state)))
     return _plan_existing_network(proposal, recorded_state)
 

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 
 from bevel_tui.platforms.common import shared_names
 from bevel_tui.platforms.common.organizations import founder
+from bevel_tui.platforms.common.subject_limits import find_attribute_problem
 from bevel_tui.platforms.common.versions.supported_node_versions import (
     CANNOT_START,
     find_obstacle,
@@ -16,9 +17,10 @@ from bevel_tui.platforms.common.versions.supported_node_versions import (
 )
 from bevel_tui.platforms.common.versions.version_facts import read_limits
 from bevel_tui.platforms.corda import names
-from bevel_tui.platforms.corda.settings import Corda
+from bevel_tui.platforms.corda.settings import Corda, CordaEnterprise
 from bevel_tui.records.network import Network
-from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
+from bevel_tui.records.preset_problem import REJECTED, PresetProblem, YamlPath, check_value, error, warning
+from bevel_tui.text import name_syntax
 
 #: the maximum length of each attribute of a legal name. Corda requires fewer than 64 characters (CordaX500Name), and
 #: openssl sets the limit for O (RFC 5280, ub-organization-name)
@@ -139,6 +141,43 @@ def _normalize_name(subject: str) -> str:
     return ",".join(sorted(part.strip() for part in subject.split(",")))
 
 
+def check_node_subjects(network: Network) -> Iterator[PresetProblem]:
+    """Check that OpenSSL accepts the legal names, which the chart passes to it with slashes in place of commas.
+
+    OpenSSL takes the text after an unescaped slash for the name of the next attribute. It skips that attribute, but
+    fails if there is none. [corda-node/templates/hooks-pre-install.yaml]
+    """
+    if names.is_enterprise(network):
+        return
+    for i, organization in enumerate(network.organizations):
+        if organization.subject is None or organization.state == "existing":
+            continue
+        nodes = [release for release in names.releases(network, organization) if release.role in ("notary", "node")]
+        problems = (_find_openssl_problem(names.legal_name(organization, release)) for release in nodes)
+        problem = next(filter(None, problems), None)
+        if problem:
+            text = f"OpenSSL cannot create the node certificates of {organization.name}, because {problem}"
+            yield error(REJECTED, ("organizations", i, "subject"), text)
+
+
+def _find_openssl_problem(legal_name: str) -> str | None:
+    last_key, _, last_value = legal_name.rpartition(",")[2].partition("=")
+    if "/" in last_value.removesuffix("/"):
+        return f"the last attribute, {last_key}, contains a slash; move C to the end"
+    attributes = re.findall(r"([^=]*)=([^/]*)/?", legal_name.replace(",", "/"))
+    return find_attribute_problem(attributes, is_utf8=False)
+
+
+def check_downloads(network: Network) -> Iterator[PresetProblem]:
+    """Check the addresses from which the nodes get their CorDapps and their licensed images."""
+    settings = network.platform
+    if isinstance(settings, CordaEnterprise):
+        yield from check_value(("platform", "images"), settings.images, name_syntax.find_registry_problem)
+    if isinstance(settings, Corda | CordaEnterprise) and settings.cordapps is not None:
+        for i, url in enumerate(settings.cordapps.jars):
+            yield from check_value(("platform", "cordapps", "jars", i), url, name_syntax.find_url_problem)
+
+
 def check_version(network: Network) -> Iterator[PresetProblem]:
     """Check that Bevel's chart can run the requested version of Corda."""
     if not isinstance(network.platform, Corda):
@@ -181,6 +220,8 @@ RULES = (
     check_nodes,
     check_version,
     check_legal_names,
+    check_node_subjects,
+    check_downloads,
     check_certificate_names,
     check_licence,
 )

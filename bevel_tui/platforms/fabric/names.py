@@ -8,7 +8,7 @@ from itertools import product
 
 from bevel_tui.platforms.common.computed_once import compute_once
 from bevel_tui.platforms.common.naming import NamedHost, NamedRelease, PortMap
-from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
+from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of, read_subject
 from bevel_tui.platforms.common.shared_names import (
     HELM_RELEASE,
     LABEL,
@@ -346,3 +346,13 @@ def list_users(organization: Organization) -> dict[str, Mapping[str, str]]:
 def select_attributes(attributes: Mapping[str, str]) -> dict[str, str]:
     """Drop the attributes that the CA sets itself, and empty ones, which the CA treats as absent."""
     return {name: value for name, value in attributes.items() if value and name not in _FIXED_ATTRIBUTES}
+
+
+def read_ca_attributes(organization: Organization) -> dict[str, str]:
+    """Return the attributes of the CA's subject. If ``L`` has the form latitude/longitude/town, only the town is used."""
+    parts = [part.partition("=") for part in read_subject(organization).split(",")]
+    attributes = {key.strip().upper(): value.strip() for key, _, value in parts}
+    if "L" in attributes:
+        attributes["L"] = attributes["L"].rpartition("/")[2]
+    attributes.setdefault("ST", attributes.get("L", "London"))
+    return attributes

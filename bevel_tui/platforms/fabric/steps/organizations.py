@@ -18,7 +18,7 @@ from bevel_tui.platforms.fabric.exposure import password_names
 from bevel_tui.platforms.fabric.exposure.password_steps import plan_secrets, restrict_pods
 from bevel_tui.platforms.fabric.images import chart_version, has_upstream_nodes
 from bevel_tui.platforms.fabric.msp import SECRET_PARTS
-from bevel_tui.platforms.fabric.names import CONSORTIUM, chaincodes, fabric_roles, releases
+from bevel_tui.platforms.fabric.names import CONSORTIUM, chaincodes, fabric_roles, read_ca_attributes, releases
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import FabricUser
 from bevel_tui.platforms.fabric.steps.release_builder import ACCOUNT, OLD_VERSION, FabricView, msp_id
@@ -363,14 +363,9 @@ def component_subject(organization: Organization) -> str:
 def ca_subject(organization: Organization) -> str:
     r"""Return the value for ``server.subject``, in openssl's ``/C=../L=../O=..`` format with literal slashes escaped.
 
-    If ``L`` has the form latitude/longitude/town, only the town is used. The chart inserts the text into YAML in double
-    quotes, as the value of an environment variable.
+    The chart inserts the text into YAML in double quotes, as the value of an environment variable.
     """
-    parts = [part.partition("=") for part in read_subject(organization).split(",")]
-    attributes = {key.strip().upper(): value.strip() for key, _, value in parts}
-    if "L" in attributes:
-        attributes["L"] = attributes["L"].rpartition("/")[2]
-    attributes.setdefault("ST", attributes.get("L", "London"))
+    attributes = read_ca_attributes(organization)
     for_openssl = "".join(
         f"/{key}=" + re.sub(r"[\\/+]", r"\\\g<0>", attributes[key])
         for key in ("C", "ST", "L", "O", "OU")
