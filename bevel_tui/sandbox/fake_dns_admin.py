@@ -15,6 +15,7 @@ import yaml
 from pydantic import ValidationError
 
 from bevel_tui.network.model import Cluster, Network
+from bevel_tui.reachability.gateway_addresses import is_publishable
 from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.sandbox.gateway.forwarder import list_public_addresses, resolve_public_name
@@ -133,6 +134,7 @@ class DnsAdministrator:
             address
             for service in services
             for address in list_public_addresses(site, service) or balancer_addresses(service)
+            if is_publishable(address)
         )
 
     async def _create_records(self, domain: str, gateway_addresses: tuple[str, ...], ttl: int) -> None:
