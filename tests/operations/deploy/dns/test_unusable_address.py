@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from dataclasses import replace
 from typing import Any
 
@@ -10,7 +9,6 @@ import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
 from bevel_tui import api
-from bevel_tui.network.load import parse
 from bevel_tui.reachability.gateway_addresses import UNUSABLE_ADDRESS, find_address_problem
 from bevel_tui.records.errors import Code
 from bevel_tui.records.steps import AddressStep, DnsStep, ObjectRef
@@ -109,18 +107,11 @@ async def test_service_that_never_gets_an_address_fails_at_once(harness: Any) ->
 
 
 @with_deployed_copy("besu-two-clusters")
-async def test_node_that_needs_its_own_name_does_not_hold_the_failed_run(deployed: DeployedNetwork) -> None:
+async def test_sandbox_publishes_no_record_for_localhost(deployed: DeployedNetwork) -> None:
+    world = deployed.sandbox.runtime.world
+    wildcard = f"*.{deployed.network.clusters[0].domain}"
+    earlier_addresses = world.names.values(wildcard, "A")
     status = {"status": {"loadBalancer": {"ingress": [{"hostname": "localhost"}]}}}
     await patch_gateway(deployed, status, subresource="status")
-    gateway = next(step for step in api.plan(deployed.network).steps if isinstance(step, AddressStep))
-    existing = {"namespace": gateway.service.namespace, "service": gateway.service.name}
-    context = deployed.network.cluster(gateway.cluster).context
-    preset = {
-        **{"apiVersion": "bevel-tui/v1", "kind": "Network", "name": "solo", "platform": {"type": "besu"}},
-        "gateway": {"type": deployed.network.gateway.type, "p2p_ports": "15040-15050"},
-        "clusters": [{"name": "home", "context": context, "domain": "solo.test", "existing_gateway": existing}],
-        "organizations": [{"name": "maker", "cluster": "home", "besu": {"validators": 1, "members": 0}}],
-    }
-    events = [event async for event in api.deploy(parse(json.dumps(preset)), deployed.options)]
-    outcomes = {event.step: event.outcome for event in events if event.type == "step-finished"}
-    assert outcomes["home/maker-bes/validator-1"] == "skipped", outcomes
+    await world.clock.sleep(120)
+    assert world.names.values(wildcard, "A") == earlier_addresses != frozenset()
