@@ -164,7 +164,7 @@ async def test_row_key_on_a_release_opens_its_workload(key):
 async def test_a_host_name_has_logs_a_copy_and_an_action():
     fake_watch = FakeWatch(healthy())
     async with open_dashboard(fake_watch, (80, 24)) as (pilot, _):
-        await press(pilot, "2", "enter", "down")
+        await press(pilot, "2", "enter")
         host = pilot.app.focused.selected.host
         await press(pilot, "y", "enter", "l")
         assert pilot.app.clipboard == host and pilot.app.screen.subject.name.endswith(host.partition(".")[0])
