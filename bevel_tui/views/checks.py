@@ -77,8 +77,6 @@ def ledgers(results: Iterable[CheckResult]) -> tuple[CheckResult, ...]:
 
 #: the check whose results fill the table's cells
 CELL = "cluster-path"
-#: the test of the same links that runs before the ledger exists
-LINK = LINK_CHECK
 #: statuses from most to least severe; a check that was skipped after a failure carries no information
 _BY_SEVERITY: tuple[CheckStatus, ...] = ("failed", "warning", "ok", "skipped")
 #: the checks that test the connection to a gateway
@@ -106,7 +104,7 @@ def cells(results: Iterable[CheckResult]) -> dict[str, dict[str, CheckStatus]]:
     for cluster in unconnected:
         if here[cluster] == "ok":  # a DNS record alone does not show that the gateway can be reached
             here[cluster] = "skipped"
-    links = [result for result in results if result.id == LINK]
+    links = [result for result in results if result.id == LINK_CHECK]
     for link in links:
         row = here if link.vantage == "here" else states.setdefault(link.vantage, {})
         if row.get(link.cluster, "skipped") == "skipped":

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import yaml
 
-from bevel_tui import locations
+from bevel_tui import api, locations
 from bevel_tui.cli.output import summary
 from bevel_tui.cli.output.choose_renderer import choose, results
 from bevel_tui.records.events import EVENTS, AnyEvent
@@ -98,6 +98,25 @@ class FirstUser:
         journals = set(locations.list_journals()) - earlier_journals
         events = [EVENTS.validate_json(line) for path in journals for line in path.read_text().splitlines()]
         return RecordedRun(result.code, result.output, events)
+
+    async def run(self, command: str):
+        """Run another command with the preset."""
+        line = f"bevel-tui {command} {self.preset} --kubeconfig {self.sandbox.kubeconfig}"
+        return await Shell(asyncio.get_running_loop()).run(line)
+
+    async def follow_deployment(self, on_event=None, control=None, **options) -> list[AnyEvent]:
+        """Deploy through the API, and return the events. `on_event` is awaited with each of them."""
+        options = api.RunOptions(kubeconfig=str(self.sandbox.kubeconfig), **options)
+        events = []
+        async for event in api.deploy(api.load(str(self.preset)), options, control=control):
+            events.append(event)
+            if on_event is not None:
+                await on_event(event)
+        return events
+
+    def edit_preset(self, **fields) -> None:
+        """Replace top-level fields of the preset."""
+        self.preset.write_text(yaml.safe_dump(yaml.safe_load(self.preset.read_text()) | fields))
 
 
 @contextlib.asynccontextmanager

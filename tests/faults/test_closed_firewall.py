@@ -88,7 +88,7 @@ def test_failed_job_is_traced_to_the_other_cluster(tmp_path):
     async def deploy_three_times():
         async with start_clusters(tmp_path, "fabric") as user:
             open_firewall = await activate_fault(user.sandbox.runtime.world, {}, "partition")
-            runs = [await user.deploy(), await user.deploy()]
+            runs = [await user.deploy("--yes --ignore-links"), await user.deploy()]
             await open_firewall()
             return [*runs, await user.deploy()]
 
@@ -118,7 +118,7 @@ def test_failed_job_blames_only_a_broken_hop(tmp_path, faults, pod_faults, expec
     async def deploy():
         async with start_clusters(tmp_path, "fabric", *faults) as user:
             await set_pod_faults(user, "west", **pod_faults)
-            return await user.deploy()
+            return await user.deploy("--yes --ignore-links")
 
     run = run_in_virtual_time(deploy())
     trace = find_first_problem(run.events).trace

@@ -319,9 +319,7 @@ def report_deleted_objects(snapshot: Snapshot) -> Iterator[FindingDraft]:
         release = find_deployed(cluster, step)
         if release:
             yield _report_incomplete_release(network.name, release, *deleted)
-        elif (step.kind == "secret" or (step.reissues and not step.release)) and _has_deployed_release(
-            cluster, step.namespace
-        ):
+        elif _was_secret_created(network, cluster, step):
             for item in deleted:
                 cause = f"{item.kind} {item.name} is missing, although releases in its namespace are installed."
                 yield item.report(
@@ -332,8 +330,13 @@ def report_deleted_objects(snapshot: Snapshot) -> Iterator[FindingDraft]:
                 )
 
 
-def _has_deployed_release(cluster: ClusterSnapshot, namespace: str | None) -> bool:
-    return any((release.namespace, release.status) == (namespace, "deployed") for release in cluster.releases)
+def _was_secret_created(network: NetworkFacts, cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
+    """Return whether a later release proves that a step has created its Secret. A certificate comes after the routes."""
+    deployed = {one.name for one in cluster.releases if (one.namespace, one.status) == (step.namespace, "deployed")}
+    if step.kind == "secret":
+        return bool(deployed)
+    has_node = any(endpoint.release in deployed for endpoint in network.endpoints)
+    return bool(step.reissues) and not step.release and has_node
 
 
 def _list_deleted_objects(cluster: ClusterSnapshot, step: SnapshotStep) -> list[ClusterItem]:

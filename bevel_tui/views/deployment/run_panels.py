@@ -21,8 +21,8 @@ from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
 from bevel_tui.views.deployment.run_problems import TALL, list_step_problems
 from bevel_tui.views.deployment.run_results import collect_results
 from bevel_tui.views.findings.problems import draw_problem
-from bevel_tui.views.hosts.host_rows import list_rows_by_origin
-from bevel_tui.views.hosts.host_table import summarize_reachability
+from bevel_tui.views.hosts.link_details import summarize_grid
+from bevel_tui.views.hosts.link_grid import build_run_grid
 from bevel_tui.views.run_parts import BAD, ClusterProgress, StepView, refused
 from bevel_tui.views.state import RunView
 
@@ -65,7 +65,7 @@ def _list_remarks(view: RunView, finished: RunFinished) -> Iterator[str]:
 def _list_verified(view: RunView, canvas: Canvas) -> list[Line]:
     if not view.checks:
         return []
-    state, sentence = summarize_reachability(list_rows_by_origin(view.checks))
+    state, sentence = summarize_grid(build_run_grid(view))
     lines = wrap(canvas, draw_sign(state), sentence)
     if state == "failed":
         return [*lines, *ledger_line(ledger(view.checks), canvas, is_explained=True)]

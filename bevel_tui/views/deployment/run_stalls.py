@@ -7,7 +7,7 @@ from bevel_tui.text.display.state_labels import Line, glyph, plural, style
 from bevel_tui.text.display.text_width import Canvas, draw_frame, wrap
 from bevel_tui.text.display.time_formats import duration
 from bevel_tui.views.deployment.run_topics import qualify_step_name
-from bevel_tui.views.hosts.link_grid import build_link_grid, draw_link_grid
+from bevel_tui.views.hosts.link_grid import build_run_grid, draw_link_grid
 from bevel_tui.views.run_parts import BAD
 from bevel_tui.views.state import RunView
 
@@ -23,8 +23,7 @@ def draw_blocked_links(view: RunView, canvas: Canvas) -> list[Line]:
     findings = (finding for step in view.list_steps("running", *BAD) for finding in step.findings)
     if all(finding.code != LINK_FINDING for finding in findings):
         return []
-    grid = build_link_grid(view.links, list(view.clusters), away=view.list_absent_clusters())
-    return draw_link_grid(grid, Canvas(canvas.width, _MAX_GRID_LINES, canvas.unicode))
+    return draw_link_grid(build_run_grid(view), Canvas(canvas.width, _MAX_GRID_LINES, canvas.unicode))
 
 
 def draw_unexplained_stalls(view: RunView, canvas: Canvas, now: float) -> list[Line]:

@@ -15,9 +15,9 @@ from typing import get_args
 from bevel_tui.reachability.check_kind import FAMILY_UNTESTED
 from bevel_tui.reachability.ledger_facts import read_facts
 from bevel_tui.reachability.protocols.streams import FailureKind
-from bevel_tui.records.checks import HOST_FACT, CheckResult, split_target
+from bevel_tui.records.checks import HOST_FACT, LINK_CHECK, CheckResult, split_target
 from bevel_tui.records.snapshot import LedgerMetrics
-from bevel_tui.views.checks import CELL, LINK, about, place, rank_clusters
+from bevel_tui.views.checks import CELL, about, place, rank_clusters
 
 HERE = "here"
 #: cell states in addition to the check statuses: the result is pending, or the check does not apply to the hostname
@@ -148,7 +148,7 @@ def list_rows_by_origin(
     order = rank_clusters(checks, first=(HERE, *(cluster for cluster, _ in planned)))
     by_origin: dict[str, list[CheckResult]] = {HERE: []} if awaited else {}
     for check in sorted(checks, key=lambda check: (order[check.vantage], order[check.cluster], place(check))):
-        if check.id not in ("ledger-works", LINK) and check.code != FAMILY_UNTESTED:
+        if check.id not in ("ledger-works", LINK_CHECK) and check.code != FAMILY_UNTESTED:
             by_origin.setdefault(check.vantage, []).append(check)
     rows_by_origin: dict[str, list[HostRow]] = {}
     for origin, results in by_origin.items():

@@ -8,13 +8,13 @@ from dataclasses import replace
 from itertools import chain, groupby
 from typing import NamedTuple
 
-from bevel_tui.records.checks import CheckResult, split_target
+from bevel_tui.records.checks import LINK_CHECK, CheckResult, split_target
 from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.state_labels import Line, Span, few, glyph, plural, style
 from bevel_tui.text.display.tally import CheckTally, count_outcomes
 from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.checks import LINK, place
+from bevel_tui.views.checks import place
 from bevel_tui.views.findings.problems import draw_problem, from_check
 from bevel_tui.views.hosts import host_rows
 from bevel_tui.views.hosts.host_rows import HERE, PENDING, STAGES, HostRow, is_bad, name_origin
@@ -322,7 +322,13 @@ def list_check_problems(checks: Iterable[CheckResult]) -> list[Problem]:
 
 def _rank_problem(check: CheckResult) -> tuple[bool, bool, bool, tuple[int, int], str]:
     """Sort failures first: blocked links, then other broken connections, then what the nodes report as a result."""
-    return check.status != "failed", check.id != LINK, check.id.startswith("ledger-"), place(check)[:2], check.cluster
+    return (
+        check.status != "failed",
+        check.id != LINK_CHECK,
+        check.id.startswith("ledger-"),
+        place(check)[:2],
+        check.cluster,
+    )
 
 
 def _merge_checks(first: CheckResult, *others: CheckResult) -> Problem:

@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from rich.cells import cell_len
 
-from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.checks import LINK_CHECK, CheckResult
 from bevel_tui.text.display.state_labels import Line, Span, glyph, plural, style
 from bevel_tui.text.display.text_width import Canvas, measure
-from bevel_tui.views.checks import CELL, LINK
+from bevel_tui.views.checks import CELL
 from bevel_tui.views.hosts.host_rows import HERE, PENDING, HostRow, list_rows_by_origin, name_origin
 
 if TYPE_CHECKING:
@@ -61,7 +61,7 @@ class ClusterLink:
     @property
     def is_early(self) -> bool:
         """Whether the state comes from the test that runs before the ledger exists."""
-        return self.result is not None and self.result.id == LINK
+        return self.result is not None and self.result.id == LINK_CHECK
 
     @property
     def problem(self) -> CheckResult | None:
@@ -129,7 +129,7 @@ def build_link_grid(
     arrive for the clusters in `away`.
     """
     results = tuple(results)
-    tests = {(one.id, one.vantage, one.cluster): one for one in results if one.id in (LINK, CELL)}
+    tests = {(one.id, one.vantage, one.cluster): one for one in results if one.id in (LINK_CHECK, CELL)}
     awaited = [(cluster, host) for cluster, host in planned if cluster not in away]
     rows_by_origin = list_rows_by_origin(results, is_running=is_running, planned=awaited)
     rows: dict[LinkEnds, list[HostRow]] = {}
@@ -142,7 +142,7 @@ def build_link_grid(
     links = {}
     for ends in ((origin, target) for origin in (HERE, *names) for target in names):
         link = ClusterLink(*ends, UNPROVEN, rows=tuple(rows.get(ends, ())))
-        link = _evaluate_link(link, tests.get((CELL, *ends)), tests.get((LINK, *ends)))
+        link = _evaluate_link(link, tests.get((CELL, *ends)), tests.get((LINK_CHECK, *ends)))
         absent = [name for name in ends if name in away]
         if link.state == UNPROVEN and absent:
             link = replace(link, reason=f"{absent[0]} is away")

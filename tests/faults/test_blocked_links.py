@@ -1,0 +1,219 @@
+"""A deployment tests its links before anything is permanent, and a step that stalls names the link."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+import yaml
+
+from bevel_tui.clusters.stop_pause_retry import RunControl
+from bevel_tui.records.errors import ExitCode
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal
+from bevel_tui.sandbox.faults.inject import activate_fault
+from bevel_tui.views.state import RunView
+from tests.faults.first_runs import NETWORKS, assert_failure_is_reported, set_pod_faults, start_clusters
+from tests.marks import repeated
+from tests.virtual_clock import run_in_virtual_time
+
+pytestmark = pytest.mark.sandbox
+
+EAST_GATEWAY = "127.101.1.*"
+#: a hold lasts as long as a release may
+SHORT_HOLD = {"release": 45.0}
+JOINING_VALIDATOR = {"name": "beta", "cluster": "west", "besu": {"validators": 1, "members": 0}}
+
+
+def select(events, kind, /, **fields):
+    return [one for one in events if one.type == kind and all(getattr(one, name) == fields[name] for name in fields)]
+
+
+def list_ledger_charts(events):
+    """Return the charts of Bevel that the run has installed."""
+    return {one.chart for one in select(events, "release-applied") if one.chart.startswith(("besu-", "fabric-"))}
+
+
+def list_links(events):
+    return {(one.vantage, one.cluster): (one.status, one.code) for one in RunView.of(events).links}
+
+
+@pytest.mark.parametrize(
+    ("network", "pod_faults", "target", "code"),
+    [
+        ("two-clusters", {"paths": f"{EAST_GATEWAY}:* timeout"}, "east", "link-blocked"),
+        ("fabric", {"paths": "127.101.2.*:* timeout"}, "west", "link-hairpin"),
+        repeated("two-clusters", {"paths": f"{EAST_GATEWAY}:150* timeout"}, "east", "link-blocked"),
+        repeated("two-clusters", {"names": "*.east.example.test 127.0.0.1"}, "east", "link-dns"),
+        repeated("fabric", {"paths": f"{EAST_GATEWAY}:* silent"}, "east", "link-large-packets"),
+        repeated("fabric", {"resolver": "no-resolver"}, "east", "link-dns"),
+    ],
+)
+def test_run_holds_until_the_link_works(tmp_path, network, pod_faults, target, code):
+    async def deploy():
+        async with start_clusters(tmp_path, network) as user:
+            await set_pod_faults(user, "west", **pod_faults)
+
+            async def fix_when_held(event):
+                if event.type == "step-stalled" and event.is_holding:
+                    await set_pod_faults(user, "west", **dict.fromkeys(pod_faults, ""))
+
+            return await user.follow_deployment(fix_when_held)
+
+    events = run_in_virtual_time(deploy())
+    (held,) = select(events, "step-stalled", is_holding=True)
+    before = events[: held.seq + 1]
+    assert list_links(before)["west", target] == ("failed", code)
+    assert [finding.code for finding in RunView.of(before).steps["west/links"].findings] == ["NET-LINK"]
+    (cleared,) = select(events, "step-stalled", step="west/links", is_over=True)
+    assert list_ledger_charts(events[: cleared.seq]) == set()
+    assert (events[-1].exit_code, RunView.of(events).steps["west/links"].findings) == (ExitCode.OK, [])
+
+
+@pytest.mark.parametrize(
+    ("network", "fields"), [("fabric", {}), ("two-clusters", {"exposure": {"rpc": "token"}})], ids=["fabric", "besu"]
+)
+def test_other_domains_need_no_consent_after_a_hold(tmp_path, network, fields):
+    clusters = [{**one, "domain": f"other.{one['domain']}"} for one in NETWORKS[network]["clusters"]]
+
+    async def give_up_and_rename():
+        async with start_clusters(tmp_path, network) as user:
+            user.edit_preset(**fields)
+            open_firewall = await activate_fault(user.sandbox.runtime.world, {}, "one-way:west")
+            held = await user.follow_deployment(budgets=SHORT_HOLD)
+            check = await user.run("check -o json")
+            diagnosis = await user.run("diagnose -o json")
+            await open_firewall()
+            user.edit_preset(clusters=clusters)
+            return held, check, diagnosis, await user.deploy()
+
+    held, check, diagnosis, renamed = run_in_virtual_time(give_up_and_rename())
+    assert (held[-1].exit_code, list_ledger_charts(held)) == (ExitCode.FAILED, set())
+    assert held[-1].error.startswith("west/links: Pods in west cannot reach east")
+
+    failures = {
+        (one["code"], one["vantage"]) for one in json.loads(check.output)["results"] if one["status"] == "failed"
+    }
+    assert check.code == ExitCode.UNREACHABLE
+    assert {failure for failure in failures if not failure[0].startswith("ledger-")} == {("link-blocked", "west")}
+    roots = [one for one in json.loads(diagnosis.output)["findings"] if one["caused_by"] is None]
+    assert [(one["code"], one["name"]) for one in roots] == [("NET-LINK", "west -> east")]
+    assert renamed.code == ExitCode.OK, renamed.output
+
+
+def test_time_limit_ends_a_hold_with_its_cause(tmp_path):
+    async def deploy():
+        async with start_clusters(tmp_path, "two-clusters", "one-way:west") as user:
+            return await user.deploy("--yes --timeout 40s")
+
+    run = run_in_virtual_time(deploy())
+    assert_failure_is_reported(run, ExitCode.TIMEOUT)
+    assert run.events[-1].remedy.splitlines()[1:] == ["TCP 80, 15010 to 127.101.1.1 (east)"]
+
+
+def test_key_goes_on_and_the_stalled_step_names_the_link(tmp_path):
+    control = RunControl()
+
+    async def deploy():
+        async with start_clusters(tmp_path, "fabric") as user:
+            await set_pod_faults(user, "west", paths="127.101.2.*:* timeout")
+
+            async def react(event):
+                if event.type == "step-stalled" and event.is_holding:
+                    control.ignore_links()
+                elif event.type == "step-stalled" and event.causes and event.step != "west/links":
+                    await set_pod_faults(user, "west", paths="")
+                elif event.type == "run-held" and event.steps:
+                    control.finish()
+
+            return await user.follow_deployment(react, control)
+
+    events = run_in_virtual_time(deploy())
+    stall = next(one for one in select(events, "step-stalled", step="west/beta-net/peer0") if one.causes)
+    assert stall.causes == ("NET-LINK/west//Path/west -> west",)
+    assert 30 <= stall.seconds < 60
+    assert events[-1].exit_code == ExitCode.OK
+
+
+def test_rejected_peer_port_is_unproven_until_its_node_runs(tmp_path):
+    async def deploy():
+        async with start_clusters(tmp_path, "two-clusters") as user:
+            user.edit_preset(organizations=[NETWORKS["two-clusters"]["organizations"][0], JOINING_VALIDATOR])
+            await set_pod_faults(user, "west", paths=f"{EAST_GATEWAY}:15010 refused")
+            return await user.deploy("--yes --timeout 90s")
+
+    run = run_in_virtual_time(deploy())
+    assert select(run.events, "step-stalled", is_holding=True) == []
+    assert_failure_is_reported(run, ExitCode.TIMEOUT)
+    assert run.events[-1].error == (
+        "west/beta-bes/announce-validators: the run reached its time limit. "
+        "Pods in west cannot reach east: connection refused on TCP 15010."
+    )
+
+
+def forbid_probe_pods(request):
+    if (
+        "selfsubjectaccessreviews" not in request.path
+        and request.method == "GET"
+        and "bevel-tui-probe" in request.query_string
+    ):
+        raise ApiRefusal(403, "forbidden", reason="Forbidden")
+
+
+@pytest.mark.parametrize(
+    ("blocked", "fields"),
+    [
+        pytest.param("east", {}, id="link-that-no-step-needs"),
+        repeated("west", {"dns": {"mode": "skip"}}, id="dns-skipped"),
+    ],
+)
+def test_other_blocked_links_only_warn(tmp_path, blocked, fields):
+    async def deploy():
+        async with start_clusters(tmp_path, "two-clusters", f"one-way:{blocked}") as user:
+            user.edit_preset(**fields)
+            return await user.follow_deployment()
+
+    events = run_in_virtual_time(deploy())
+    findings = [one.finding for one in select(events, "finding-raised", step=f"{blocked}/links")]
+    assert [(one.code, one.severity) for one in findings] == [("NET-LINK", "warning")]
+    assert select(events, "step-stalled", is_holding=True) == []
+    assert events[-1].exit_code == ExitCode.UNREACHABLE
+
+
+def test_pod_that_cannot_run_holds_nothing(tmp_path):
+    async def deploy():
+        async with start_clusters(tmp_path, "two-clusters", "one-way:west") as user:
+            user.sandbox.clusters["west"].faults.append(forbid_probe_pods)
+            return await user.follow_deployment()
+
+    events = run_in_virtual_time(deploy())
+    assert list_links(events)["west", "east"] == ("skipped", None)
+    assert [one.cluster for one in select(events, "notice", code="links-untested")] == ["west"]
+    assert "besu-node" in list_ledger_charts(events)
+
+
+def test_edit_holds_a_new_organization_but_no_resumption(tmp_path):
+    async def edit_and_resume():
+        async with start_clusters(tmp_path, "two-clusters") as user:
+            whole = yaml.safe_load(user.preset.read_text())
+            user.edit_preset(clusters=whole["clusters"][:1], organizations=whole["organizations"][:1])
+            await user.follow_deployment()
+            unchanged = await user.follow_deployment()
+            user.edit_preset(**whole)
+            world = user.sandbox.runtime.world
+            open_firewall = await activate_fault(world, {}, "one-way:west")
+            held = [await user.follow_deployment(budgets=SHORT_HOLD) for _ in range(2)]
+            await open_firewall()
+            added = await user.follow_deployment()
+            await user.run("destroy --yes")
+            await activate_fault(world, {}, "one-way:west")
+            return unchanged, held, added, await user.follow_deployment()
+
+    unchanged, held, added, resumed = run_in_virtual_time(edit_and_resume())
+    for events in held:
+        assert (events[-1].exit_code, list_ledger_charts(events)) == (ExitCode.FAILED, set())
+        # The founder's cluster has only one new link.
+        assert {ends for ends in list_links(events) if ends[0] == "east"} == {("east", "west")}
+    assert added[-1].exit_code == ExitCode.OK
+    for events in (unchanged, resumed):
+        assert select(events, "step-started", kind="links") == []
+    assert "besu-node" in list_ledger_charts(resumed)

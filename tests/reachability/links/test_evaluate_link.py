@@ -1,0 +1,141 @@
+"""A link is blocked only if a port that must have responded has failed."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui.reachability.links.evaluate_link import evaluate_link
+from bevel_tui.reachability.links.link_results import list_link_findings, make_link_result
+from bevel_tui.reachability.links.link_target import LinkTarget
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.script import PortReading, ProbeLog
+from bevel_tui.records.steps import Endpoint
+from bevel_tui.records.trace import PathFacts
+
+ADDRESS = "203.0.113.10"
+RPC = Endpoint("rpc", "east", "alpha", "node", "rpc.east.example.test", 80, "http", "json-rpc", "node.alpha:8545")
+PEER = replace(RPC, id="p2p", host="node.east.example.test", port=15010, protocol="tcp")
+CA = replace(RPC, id="ca", host="ca.east.example.test", port=443, protocol="tls")
+BESU = LinkTarget(cluster="east", endpoints=(RPC, PEER), addresses=(ADDRESS,), answered_ports=frozenset({80}))
+FABRIC = replace(BESU, endpoints=(RPC, CA), answered_ports=frozenset({80, 443}))
+EXISTING = replace(FABRIC, answered_ports=frozenset())
+OWN_BALANCER = replace(BESU, forwards_idle_ports=True)
+RUNNING = replace(BESU, served_ports=frozenset({15010}))
+NEW_BALANCER = replace(FABRIC, has_new_balancer=True)
+
+
+def read(target, outcomes, addresses=(ADDRESS,)):
+    """Return the log of a pod that got `outcomes`, such as ``ok refused``, on the target's ports in rising order."""
+    links = {}
+    for port, outcome in zip(sorted(target.ports), outcomes.split(), strict=bool(addresses)):
+        links[target.host, port] = dict.fromkeys(addresses, PortReading(outcome))
+    return ProbeLog({target.host: addresses}, links=links)
+
+
+def evaluate(target, outcomes, origin="north", **witnesses):
+    logs = {name: read(target, own) for name, own in {origin: outcomes, **witnesses}.items()}
+    return evaluate_link(origin, target, logs)
+
+
+@pytest.mark.parametrize(
+    ("target", "outcomes", "witnesses", "expected"),
+    [
+        (FABRIC, "ok ok", {}, ("passed", None, ())),
+        (RUNNING, "ok connected", {}, ("passed", None, ())),
+        # An idle port proves nothing, whether it is refused, accepted by a forwarder, or dropped as on Azure.
+        (BESU, "ok refused", {"west": "ok connected"}, ("unproven", None, (15010,))),
+        (BESU, "ok connected", {}, ("unproven", None, (15010,))),
+        (BESU, "ok timeout", {"west": "ok timeout", "here": "ok timeout"}, ("unproven", None, (15010,))),
+        (BESU, "ok timeout", {"here": "ok refused"}, ("unproven", None, (15010,))),
+        (BESU, "ok timeout", {"east": "ok refused"}, ("unproven", None, (15010,))),
+        (EXISTING, "timeout timeout", {"here": "timeout timeout"}, ("unproven", None, (80, 443))),
+        (EXISTING, "refused refused", {"here": "connected connected"}, ("unproven", None, (80, 443))),
+        # An image without curl can only connect.
+        (FABRIC, "connected connected", {}, ("unproven", None, (80, 443))),
+        (BESU, "timeout timeout", {"here": "ok refused"}, ("blocked", "link-blocked", (80, 15010))),
+        (BESU, "ok timeout", {"west": "ok refused"}, ("blocked", "link-blocked", (15010,))),
+        (BESU, "ok timeout", {"here": "ok connected"}, ("blocked", "link-blocked", (15010,))),
+        (BESU, "refused refused", {"here": "ok refused"}, ("blocked", "link-blocked", (80,))),
+        (OWN_BALANCER, "ok timeout", {}, ("blocked", "link-balancer", (15010,))),
+        (RUNNING, "ok refused", {"here": "ok connected"}, ("blocked", "link-blocked", (15010,))),
+        (EXISTING, "timeout timeout", {"here": "connected connected"}, ("blocked", "link-blocked", (80, 443))),
+        (FABRIC, "silent silent", {"here": "ok ok"}, ("blocked", "link-large-packets", (80, 443))),
+        (FABRIC, "bad-request not-tls", {"here": "bad-request closed"}, ("blocked", "link-balancer", (80, 443))),
+        (FABRIC, "ok certificate", {"here": "ok certificate"}, ("blocked", "link-balancer", (443,))),
+        (FABRIC, "ok certificate", {"here": "ok ok"}, ("blocked", "link-blocked", (443,))),
+        # Nothing is proven while the gateway or its load balancer is starting.
+        (replace(FABRIC, is_ready=False), "timeout timeout", {"here": "ok ok"}, ("starting", None, ())),
+        (replace(EXISTING, is_ready=False), "refused refused", {}, ("starting", None, ())),
+        (replace(FABRIC, is_ready=False), "ok ok", {}, ("passed", None, ())),
+        (NEW_BALANCER, "timeout timeout", {"east": "ok ok"}, ("starting", "link-balancer", (80, 443))),
+        (NEW_BALANCER, "timeout timeout", {"west": "ok ok"}, ("blocked", "link-blocked", (80, 443))),
+        (NEW_BALANCER, "refused refused", {}, ("blocked", "link-balancer", (80, 443))),
+    ],
+)
+def test_verdict(target, outcomes, witnesses, expected):
+    link = evaluate(target, outcomes, **witnesses)
+    assert (link.state, link.fault, link.ports) == expected
+
+
+def test_own_gateway_that_only_others_reach_is_a_missing_hairpin():
+    assert evaluate(FABRIC, "timeout timeout", "east", here="ok ok").fault == "link-hairpin"
+    assert evaluate(FABRIC, "timeout timeout", "east", here="timeout timeout").fault == "link-balancer"
+
+
+@pytest.mark.parametrize(
+    ("target", "addresses", "outcomes", "expected"),
+    [
+        (BESU, (), "", ("blocked", "no-record")),
+        (EXISTING, ("127.0.0.1",), "refused refused", ("blocked", "wrong-record")),
+        (FABRIC, ("192.0.2.99",), "timeout timeout", ("blocked", "wrong-record")),
+        (FABRIC, ("10.96.0.7",), "ok ok", ("passed", "ok")),  # split DNS
+    ],
+)
+def test_name(target, addresses, outcomes, expected):
+    link = evaluate_link("north", target, {"north": read(target, outcomes, addresses)})
+    assert (link.state, link.outcome) == expected
+    assert link.is_cutting_off(target.endpoints[1]) == (link.state == "blocked")
+
+
+@pytest.mark.parametrize(
+    ("second", "outcome", "state"), [("2001:db8::1", "unreachable", "passed"), ("203.0.113.11", "timeout", "unproven")]
+)
+def test_one_working_address_is_enough_not_to_block(second, outcome, state):
+    readings = {ADDRESS: PortReading("ok"), second: PortReading(outcome)}
+    log = ProbeLog({CA.host: tuple(readings)}, links={(CA.host, 80): readings, (CA.host, 443): readings})
+    assert evaluate_link("north", FABRIC, {"north": log}).state == state
+
+
+def test_pod_without_a_result_proves_nothing():
+    link = evaluate_link("north", FABRIC, {"north": ProbeLog(), "here": read(FABRIC, "ok ok")})
+    assert (link.state, link.fault) == ("unproven", None)
+
+
+def test_one_finding_has_the_firewall_rules_for_all_destinations():
+    endpoints = tuple(replace(one, cluster="west", host=one.host.replace("east", "west")) for one in BESU.endpoints)
+    west = replace(BESU, cluster="west", endpoints=endpoints, addresses=("198.51.100.10",))
+    logs = {"north": read(west, "timeout timeout", west.addresses), "here": read(west, "ok refused", west.addresses)}
+    links = [evaluate(BESU, "timeout timeout", here="ok refused"), evaluate_link("north", west, logs)]
+    (finding,) = list_link_findings(links, PodReport("north", ProbeLog(), source_addresses=("192.0.2.2",)), "error")
+    assert finding.cause == "Pods in north cannot reach east or west: no response on TCP 80, 15010."
+    assert finding.remedy.splitlines() == [
+        "In the egress rules, security groups and firewalls, allow from the outgoing addresses of north (without NAT: 192.0.2.2):",
+        "TCP 80, 15010 to 203.0.113.10 (east)",
+        "TCP 80, 15010 to 198.51.100.10 (west)",
+    ]
+
+
+def test_new_balancer_is_a_warning_unless_source_ranges_explain_it():
+    report = PodReport("north", ProbeLog())
+    link = evaluate(NEW_BALANCER, "timeout timeout")
+    assert make_link_result(link, report).status == "skipped"
+    assert list_link_findings([link], report, "error")[0].severity == "warning"
+
+    restricted = replace(NEW_BALANCER, facts=PathFacts(source_ranges=("10.0.0.0/8",)))
+    result = make_link_result(evaluate(restricted, "timeout timeout"), report)
+    assert (result.status, result.trace.facts.source_ranges) == ("failed", ("10.0.0.0/8",))
+    assert result.remedy.startswith(
+        "The gateway admits only 10.0.0.0/8 (exposure.source_ranges), so add every cluster's outgoing addresses."
+    )
