@@ -60,6 +60,10 @@ NETWORKS = {
     "external-dns": {"dns": {"mode": "external-dns"}},
     "validators": {"organizations": [{**_ALPHA, "besu": {"validators": 4, "members": 0}}]},
     "two-clusters": {"clusters": [_EAST, _WEST], "organizations": [_ALPHA, _BETA]},
+    "small-fabric": {
+        "platform": {"type": "fabric"},
+        "organizations": [{"name": "alpha", "cluster": "east", "fabric": {"orderers": 1, "peers": 1}}],
+    },
     "fabric": {
         "platform": {"type": "fabric"},
         "clusters": [_EAST, _WEST],
@@ -104,11 +108,11 @@ class FirstUser:
         line = f"bevel-tui {command} {self.preset} --kubeconfig {self.sandbox.kubeconfig}"
         return await Shell(asyncio.get_running_loop()).run(line)
 
-    async def follow_deployment(self, on_event=None, control=None, **options) -> list[AnyEvent]:
+    async def follow_deployment(self, on_event=None, control=None, cancel=None, **options) -> list[AnyEvent]:
         """Deploy through the API, and return the events. `on_event` is awaited with each of them."""
         options = api.RunOptions(kubeconfig=str(self.sandbox.kubeconfig), **options)
         events = []
-        async for event in api.deploy(api.load(str(self.preset)), options, control=control):
+        async for event in api.deploy(api.load(str(self.preset)), options, control=control, cancel=cancel):
             events.append(event)
             if on_event is not None:
                 await on_event(event)

@@ -134,6 +134,12 @@ class DaemonSets(WorkloadController):
         nodes = [n["metadata"]["name"] for n in self.view.all("Node")]
         label = "controller-revision-hash"
         digest = template_hash(owner["spec"]["template"])
+        try:
+            await self._manage_pods(owner, nodes, label, digest)
+        finally:  # also if a pod was rejected [kubernetes: pkg/controller/daemon/daemon_controller.go, syncDaemonSet]
+            await self._count_pods(owner, nodes, label, digest)
+
+    async def _manage_pods(self, owner: MutableObject, nodes: list[str], label: str, digest: str) -> None:
         labels = {label: digest}
         pods = [p for p in self._list_dependents(owner) if not p["metadata"].get("deletionTimestamp")]
         outdated = [p for p in pods if p["metadata"]["labels"].get(label) != digest]
@@ -147,6 +153,8 @@ class DaemonSets(WorkloadController):
         broken = [p for p in outdated if not is_ready(p)]
         for pod in broken or (outdated[:1] if all(is_ready(p) for p in pods) else ()):
             await self.writer.delete(pod)
+
+    async def _count_pods(self, owner: MutableObject, nodes: list[str], label: str, digest: str) -> None:
         pods = self._list_dependents(owner)
         current = [p for p in pods if p["metadata"]["labels"].get(label) == digest]
         ready_pods = sum(is_ready(p) for p in pods)
