@@ -84,7 +84,9 @@ def command(
         write_network_yaml(network, output, force=force)
         return
     from bevel_tui.interop.export import files
+    from bevel_tui.plan.build import refuse_rejected_values
 
+    refuse_rejected_values(network)
     _refuse_adopted_organizations(network)
     _refuse_source_folders(network)
     target = files.ExportTarget(form, repository or files.REPOSITORY, branch, secret_store)

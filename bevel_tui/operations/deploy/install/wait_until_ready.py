@@ -20,10 +20,9 @@ from bevel_tui.operations.deploy.install.release_logs import ReleaseLogs
 from bevel_tui.operations.deploy.install.release_milestones import ReleaseMilestones
 from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload
 from bevel_tui.operations.deploy.run.run_context import RunContext
-from bevel_tui.operations.deploy.run.task_scheduler import Result, skip_for
+from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.operations.deploy.run.wait_for_nodes import list_needed_backlogs, list_needed_nodes, report_progress
 from bevel_tui.platforms.common.quorums import LedgerNode
-from bevel_tui.platforms.common.step_ids import address_step_id, dns_step_id
 from bevel_tui.records.commands import CommandAccess, kubectl
 from bevel_tui.records.events import FindingRaised, ResourceChanged
 from bevel_tui.records.findings import Finding, FindingDraft, list_causes
@@ -123,9 +122,6 @@ class ReleaseWait:
                 return None
             if self.ctx.cancel.stopping.is_set():
                 return STOPPED_WAIT
-            failed_step = self._find_failed_gateway_step()
-            if failed_step:
-                return skip_for(failed_step)
             found = (self.objects.find(ref) for ref in self.objects.targets if ref.kind == "Job")
             jobs = [job for job in found if job]
             await self.job_reruns.rerun_if_due(jobs, missing_products, asyncio.get_running_loop().time())
@@ -134,20 +130,6 @@ class ReleaseWait:
                 self.ctx.emit(FindingRaised(step=self.step.id, finding=problem))
                 return Result.failed(problem.cause, problem.remedy)
             await self._wait_for_change(stamps, self.ctx.cancel.stopping)
-
-    def _find_failed_gateway_step(self) -> str | None:
-        """Return the failed step that leaves this node without a hostname, if there is one.
-
-        A node can be installed before its own name resolves, but some do not start until it does. A node in a rolling
-        restart is still awaited, because the other nodes count on it.
-        """
-        if self.step.id in self.ctx.schedule.in_turn or not any(endpoint.exposed for endpoint in self.step.endpoints):
-            return None
-        for step_id in (address_step_id(self.step.cluster), dns_step_id(self.step.cluster)):
-            result = self.ctx.progress.results.get(step_id)
-            if result is not None and result.outcome == "failed":
-                return step_id
-        return None
 
     async def _refresh_watches(self, started: float) -> tuple[int, int]:
         """Check that the watches still work, and return the current `stamp` of both caches. Raises ApiError.
