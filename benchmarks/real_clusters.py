@@ -6,6 +6,7 @@ Deploys the preset with bevel-tui and its export with `helmfile sync`, in turn. 
 `--empty` removes everything from the clusters, but keeps the DNS records and the images on the nodes. If the export's
 README.md asks for node keys, as for GoQuorum members, the command must also create them. The preset must state `defaults`
 and `pods.size`, because an export would otherwise have older images or larger pods than the deployment.
+With `--previous`, each round also deploys with another installed version of bevel-tui.
 
 The nodes must run on this machine, and nothing else should. The floor is the CPU time of the deployment, divided
 by the number of cores: no order of the steps is faster. bevel-tui's time contains its checks. helmfile may exit before the
@@ -87,6 +88,7 @@ def main() -> None:
     parser.add_argument("preset")
     parser.add_argument("--empty", required=True, metavar="COMMAND", help="removes everything from the clusters")
     parser.add_argument("--rounds", type=int, default=2)
+    parser.add_argument("--previous", metavar="PROGRAM", help="another version of bevel-tui to compare with")
     parser.add_argument("--charts", metavar="SOURCE")
     parser.add_argument("--gateway-charts", metavar="SOURCE")
     arguments = parser.parse_args()
@@ -100,6 +102,7 @@ def main() -> None:
     sources = ["--charts", arguments.charts] if arguments.charts else []
     if arguments.gateway_charts:
         sources += ["--gateway-charts", arguments.gateway_charts]
+    deploy = ["--preset", arguments.preset, *sources, "--yes"]
     check = [*bevel_tui, "check", "--preset", arguments.preset, "--from", "here", "--wait", "5m"]
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name) / "export"
@@ -113,7 +116,11 @@ def main() -> None:
             # the last deployment has added its files to the charts
             export(bevel_tui, arguments.preset, sources, folder)
             run(["sh", "-c", arguments.empty])
-            own = measure("bevel-tui", lambda: run([*bevel_tui, "--preset", arguments.preset, *sources, "--yes"]))
+            own = measure("bevel-tui", lambda: run([*bevel_tui, *deploy]))
+            if arguments.previous:
+                run(["sh", "-c", arguments.empty])
+                previous = measure("previous", lambda: run([arguments.previous, *deploy]))
+                print(f"bevel-tui / previous: {own / previous:.2f}", flush=True)
             run(["sh", "-c", arguments.empty])
             other = measure("helmfile", sync)
             wait = measure("+ check", lambda: run(check))

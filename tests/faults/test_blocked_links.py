@@ -191,6 +191,45 @@ def test_pod_that_cannot_run_holds_nothing(tmp_path):
     assert "besu-node" in list_ledger_charts(events)
 
 
+def test_one_missed_test_does_not_end_a_hold(tmp_path):
+    async def deploy():
+        async with start_clusters(tmp_path, "two-clusters", "one-way:west") as user:
+            faults = user.sandbox.clusters["west"].faults
+
+            async def miss_one_test(event):
+                if event.type == "step-stalled" and event.is_holding and not missed:
+                    faults.append(forbid_probe_pods)
+                elif event.type == "notice" and event.code == "links-untested":
+                    missed.append(event)
+                    faults.remove(forbid_probe_pods)
+
+            return await user.follow_deployment(miss_one_test, budgets={"release": 90.0})
+
+    missed = []
+    events = run_in_virtual_time(deploy())
+    assert (len(missed), events[-1].exit_code, list_ledger_charts(events)) == (1, ExitCode.FAILED, set())
+
+
+def test_hold_can_be_extended(tmp_path):
+    control = RunControl()
+
+    async def deploy():
+        async with start_clusters(tmp_path, "two-clusters", "one-way:west") as user:
+
+            async def extend_once(event):
+                if event.type == "step-started" and event.step == "west/links":
+                    control.extend(event.step, 30)
+                elif event.type == "run-held" and event.steps:
+                    control.finish()
+
+            return await user.follow_deployment(extend_once, control, budgets=SHORT_HOLD)
+
+    events = run_in_virtual_time(deploy())
+    (started,) = select(events, "step-started", step="west/links")
+    (finished,) = select(events, "step-finished", step="west/links")
+    assert (finished.outcome, round(finished.time - started.time - started.budget)) == ("failed", 30)
+
+
 def test_edit_holds_a_new_organization_but_no_resumption(tmp_path):
     async def edit_and_resume():
         async with start_clusters(tmp_path, "two-clusters") as user:
@@ -203,6 +242,8 @@ def test_edit_holds_a_new_organization_but_no_resumption(tmp_path):
             open_firewall = await activate_fault(world, {}, "one-way:west")
             held = [await user.follow_deployment(budgets=SHORT_HOLD) for _ in range(2)]
             await open_firewall()
+            east, west = whole["clusters"]
+            user.edit_preset(clusters=[east, {**west, "domain": f"other.{west['domain']}"}])
             added = await user.follow_deployment()
             await user.run("destroy --yes")
             await activate_fault(world, {}, "one-way:west")
@@ -213,7 +254,7 @@ def test_edit_holds_a_new_organization_but_no_resumption(tmp_path):
         assert (events[-1].exit_code, list_ledger_charts(events)) == (ExitCode.FAILED, set())
         # The founder's cluster has only one new link.
         assert {ends for ends in list_links(events) if ends[0] == "east"} == {("east", "west")}
-    assert added[-1].exit_code == ExitCode.OK
+    assert added[-1].exit_code == ExitCode.OK, added[-1].error
     for events in (unchanged, resumed):
         assert select(events, "step-started", kind="links") == []
     assert "besu-node" in list_ledger_charts(resumed)

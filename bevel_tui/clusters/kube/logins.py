@@ -109,6 +109,13 @@ async def time_limit(seconds: float | None) -> AsyncIterator[asyncio.Timeout]:
             del state.limits[limit]
 
 
+def lift_time_limit(limit: asyncio.Timeout) -> None:
+    """Remove the deadline of a running `time_limit` for good."""
+    _get_loop_state().limits[limit] = None
+    if not limit.expired():
+        limit.reschedule(None)
+
+
 @contextlib.contextmanager
 def _stop_time_limits() -> Iterator[None]:
     state = _get_loop_state()

@@ -6,7 +6,7 @@ import contextlib
 from collections.abc import Hashable, Iterable, Mapping
 
 from bevel_tui.operations.deploy.install.rolling_restart import order_node_changes
-from bevel_tui.operations.deploy.links.link_step import prepare_link_tests
+from bevel_tui.operations.deploy.links.link_step import choose_hold_limit, prepare_link_tests
 from bevel_tui.operations.deploy.probe.cross_cluster_checks import cancel_early_checks, plan_final_checks
 from bevel_tui.operations.deploy.run.handoffs import Handoffs
 from bevel_tui.operations.deploy.run.run_context import RunContext
@@ -77,6 +77,8 @@ async def execute_plan(run: Run, ctx: RunContext, steps: tuple[Step, ...]) -> No
 
     async def investigate(task: Task, result: Result) -> Result:
         step = progress.steps[task.id]
+        if isinstance(step, LinkStep):
+            return links.end_hold(step) if result.outcome == "timed-out" else result
         if not isinstance(step, ReleaseStep) or step.id not in ctx.started_releases:
             return result
         return await causes.explain_failure(step, result)
@@ -176,6 +178,8 @@ def _choose_timeout(ctx: RunContext, step: Step, *, starts_early: bool) -> float
     """Return a step's timeout in seconds, or None if only the run's overall timeout applies."""
     if not step.managed or (isinstance(step, HandoffStep) and step.crossing == "import"):
         return None  # another operator can take arbitrarily long
+    if isinstance(step, LinkStep):
+        return choose_hold_limit(ctx, step)
     budget = ctx.options.budget(step.kind)
     if budget is not None and isinstance(step, ReleaseStep):
         budget += step.waits_up_to

@@ -22,7 +22,7 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.shared_results import SharedResults
 from bevel_tui.operations.deploy.run.stall_diagnosis import StallDiagnosis
 from bevel_tui.operations.deploy.run.task_scheduler import Result
-from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.plan.step_queries import add_needed_ids, map_needs, select_releases
 from bevel_tui.reachability.links.link_results import list_link_findings
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import FindingRaised
@@ -107,10 +107,14 @@ class StallCauses:
         return () if self._ctx.stalls.has_errors(step_id) else await self._diagnosis.find_causes(step_id)
 
     def _list_needed_groups(self, step: ReleaseStep) -> list[link_plan.NeededGroup]:
-        endpoints = link_plan.list_gateway_endpoints(self._ctx.plan.steps)
-        return (
-            link_plan.list_needed_groups(self._ctx.network, step.organization, endpoints) if step.organization else []
-        )
+        """Return what the release's organization needs. A CA or a genesis, which comes first, connects to nothing."""
+        ctx = self._ctx
+        earlier_ids = add_needed_ids(map_needs(ctx.plan.steps), step.needs)
+        is_first = all(one.origin != "ledger" for one in select_releases(ctx.plan.steps) if one.id in earlier_ids)
+        if step.organization is None or is_first:
+            return []
+        endpoints = [one for one in link_plan.list_own_endpoints(ctx.plan.steps) if one.cluster in ctx.clusters]
+        return link_plan.list_needed_groups(ctx.network, step.organization, endpoints)
 
     def _list_needed_endpoints(self, step: ReleaseStep) -> list[Endpoint]:
         from bevel_tui.operations.deploy.probe.needed_paths import list_needed_endpoints  # most runs never stall

@@ -381,6 +381,9 @@ async def call(
     body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": list(params)}).encode().rjust(size)
     response = await http(target, trust, over_tls, phases, method="POST", headers=_JSON, body=body)
     raise_for_gateway_error(response, target, phases)
+    if response.status in (301, 302, 307, 308):  # no node redirects, so something in front of it has responded
+        problem = f"the request for {target.host} was redirected (HTTP {response.status}) before it reached the node"
+        raise ProbeError("route", problem, evidence=quote_response(response, target), phases=phases)
     parsed = as_json(response)
     if "result" in parsed and response.status not in (401, 403):
         return parsed["result"]

@@ -18,7 +18,7 @@ from bevel_tui.reachability.probe_pod.script import PortReading, ProbeLog
 from bevel_tui.reachability.protocols.address_families import is_dual_stack
 from bevel_tui.reachability.trace.elimination import HERE
 from bevel_tui.records.steps import Endpoint
-from bevel_tui.records.trace import LOOKUP_FAILURES, UNCONNECTED, HopOutcome
+from bevel_tui.records.trace import UNCONNECTED, HopOutcome
 
 #: ``starting`` is unproven too, but another test will tell
 LinkState = Literal["passed", "blocked", "unproven", "starting"]
@@ -114,12 +114,10 @@ class _LinkEvidence:
 
     def _has_witness(self, port: int) -> bool:
         """Return whether the gateway is known to reply to someone else on a port."""
-        for name, log in self._witnesses.items():
-            # An office network's own firewall often rejects unusual ports.
-            is_refusal_reply = name != HERE and self._target.is_idle(port)
-            if self._read_port(port, log) & (_ACCEPTED | {"refused"} if is_refusal_reply else _ACCEPTED):
-                return True
-        return False
+        if not self._target.is_idle(port):
+            return any(self._read_port(port, log) & _ACCEPTED for log in self._witnesses.values())
+        # A VPN or a sidecar can accept any connection, and an office network's firewall often rejects unusual ports.
+        return any("refused" in self._read_port(port, log) for name, log in self._witnesses.items() if name != HERE)
 
     def _is_unresolved(self, host: str) -> bool:
         addresses = self._log.names.get(host)
@@ -141,7 +139,7 @@ class _LinkEvidence:
         port = min(link.ports, key=self._target.is_idle)
         readings = self._log.links[link.host, port].values()
         outcome = next(one.outcome for one in readings if one.outcome in self._read_port(port))
-        if outcome == "connected" or outcome in LOOKUP_FAILURES:
+        if outcome == "connected":
             raise ValueError(f"a blocked port cannot have the outcome {outcome}")
         link = replace(link, outcome=outcome)
         if outcome == "silent":

@@ -54,7 +54,7 @@ def make_link_result(link: Link, report: PodReport) -> CheckResult:
         return result.model_copy(update={"facts": {"reason": "gateway is starting"}})
     if link.state != "blocked":
         return result.model_copy(update={"facts": {"reason": "no nodes yet"}}) if link.ports else result
-    details = {"facts": {"reason": _REASONS[link.outcome]}, "trace": _build_trace(link, report)}
+    details = {"facts": {"reason": _describe_outcome(link)}, "trace": _build_trace(link, report)}
     return result.model_copy(update=details).with_advice(_advise([link], report))
 
 
@@ -82,6 +82,10 @@ def list_link_findings(links: Iterable[Link], report: PodReport, severity: Sever
     return findings
 
 
+def _describe_outcome(link: Link) -> str:
+    return _REASONS.get(link.outcome, "unexpected response")
+
+
 def _name_origin(link: Link) -> str:
     return "this machine" if link.origin == HERE else f"pods in {link.origin}"
 
@@ -106,7 +110,7 @@ def _describe_fault(links: Sequence[Link]) -> str:
     first = links[0]
     origin = _name_origin(first)
     targets = join_names((link.target.cluster for link in links), "or", most=3)
-    reason = _REASONS[first.outcome]
+    reason = _describe_outcome(first)
     ports = format_ports(port for link in links for port in link.ports)
     if first.fault == "link-dns":
         answer = f"resolves to {' '.join(first.addresses)}" if first.addresses else "does not resolve"

@@ -37,7 +37,9 @@ def _summarize_run(view: RunView) -> tuple[str, str, str]:
         return "failed", f"{noun} stopped: fix the cause below, then retry", "Action needed"
     if view.paused:
         return "waiting", f"{noun} paused: no new steps will start", "Paused"
-    if view.list_holding_steps():
+    if holding_steps := view.list_holding_steps():
+        if all(finding.severity != "error" for step in holding_steps for finding in step.findings):
+            return "running", "Waiting for a new load balancer to become active", ""
         return "warning", "A link is blocked. Nodes are installed once it works", "Waiting for you"
     if any(finding.severity == "error" for step in view.list_stalled_steps() for finding in step.findings):
         return "warning", "A step is stalled. It continues once the cause is fixed", "Waiting for you"

@@ -14,6 +14,7 @@ from bevel_tui.operations.deploy.dns.wait_cluster_dns import list_awaited_names,
 from bevel_tui.operations.deploy.links import link_plan
 from bevel_tui.operations.deploy.links.link_tester import LinkRow, LinkTester
 from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.stall_watch import STALL_SECONDS
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, TaskHold, skip_for
 from bevel_tui.plan.decide.decision import NOTHING
 from bevel_tui.plan.observed.observed_state import apply_to_each
@@ -34,7 +35,8 @@ _FIRST_PAUSE = 2.0
 _LONGEST_PAUSE = 15.0
 #: The code of the notice that a cluster's links could not be tested.
 LINKS_UNTESTED = "links-untested"
-_GO_ON = "To install the nodes anyway, add --ignore-links."
+#: How many tests in a row may fail to run before a blocked link counts as unproven again.
+_MAX_MISSED_TESTS = 3
 
 
 async def prepare_link_tests(ctx: RunContext, steps: Sequence[Step]) -> LinkTests:
@@ -74,6 +76,14 @@ async def _choose_held_steps(ctx: RunContext) -> set[str]:
     return {step.id for step in link_plan.list_permanent_steps(proposal)}
 
 
+def choose_hold_limit(ctx: RunContext, step: LinkStep) -> float | None:
+    """Return how long a release would wait for a link, if it were installed without the test."""
+    budget = ctx.options.budget("release")
+    releases = [release for release in select_releases(ctx.plan.steps) if release.cluster == step.cluster]
+    extra = max((release.waits_up_to for release in releases), default=0.0)
+    return None if budget is None else budget + extra
+
+
 class LinkTests:
     """The link steps of a run. With `is_holding`, other steps wait for them."""
 
@@ -82,6 +92,7 @@ class LinkTests:
         self.tester = LinkTester(ctx.network, ctx.plan, ctx.clusters, ctx.tools.reach, ctx.emit)
         self._ctx = ctx
         self._is_holding = is_holding
+        self._attempts: dict[str, _ClusterLinks] = {}
 
     async def perform(self, step: LinkStep, hold: TaskHold) -> Result:
         """Run a link step."""
@@ -89,9 +100,19 @@ class LinkTests:
         if all(ctx.decisions.get(node.id, NOTHING).action == "none" for node in link_plan.list_new_nodes(ctx.proposal)):
             return Result("unchanged")
         groups = link_plan.list_holding_groups(ctx.proposal, step.cluster) if self._is_holding else []
-        test = _ClusterLinks(ctx, self.tester, step, groups, hold)
-        result = await ctx.cancel.unless_stopped(test.run(tests_from_here=step is self.steps[0]))
+        attempt = self._attempts[step.id] = _ClusterLinks(ctx, self.tester, step, groups, hold)
+        result = await ctx.cancel.unless_stopped(attempt.run(tests_from_here=step is self.steps[0]))
         return result or (Result("ok") if CLEARED in hold.parts else Result("cancelled", "stopped while testing links"))
+
+    def end_hold(self, step: LinkStep) -> Result:
+        """Return the result of a step that has reached its time limit. It fails only if a link was proven to be blocked."""
+        causes = self._attempts[step.id].causes
+        if not causes:
+            self._ctx.notify(step, f"The links from {step.cluster} could not be tested in time.", code=LINKS_UNTESTED)
+            return Result("ok")
+        errors = [cause.model_copy(update={"severity": "error"}) for cause in causes]
+        self._ctx.stalls.report_causes(step.id, errors, is_holding=True)
+        return Result.failed(causes[0].cause, causes[0].remedy)
 
 
 class _ClusterLinks:
@@ -105,25 +126,23 @@ class _ClusterLinks:
         groups: Sequence[link_plan.NeededGroup],
         hold: TaskHold,
     ) -> None:
+        #: why the step is holding the run
+        self.causes: list[Finding] = []
         self._ctx = ctx
         self._tester = tester
         self._step = step
         self._groups = groups
         self._hold = hold
         self._row: LinkRow | None = None
-        self._causes: list[Finding] = []
-        targets = {endpoint.cluster for endpoint in step.endpoints}
-        addresses = [one for one in ctx.plan.steps if isinstance(one, AddressStep) and one.cluster in targets]
-        self._gateway_ids = {need for address in addresses for need in address.needs}
+        self._needed_clusters = {endpoint.cluster for group in groups for endpoint in group}
 
     async def run(self, *, tests_from_here: bool) -> Result:
         ctx = self._ctx
-        if ctx.network.gateway.type != "haproxy":  # a pod cannot tell when other gateways have started
-            await ctx.progress.wait_for_end(self._gateway_ids)
-        failure = await self._wait_until_cleared()
+        failure = await self._wait_until_cleared() if self._groups else None
         if failure is not None:
             return failure
         self._hold.reached(CLEARED)
+        self._hold.lift_time_limit()
         # The final checks test all links again.
         others = [step.id for step in ctx.plan.steps if step.id in ctx.progress.needs]
         async with run_tasks(self._follow_links(tests_from_here), ctx.progress.wait_for_end(others)) as tasks:
@@ -135,51 +154,54 @@ class _ClusterLinks:
 
     async def _wait_until_cleared(self) -> Result | None:
         """Return None once the new nodes may be installed, or else the step's result."""
-        ctx = self._ctx
-        ignoring = ctx.control.ignoring_links if ctx.control is not None else asyncio.Event()
-        if self._groups:
-            async with run_tasks(self._test_needed_links(), ignoring.wait()) as tasks:
-                await asyncio.wait(tasks, timeout=self._choose_limit(), return_when=asyncio.FIRST_COMPLETED)
-                if tasks[0].done():
-                    return self._find_failed_gateway() if tasks[0].result() is False else None
-                if not ignoring.is_set():
-                    return self._give_up()
-        return None
-
-    def _choose_limit(self) -> float | None:
-        """Return how long a release would wait for the link, if it were installed without this test."""
-        budget = self._ctx.options.budget("release")
-        releases = select_releases(self._ctx.plan.steps)
-        extra = max((step.waits_up_to for step in releases if step.cluster == self._step.cluster), default=0.0)
-        return None if budget is None else budget + extra
+        control = self._ctx.control
+        ignoring = control.ignoring_links if control is not None else asyncio.Event()
+        async with run_tasks(self._test_needed_links(), ignoring.wait()) as tasks:
+            await asyncio.wait(tasks, timeout=STALL_SECONDS, return_when=asyncio.FIRST_COMPLETED)
+            if not any(task.done() for task in tasks) and self._row is None:
+                self._ctx.stalls.report_causes(self._step.id, ())
+            await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+            has_gateways = tasks[0].result() if tasks[0].done() else True
+        return None if has_gateways else self._find_failed_gateway()
 
     async def _test_needed_links(self) -> bool:
-        """Repeat the test until no needed link is blocked or starting. Return False if a gateway has failed."""
+        """Repeat the test until no needed link is blocked or starting. Return False if a needed gateway has failed."""
+        await self._wait_for_other_gateways(self._needed_clusters)
         pause = _FIRST_PAUSE
-        targets = {endpoint.cluster for group in self._groups for endpoint in group}
-        while True:
+        missed_tests = 0
+        while self._find_failed_gateway() is None:
             row = await self._test_links()
-            cutting = row.list_cutting_links(self._groups)
-            starting = [link for link in row.links if link.state == "starting" and link.target.cluster in targets]
-            if not cutting and not starting:
+            missed_tests = missed_tests + 1 if row.report.probe_log is None else 0
+            keeps_verdict = bool(self.causes) and 0 < missed_tests <= _MAX_MISSED_TESTS
+            if not keeps_verdict and not self._report_needed_links(row):
                 return True
-            names = join_names(dict.fromkeys(link.target.cluster for link in (*cutting, *starting)), most=3)
-            self._ctx.report_wait(self._step, f"pods in {self._step.cluster} to reach {names}")
-            self._report_causes(row, cutting)
-            pause = await self._pause(row, pause)
-            if self._find_failed_gateway() is not None:
-                return False
+            pause = await self._pause(row, self._needed_clusters, pause)
+        return False
+
+    def _report_needed_links(self, row: LinkRow) -> bool:
+        """Report the needed links that are blocked or starting, and return whether there are any."""
+        cutting = row.list_cutting_links(self._groups)
+        starting = [one for one in row.links if one.state == "starting" and one.target.cluster in self._needed_clusters]
+        if not cutting and not starting:
+            return False
+        names = join_names(dict.fromkeys(link.target.cluster for link in (*cutting, *starting)), most=3)
+        self._ctx.report_wait(self._step, f"pods in {self._step.cluster} to reach {names}")
+        self._report_causes(row, cutting)
+        return True
 
     async def _follow_links(self, tests_from_here: bool) -> None:
         """Warn about the blocked links, and repeat the test until there are none."""
+        clusters = {endpoint.cluster for endpoint in self._step.endpoints}
+        if self._row is None:
+            await self._wait_for_other_gateways(clusters)
         row = self._row or await self._test_links()
         self._report_causes(row, ())
         if tests_from_here:
-            await self._ctx.progress.wait_for_end(self._gateway_ids)
+            await self._ctx.progress.wait_for_end(self._list_gateway_ids(clusters))
             await self._tester.test_from_here(self._step.endpoints)
         pause = _FIRST_PAUSE
         while any(link.state in ("blocked", "starting") for link in row.links):
-            pause = await self._pause(row, pause)
+            pause = await self._pause(row, clusters, pause)
             row = await self._test_links()
             self._report_causes(row, ())
 
@@ -190,40 +212,42 @@ class _ClusterLinks:
         row = self._row = await self._tester.test_from_pod(step.cluster, str(step.namespace), step.endpoints, names)
         record_names(ctx, row.report)
         if row.report.probe_log is None:
-            ctx.notify(
-                step, f"The links from {step.cluster} were not tested: {row.report.skipped}.", code=LINKS_UNTESTED
-            )
+            text = f"The links from {step.cluster} were not tested: {row.report.skipped}."
+            ctx.notify(step, text, code=LINKS_UNTESTED)
         return row
 
-    async def _pause(self, row: LinkRow, seconds: float) -> float:
-        """Wait until another test is worthwhile, and return the length of the next pause."""
-        if any(not link.target.is_ready for link in row.links):
-            await self._ctx.progress.wait_for_end(self._gateway_ids)
+    async def _pause(self, row: LinkRow, clusters: Collection[str], seconds: float) -> float:
+        """Wait until another test of the links to `clusters` is worthwhile, and return the length of the next pause."""
+        starting = {link.target.cluster for link in row.links if not link.target.is_ready}
+        await self._ctx.progress.wait_for_end(self._list_gateway_ids(starting.intersection(clusters)))
         await asyncio.sleep(seconds)
         return min(2 * seconds, _LONGEST_PAUSE)
 
     def _report_causes(self, row: LinkRow, cutting: Collection[Link]) -> None:
         others = [link for link in row.links if link.state == "blocked" and link not in cutting]
         # One change to a firewall should open all of a cluster's links, whether or not the run needs them.
-        alike = [
-            link for link in others if any((link.fault, link.outcome) == (one.fault, one.outcome) for one in cutting)
-        ]
+        faults = {(link.fault, link.outcome) for link in cutting}
+        alike = [link for link in others if (link.fault, link.outcome) in faults]
         holding = [link for link in row.links if link in cutting or link in alike]
-        self._causes = list_link_findings(holding, row.report, "error")
+        self.causes = list_link_findings(holding, row.report, "error")
         warnings = list_link_findings([link for link in others if link not in alike], row.report, "warning")
-        if self._causes or warnings:
-            self._ctx.stalls.report_causes(self._step.id, [*self._causes, *warnings], is_holding=bool(self._causes))
+        if self.causes or warnings:
+            self._ctx.stalls.report_causes(self._step.id, [*self.causes, *warnings], is_holding=bool(self.causes))
         else:
             self._ctx.stalls.end_stall(self._step.id)
 
+    def _list_gateway_ids(self, clusters: Collection[str]) -> set[str]:
+        """Return the steps that install the gateways of some clusters."""
+        addresses = [one for one in self._ctx.plan.steps if isinstance(one, AddressStep) and one.cluster in clusters]
+        return {need for address in addresses for need in address.needs}
+
+    async def _wait_for_other_gateways(self, clusters: Collection[str]) -> None:
+        """Wait until the gateways are installed, unless they are HAProxy, whose start a pod can wait for by itself."""
+        if self._ctx.network.gateway.type != "haproxy":
+            await self._ctx.progress.wait_for_end(self._list_gateway_ids(clusters))
+
     def _find_failed_gateway(self) -> Result | None:
         results = self._ctx.progress.results
-        failed = sorted(name for name in self._gateway_ids if name in results and results[name].outcome not in DONE)
+        ended = self._list_gateway_ids(self._needed_clusters) & results.keys()
+        failed = sorted(name for name in ended if results[name].outcome not in DONE)
         return skip_for(failed[0]) if failed else None
-
-    def _give_up(self) -> Result:
-        if not self._causes:
-            return Result.failed(f"The links from {self._step.cluster} could not be tested in time.", _GO_ON)
-        errors = [cause.model_copy(update={"severity": "error"}) for cause in self._causes]
-        self._ctx.stalls.report_causes(self._step.id, errors, is_holding=True)
-        return Result.failed(self._causes[0].cause, self._causes[0].remedy)

@@ -73,6 +73,7 @@ class LinkTester:
         self._logs: dict[str, ProbeLog] = {}
         #: the certificates that each cluster's gateway pods are known to serve
         self._certificates: dict[str, set[str]] = {}
+        self._foreign_certificates: set[tuple[str, str]] = set()
         self._certificate_reads = SharedResults[set[str] | None](0.0)
 
     async def close(self) -> None:
@@ -107,6 +108,14 @@ class LinkTester:
     async def test_from_here(self, endpoints: Sequence[Endpoint]) -> LinkRow:
         """Test the gateways of `endpoints` from this machine."""
         return await self._local_rows.get(tuple(one.id for one in endpoints), partial(self._run_here, endpoints))
+
+    async def is_named(self, link: Link) -> bool:
+        """Return whether the name of a link from this machine exists, possibly in a zone that only pods can see."""
+        target = link.target
+        access = self._clusters.get(target.cluster)
+        if link.addresses or access is None or not target.addresses:
+            return bool(link.addresses)
+        return await self._reach.has_record(access, target.host, target.addresses)
 
     async def _run_pod(
         self, cluster: str, namespace: str, gateways: Sequence[GatewayReading], names: Collection[str]
@@ -154,13 +163,25 @@ class LinkTester:
         return replace(log, links=links)
 
     async def _is_foreign(self, gateway: GatewayReading, port: int, reading: PortReading) -> bool:
+        """Return whether a certificate is proven not to be the gateway's. If its pods can't be read, the last verdict stands."""
+        cluster = gateway.target.cluster
+        verdict = await self._is_served(gateway, port, reading)
+        if verdict is False:  # another pod may have become ready since the gateway was read
+            current = await read_gateway(self._network, self._plan, gateway.access, gateway.target.endpoints)
+            verdict = await self._is_served(current, port, reading)
+        if verdict is False:
+            self._foreign_certificates.add((cluster, reading.certificate))
+        return not verdict and (cluster, reading.certificate) in self._foreign_certificates
+
+    async def _is_served(self, gateway: GatewayReading, port: int, reading: PortReading) -> bool | None:
+        """Return whether a pod of the gateway serves the reading's certificate, or None if that is unknown."""
         known = self._certificates.setdefault(gateway.target.cluster, set())
         if reading.certificate in known:
-            return False
+            return True
         key = (gateway.target.cluster, port, reading.name)
         served = await self._certificate_reads.get(key, partial(gateway.read_certificates, port, reading.name))
         known.update(served or ())
-        return served is not None and reading.certificate not in known
+        return None if served is None else reading.certificate in known
 
 
 def _has_failed(report: PodReport, target: LinkTarget) -> bool:

@@ -560,6 +560,16 @@ class LiveReachability:
         """Run connection tests from a pod in `namespace`."""
         return await self._run_probe(access, questions, namespace)
 
+    async def has_record(self, access: ConnectedCluster, host: str, addresses: Sequence[str]) -> bool:
+        """Return whether a hostname is known to exist, even if only the cluster's pods can resolve it."""
+        pods = self._prepare_pods(access, [host], addresses)
+        try:
+            lookup = await replace(self._choose_resolver(access), pods=pods).lookup(host, is_in_use=True)
+        finally:
+            if pods is not None:
+                await pods.close()
+        return bool(lookup.addresses)
+
     async def probe_from_here(self, near: ConnectedCluster, probe: LinkProbe) -> ProbeLog:
         """Test a gateway from this machine. Raises ApiError."""
         from bevel_tui.reachability.links.local_probe import run_link_probe  # `status` never tests links

@@ -33,6 +33,7 @@ from bevel_tui.operations.deploy.install import aggregated_roles
 from bevel_tui.operations.deploy.install.api_outage import check_response, explain_api_error, retry_after_outage
 from bevel_tui.operations.deploy.install.terminating_objects import list_deleted_definitions, wait_for_definitions
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.operations.deploy.run.stall_diagnosis import StallDiagnosis
 from bevel_tui.operations.deploy.run.step_tools import describe_operation
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHold, execute
 from bevel_tui.plan.decide.removals.decide_removals import (
@@ -125,7 +126,14 @@ class Removal:
             tasks.append(Task(step.id, needs[step.id], slots, options.budget(step.kind)))
         capacity = {"helm": options.helm_processes}
         capacity.update({f"helm/{name}": options.helm_per_cluster for name in self.run.clusters})
-        await execute(tasks, self._remove_step, capacity=capacity, cancel=self.cancel, observe=self.run.report_step)
+        run = self.run
+        diagnosis = StallDiagnosis(run.network, run.progress, run.clusters, options.kubeconfig, run.backends.diagnose)
+        run.stalls.find_causes = diagnosis.find
+        try:
+            await execute(tasks, self._remove_step, capacity=capacity, cancel=self.cancel, observe=run.report_step)
+        finally:
+            await run.stalls.stop_searches()
+            await diagnosis.close()
         # Wait for the claims last, so that no release has to wait for another release's pods.
         await gather_all(self._wait_for_claim(cluster, claim) for cluster, claim in self._deleted_claims)
 

@@ -21,7 +21,6 @@ from bevel_tui.operations.deploy.recording.founding_record import settle_before_
 from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
-from bevel_tui.operations.deploy.run.stall_diagnosis import StallDiagnosis
 from bevel_tui.operations.deploy.run.task_scheduler import DONE
 from bevel_tui.plan.decide.consent import require_consent
 from bevel_tui.plan.decide.gate import loss_gate
@@ -90,15 +89,7 @@ async def execute(run: Run, proposal: Proposal) -> None:
         removal = Removal(
             run, driver, list_installed_releases(proposal.running, order), run.proposal.permit, run.cancel
         )
-        diagnosis = StallDiagnosis(
-            run.network, run.progress, run.clusters, run.options.kubeconfig, run.backends.diagnose
-        )
-        run.stalls.find_causes = diagnosis.find
-        try:
-            await removal.remove_steps(order, removal_needs(steps))
-        finally:
-            await run.stalls.stop_searches()
-            await diagnosis.close()
+        await removal.remove_steps(order, removal_needs(steps))
         if all(result.outcome in DONE for result in run.progress.results.values()):
             emptied = changing.intersection(_list_emptied_clusters(run.proposal))
             last_inventory = recorded_state_store.select_inventory(list(map(proposal.running.records_in, run.clusters)))

@@ -139,6 +139,10 @@ class Reachability(Protocol):
         """Run connection tests from a pod in `namespace`."""
         ...
 
+    async def has_record(self, access: ConnectedCluster, host: str, addresses: Sequence[str]) -> bool:
+        """Return whether a hostname is known to exist. `addresses` are those of the gateway in `access`."""
+        ...
+
     async def probe_from_here(self, near: ConnectedCluster, probe: LinkProbe) -> ProbeLog:
         """Test a gateway from this machine. `near` is its cluster, or any of this operator's own. Raises ApiError."""
         ...

@@ -16,7 +16,7 @@ from functools import partial
 from typing import Literal
 
 from bevel_tui.bug_reports import report_bug
-from bevel_tui.clusters.kube.logins import time_limit
+from bevel_tui.clusters.kube.logins import lift_time_limit, time_limit
 from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation, RunControl, WorkSignal
 from bevel_tui.records.problem import Problem
 from bevel_tui.tasks import run_tasks
@@ -94,12 +94,14 @@ class TaskHold:
     """A handle through which a running task reports progress to the scheduler.
 
     `release` frees the task's slots early, for example when Helm has finished but pods are still starting. `reached`
-    reports a milestone, which unblocks the tasks that are only waiting for that milestone.
+    reports a milestone, which unblocks the tasks that are only waiting for that milestone. `lift_time_limit`
+    lets the task run for as long as it needs.
     """
 
     def __init__(self, release: Callable[[], None], reached: Callable[[Hashable], None] = lambda part: None) -> None:
         self._release: Callable[[], None] | None = release
         self._reached = reached
+        self.lift_time_limit: Callable[[], None] = lambda: None
         #: The event loop time at which each milestone was reached.
         self.parts: dict[Hashable, float] = {}
 
@@ -352,6 +354,10 @@ class _Scheduler:
         self.deadlines[name] = (deadline, budget + seconds)
         self.attend.extended(self.tasks[self.order[name]], seconds, budget + seconds)
 
+    def _lift_time_limit(self, name: str) -> None:
+        if name in self.deadlines and not self.deadlines[name][0].expired():
+            lift_time_limit(self.deadlines.pop(name)[0])
+
     def restart_timeouts(self) -> None:
         now = asyncio.get_running_loop().time()
         for name, (deadline, budget) in self.deadlines.items():
@@ -375,6 +381,7 @@ class _Scheduler:
             for slot in task.slots:
                 self.free[slot] -= 1
             hold = TaskHold(partial(self._return_slots, task.slots), partial(self._mark_part_done, task.id))
+            hold.lift_time_limit = partial(self._lift_time_limit, task.id)
             self.observe(task, None)
             self.running[asyncio.create_task(self._run_task(task, hold), name=task.id)] = (task, hold)
         for index in waiting:
