@@ -161,7 +161,8 @@ def _find_moves(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Eff
         for path, old_value, new_value in _compare_locations(
             recorded_state.applied, old_organizations[organization.name], wanted, index
         ):
-            if old_value != new_value:
+            is_still_free = path.endswith(".domain") and organization.name in recorded_state.unstarted
+            if old_value != new_value and not is_still_free:
                 yield _evaluate_move(recorded_state, organization.name, (path, old_value, new_value))
 
 

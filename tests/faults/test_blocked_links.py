@@ -230,11 +230,15 @@ def test_hold_can_be_extended(tmp_path):
     assert (finished.outcome, round(finished.time - started.time - started.budget)) == ("failed", 30)
 
 
-def test_edit_holds_a_new_organization_but_no_resumption(tmp_path):
+@pytest.mark.parametrize("network", ["two-clusters", "fabric"])
+def test_edit_holds_a_new_organization_but_no_resumption(tmp_path, network):
     async def edit_and_resume():
-        async with start_clusters(tmp_path, "two-clusters") as user:
+        async with start_clusters(tmp_path, network) as user:
             whole = yaml.safe_load(user.preset.read_text())
-            user.edit_preset(clusters=whole["clusters"][:1], organizations=whole["organizations"][:1])
+            east, west = whole["clusters"]
+            if network == "fabric":
+                whole["organizations"][0]["fabric"]["peers"] = 1
+            user.edit_preset(clusters=[east], organizations=whole["organizations"][:1])
             await user.follow_deployment()
             unchanged = await user.follow_deployment()
             user.edit_preset(**whole)
@@ -242,19 +246,22 @@ def test_edit_holds_a_new_organization_but_no_resumption(tmp_path):
             open_firewall = await activate_fault(world, {}, "one-way:west")
             held = [await user.follow_deployment(budgets=SHORT_HOLD) for _ in range(2)]
             await open_firewall()
-            east, west = whole["clusters"]
             user.edit_preset(clusters=[east, {**west, "domain": f"other.{west['domain']}"}])
-            added = await user.follow_deployment()
+            renamed = await user.follow_deployment()
+            user.edit_preset(clusters=[east, west])
+            too_late = await user.follow_deployment()
+            user.edit_preset(clusters=[east, {**west, "domain": f"other.{west['domain']}"}])
             await user.run("destroy --yes")
             await activate_fault(world, {}, "one-way:west")
-            return unchanged, held, added, await user.follow_deployment()
+            return unchanged, held, renamed, too_late, await user.follow_deployment()
 
-    unchanged, held, added, resumed = run_in_virtual_time(edit_and_resume())
+    unchanged, held, renamed, too_late, resumed = run_in_virtual_time(edit_and_resume())
     for events in held:
         assert (events[-1].exit_code, list_ledger_charts(events)) == (ExitCode.FAILED, set())
         # The founder's cluster has only one new link.
         assert {ends for ends in list_links(events) if ends[0] == "east"} == {("east", "west")}
-    assert added[-1].exit_code == ExitCode.OK, added[-1].error
+    assert renamed[-1].exit_code == ExitCode.OK, renamed[-1].error
+    assert too_late[-1].exit_code == ExitCode.USAGE
     for events in (unchanged, resumed):
         assert select(events, "step-started", kind="links") == []
-    assert "besu-node" in list_ledger_charts(resumed)
+    assert list_ledger_charts(resumed)

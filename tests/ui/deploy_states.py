@@ -12,6 +12,7 @@ from bevel_tui import api
 from bevel_tui.network.open_items import list_open_items
 from bevel_tui.records import events as ev
 from bevel_tui.records.checks import HOST_FACT, CheckResult
+from bevel_tui.records.findings import Finding
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.deployment.reachability_screen import ReachScreen
@@ -21,6 +22,7 @@ from bevel_tui.views.state import RunView
 from tests.sample_events import T0, SampleRuns
 from tests.ui.replayed_sessions import ReplayedSession, load_recording, take_events_until
 from tests.ui.snapshot import read_screen, run_app, settle
+from tests.views.hosts.sample_links import FIREWALL_RULES, early_links
 
 ORG = "supplychain-bes"
 
@@ -109,6 +111,41 @@ def blocked(result: CheckResult = BLOCKED) -> list[ev.AnyEvent]:
     ]
 
 
+def link_held() -> list[ev.AnyEvent]:
+    events = take_events_until(load_recording("besu-haproxy"), "dns-ready", 2)
+    there = {"time": events[-1].time, "step": "west/links"}
+    cause = "Pods in west cannot reach east: no response on TCP 80, 15010-15012."
+    finding = Finding(
+        code="NET-LINK",
+        severity="error",
+        cluster="west",
+        kind="Path",
+        name="west -> east",
+        cause=cause,
+        remedy=FIREWALL_RULES,
+    )
+    return [
+        *events,
+        ev.StepStarted(kind="links", cluster="west", **there),
+        ev.LinksTested(time=events[-1].time, results=tuple(early_links(["east", "west"], [("west", "east")]))),
+        ev.FindingRaised(finding=finding, **there),
+        ev.StepStalled(cluster="west", causes=(finding.id,), is_holding=True, **there),
+    ]
+
+
+def stalled() -> list[ev.AnyEvent]:
+    """A step that is stalled for no known reason."""
+    events = take_events_until(load_recording("besu-haproxy"), "release-applied", 8)
+    reasons = (
+        "Pod besu-node-validator-1-0: pulling image hyperledger/besu:26.8.0",
+        "ConfigMap besu-peers to be created",
+    )
+    stall = ev.StepStalled(
+        time=events[-1].time, step=events[-1].step, cluster=events[-1].cluster, seconds=31, waiting_for=reasons
+    )
+    return [*events, stall]
+
+
 def building() -> list[ev.AnyEvent]:
     events = take_events_until(load_recording("besu-haproxy"), "run-started")
     there = {"time": events[-1].time, "step": "east/image of chaincode cars", "cluster": "east"}
@@ -133,6 +170,8 @@ STATES: dict[str, Callable[[], list[ev.AnyEvent]]] = {
     "problem": lambda: load_sample_run("failing"),
     "several": several,
     "held": held,
+    "link-held": link_held,
+    "stalled": stalled,
     "building": building,
     "retrying": retrying,
     "blocked": blocked,

@@ -64,6 +64,14 @@ async def test_a_part_of_the_drawing_opens_its_steps(size, snapshot):
         assert not shown.screen.query_one(RunTree).region.area
 
 
+async def test_held_run_goes_on_only_after_a_confirmation():
+    async with DeployScreenDriver(STATES["link-held"](), (80, 24)) as shown:
+        await shown.press("a", "escape")
+        assert not shown.session.control.ignoring_links.is_set()
+        await shown.press("a", "i")
+        assert shown.session.control.ignoring_links.is_set()
+
+
 async def test_pause_retry_and_time_reach_the_run():
     async with DeployScreenDriver(held(), (120, 40)) as shown:
         assert "ACTION NEEDED" in shown.text

@@ -26,6 +26,7 @@ from bevel_tui.plan.decide.gateways import auto_domains
 from bevel_tui.plan.decide.gateways.other_networks import find_other_networks
 from bevel_tui.plan.decide.keys import lost_keys
 from bevel_tui.plan.decide.moves import cluster_rules
+from bevel_tui.plan.decide.moves.unstarted_organizations import find_unstarted_organizations
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, find_removal_steps, list_added_steps
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.decide.recovery.second_ledger import list_lost_channels
@@ -217,7 +218,8 @@ def _plan_existing_network(proposal: Proposal, recorded_state: RecordedState) ->
     if command.goal.runs_preset:
         recorded_state = replace(recorded_state, leaving=_find_leaving_signers(proposal, recorded_state, former_steps))
         uninstalled = find_uninstalled_nodes(proposal, recorded_state, former_steps)
-        recorded_state = replace(recorded_state, uninstalled=uninstalled)
+        unstarted = find_unstarted_organizations(proposal, recorded_state, former_steps)
+        recorded_state = replace(recorded_state, uninstalled=uninstalled, unstarted=unstarted)
         proposal, recorded_state = _add_ledger_lists(proposal, recorded_state, former_steps)
     proposal = replace(
         proposal,

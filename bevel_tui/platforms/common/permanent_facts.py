@@ -67,6 +67,8 @@ class PermanentFacts:
     leaving: tuple[tuple[Organization, Cluster], ...] = field(default=(), compare=False)
     #: the (organization, release) pairs that leave in this run, but are not installed and so cannot vote; not stored
     uninstalled: frozenset[tuple[str, str]] = field(default=frozenset(), compare=False)
+    #: the organizations that an unfinished run has added without installing anything that contains a domain; not stored
+    unstarted: frozenset[str] = field(default=frozenset(), compare=False)
     #: the lists that the ledger reported in this run; not stored. The records are used for any list that is missing
     #: here
     listed: LedgerLists = field(default_factory=LedgerLists, compare=False)

@@ -110,14 +110,21 @@ class _LinkEvidence:
             return True
         others = [self._read_port(other) for other in target.ports if not target.is_idle(other)]
         is_all_dropped = bool(others) and all(other and other <= _DROPPED for other in others)
-        return outcomes <= _DROPPED and (target.forwards_idle_ports or is_all_dropped or self._has_witness(port))
+        is_forwarded = target.forwards_idle_ports or self._is_refused_elsewhere(port)
+        return outcomes <= _DROPPED and (is_forwarded or is_all_dropped)
+
+    def _is_refused_elsewhere(self, port: int) -> bool:
+        """Return whether another cluster proves that an idle port is forwarded.
+
+        An accepted connection does not, because a VPN or a sidecar can accept any. Nor does this machine, because an
+        office network's firewall often rejects unusual ports.
+        """
+        return any("refused" in self._read_port(port, log) for name, log in self._witnesses.items() if name != HERE)
 
     def _has_witness(self, port: int) -> bool:
-        """Return whether the gateway is known to reply to someone else on a port."""
-        if not self._target.is_idle(port):
-            return any(self._read_port(port, log) & _ACCEPTED for log in self._witnesses.values())
-        # A VPN or a sidecar can accept any connection, and an office network's firewall often rejects unusual ports.
-        return any("refused" in self._read_port(port, log) for name, log in self._witnesses.items() if name != HERE)
+        """Return whether someone else gets as far on a port as can be expected."""
+        is_accepted = any(self._read_port(port, log) & _ACCEPTED for log in self._witnesses.values())
+        return is_accepted or (self._target.is_idle(port) and self._is_refused_elsewhere(port))
 
     def _is_unresolved(self, host: str) -> bool:
         addresses = self._log.names.get(host)
