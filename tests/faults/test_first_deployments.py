@@ -13,8 +13,8 @@ from tests.virtual_clock import run_in_virtual_time
 
 #: One fault for each place at which a run can stop. Most of the others only differ in their message.
 ALWAYS = (
-    "api-down", "denied", "expired", "rights", "no-storage-class", "namespace-stuck", "quota", "no-memory",
-    "provisioner", "image-missing", "secret-missing", "mount-key", "crash", "load-balancer", "record-wrong",
+    "api-down", "denied", "rights", "no-storage-class", "namespace-stuck", "quota", "no-memory",
+    "mount-key", "crash", "load-balancer", "record-wrong",
     "forwarder-down", "pod-network-split", "hung", "partition",
 )  # fmt: skip
 

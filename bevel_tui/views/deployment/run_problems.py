@@ -46,9 +46,11 @@ def draw_action_items(view: RunView, canvas: Canvas, now: float = 0.0) -> list[L
     Return no lines if the user has nothing to do.
     """
     titled = [*(("", problem) for problem in list_run_problems(view)), *list_failed_checks(view)[:3]]
-    lines = _draw_impact(view, canvas) + draw_blocked_links(view, canvas)
-    for title, problem in titled:
+    lines = _draw_impact(view, canvas)
+    for index, (title, problem) in enumerate(titled):
         lines += draw_problem_frame(problem, canvas, evidence=len(titled) == 1 and canvas.height > TALL, title=title)
+        if index == 0:  # on a small terminal, the grid is cut off rather than the fix
+            lines += draw_blocked_links(view, canvas)
     by_actor: dict[str, list[DnsWaiting]] = {}  # one frame for each party that creates records
     for event in list_open_domains(view):
         by_actor.setdefault("sandbox" if _is_created_by_sandbox(view, event) else event.mode, []).append(event)

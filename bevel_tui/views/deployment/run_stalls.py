@@ -13,7 +13,7 @@ from bevel_tui.views.state import RunView
 
 HOLD_NOTE = "New nodes are installed once the link works."
 IGNORE_OPTION = "To install them anyway, deploy with --ignore-links."
-#: the cause and the fix must fit below the grid on a small terminal
+#: leaves room for the cause and the fix on a small terminal
 _MAX_GRID_LINES = 5
 _MAX_STEPS = 3
 
