@@ -184,7 +184,8 @@ class RunView:
 
     def list_holding_steps(self) -> list[StepView]:
         """Return the link steps that keep the new nodes from being installed, or did so when the run ended."""
-        return [step for step in self.list_steps("running", *BAD) if step.stall is not None and step.stall.is_holding]
+        steps = self.list_steps("running", "cancelled", *BAD)
+        return [step for step in steps if step.stall is not None and step.stall.is_holding]
 
     def list_stalled_steps(self) -> list[StepView]:
         """Return the running steps that make no progress. A link step's warning holds nothing up."""

@@ -7,12 +7,13 @@ import json
 import pytest
 import yaml
 
-from bevel_tui.clusters.stop_pause_retry import RunControl
+from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl
 from bevel_tui.records.errors import ExitCode
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.faults.inject import activate_fault
+from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.state import RunView
-from tests.faults.first_runs import NETWORKS, assert_failure_is_reported, set_pod_faults, start_clusters
+from tests.faults.first_runs import NETWORKS, assert_failure_is_reported, print_run, set_pod_faults, start_clusters
 from tests.marks import repeated
 from tests.virtual_clock import run_in_virtual_time
 
@@ -108,6 +109,44 @@ def test_time_limit_ends_a_hold_with_its_cause(tmp_path):
     run = run_in_virtual_time(deploy())
     assert_failure_is_reported(run, ExitCode.TIMEOUT)
     assert run.events[-1].remedy.splitlines()[1:] == ["TCP 80, 15010 to 127.101.1.1 (east)"]
+
+
+def test_time_limit_blames_no_link_test_that_only_warns(tmp_path):
+    async def deploy():
+        async with start_clusters(tmp_path, "two-clusters", "forwarder-proxy-protocol") as user:
+            return await user.follow_deployment(timeout=9)
+
+    events = run_in_virtual_time(deploy())
+    problems = list_run_problems(RunView.of(events))
+    fixes = {one.finding.remedy for one in select(events, "finding-raised") if one.finding.code == "NET-LINK"}
+    assert (events[-1].exit_code, len(fixes)) == (ExitCode.TIMEOUT, 2)
+    assert sorted(problem.remedy for problem in problems) == sorted(fixes)
+
+
+def test_interrupted_hold_keeps_its_fix(tmp_path):
+    cancel = Cancellation()
+
+    async def stop_when_held(event):
+        if event.type == "step-stalled" and event.is_holding:
+            cancel.request()
+
+    async def deploy():
+        async with start_clusters(tmp_path, "two-clusters", "one-way:west") as user:
+            return await user.follow_deployment(stop_when_held, cancel=cancel)
+
+    events = run_in_virtual_time(deploy())
+    assert events[-1].exit_code == ExitCode.INTERRUPTED
+    assert "TCP 80, 15010 to 127.101.1.1 (east)" in [line.strip() for line in print_run(events, "text").splitlines()]
+
+
+def test_diagnosis_names_the_link_first_after_it_was_ignored(tmp_path):
+    async def deploy_and_diagnose():
+        async with start_clusters(tmp_path, "fabric", "one-way:west") as user:
+            await user.follow_deployment(ignore_links=True)
+            return await user.run("diagnose -o json")
+
+    findings = json.loads(run_in_virtual_time(deploy_and_diagnose()).output)["findings"]
+    assert [one["code"] for one in findings if one["caused_by"] is None] == ["NET-LINK"]
 
 
 def test_key_goes_on_and_the_stalled_step_names_the_link(tmp_path):

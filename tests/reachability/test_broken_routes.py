@@ -424,6 +424,7 @@ CASES: dict[str, Case] = {
         "tls-handshake", "tls-tls", "does not use TLS", (PEER,), plain_http),
     # ------------------------------------------------------------ protocols
     "no route for a host": case("protocol", "protocol-route", "server: envoy", ETHEREUM, no_site(WS.host)),
+    "a redirect in front of a node": case("protocol", "protocol-route", "HTTP 301", ETHEREUM, site(RPC.host, says(301))),
     "nobody behind the route": case("protocol", "protocol-backend", "HTTP 503", FABRIC, site(OPS.host, None)),
     "an API that is not enabled": case(
         "protocol", "protocol-answer", "Method not found", ETHEREUM, lambda w: w.node.known.pop("eth_chainId")),

@@ -205,7 +205,7 @@ class LineRenderer(Renderer):
         if event.is_holding:
             self._report(event, ("held", style("warning")), f"{HOLD_NOTE} {IGNORE_OPTION}")
         elif self.view.steps[event.step].kind == "links":
-            self._print_continuation("The deployment continues, but its final check fails unless this link works.")
+            self._print_continuation("No step waits for this link, but the final check fails unless it works.")
         elif event.causes:
             self._report(
                 event, ("stalled", style("warning")), f"{name} keeps waiting, and continues once that is fixed"

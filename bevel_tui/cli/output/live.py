@@ -44,7 +44,7 @@ def frame(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     lines += draw_progress(view, now, within(2))
     needs = draw_action_items(view, within(0), now)
     if view.list_holding_steps():
-        needs += wrap(within(0), f"{HOLD_NOTE} {IGNORE_OPTION}")
+        needs = [*wrap(within(0), f"{HOLD_NOTE} {IGNORE_OPTION}"), *needs]
     room = canvas.height - len(lines) - max(len(needs), 3)
     if room >= 2:
         lines += draw(describe_run(view), within(room)).lines

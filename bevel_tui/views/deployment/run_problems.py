@@ -78,6 +78,7 @@ def list_step_problems(step: StepView, *, is_brief: bool = True) -> list[Problem
     affected = {"check": None, "links": ""}.get(step.kind, place)
     problems = [from_finding(finding, affected) for finding in findings]
     is_explained = any(finding.severity == "error" or finding.cause == step.reason for finding in step.findings)
+    is_explained |= step.kind == "links" and bool(step.findings)
     if step.state in BAD and not is_explained:
         remedy = step.remedy or (_CONTINUE if step.state == "timed-out" else "")
         problems.append(Problem(step.reason or "The step failed.", remedy, places=(place,)))
@@ -130,19 +131,20 @@ def _list_problems_of_steps(view: RunView, *, is_brief: bool) -> Iterator[Proble
     first_problems: dict[tuple[str, ...], Problem] = {}
     has_failed_checks = any(check.status == "failed" for check in view.checks)
     has_other_failure = any(step.code != STEP_AWAITED for step in view.list_steps(*BAD))
-    # A link step's warning would repeat the finding of the step that the link has stalled.
-    stalling_ids = {
-        one.id for step in view.list_steps("running", *BAD) if step.kind != "links" for one in step.findings
-    }
-    for step in view.list_steps("running", *BAD):
+    interrupted = [step for step in view.list_steps("cancelled") if step.stall is not None and step.stall.causes]
+    steps = [*view.list_steps("running", *BAD), *interrupted]
+    # A link step's warning would repeat the cause of a step that the link has held up.
+    others = [step for step in steps if step.kind != "links"]
+    repeated = {one.id for step in others for one in step.findings} | {step.remedy for step in others}
+    for step in steps:
         is_explained = step.kind == "check" and has_failed_checks and not step.findings
         is_explained |= step.code == STEP_AWAITED and has_other_failure and not step.findings
-        is_explained |= (
-            step.kind == "links" and bool(step.findings) and all(one.id in stalling_ids for one in step.findings)
-        )
+        if step.kind == "links" and step.findings:
+            is_explained = all(one.id in repeated or one.remedy in repeated for one in step.findings)
         names = (step.label, *(finding.name for finding in step.findings))
         for problem in () if is_explained else list_step_problems(step, is_brief=is_brief):
-            words = (normalize_sentence(problem.cause, names), problem.remedy) if problem.severity == "error" else ()
+            is_distinct = problem.severity == "error" or step.kind == "links"
+            words = (normalize_sentence(problem.cause, names), problem.remedy) if is_distinct else ()
             first = first_problems.setdefault((problem.code, *words), problem)
             yield replace(problem, cause=first.cause, remedy=first.remedy)
 

@@ -39,7 +39,7 @@ LINKS_UNTESTED = "links-untested"
 _MAX_MISSED_TESTS = 3
 
 
-async def prepare_link_tests(ctx: RunContext, steps: Sequence[Step]) -> LinkTests:
+async def prepare_link_tests(ctx: RunContext, steps: Sequence[Step]) -> LinkSteps:
     """Add the run's link steps to its dependencies, and make the permanent steps wait for them. Raises BevelError."""
     progress = ctx.progress
     has_nodes = bool(link_plan.list_nodes(steps))
@@ -54,7 +54,7 @@ async def prepare_link_tests(ctx: RunContext, steps: Sequence[Step]) -> LinkTest
         parts[name] = {**parts.get(name, {}), **{step.id: CLEARED for step in link_steps}}
     progress.needs = dict(put_needs_first(needs))
     progress.partial_needs = parts
-    return LinkTests(ctx, link_steps, is_holding=bool(held_ids))
+    return LinkSteps(ctx, link_steps, is_holding=bool(held_ids))
 
 
 async def _choose_held_steps(ctx: RunContext) -> set[str]:
@@ -84,7 +84,7 @@ def choose_hold_limit(ctx: RunContext, step: LinkStep) -> float | None:
     return None if budget is None else budget + extra
 
 
-class LinkTests:
+class LinkSteps:
     """The link steps of a run. With `is_holding`, other steps wait for them."""
 
     def __init__(self, ctx: RunContext, steps: Sequence[LinkStep], *, is_holding: bool) -> None:
@@ -149,7 +149,6 @@ class _ClusterLinks:
             await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
             if tasks[0].done():
                 tasks[0].result()
-        ctx.stalls.end_stall(self._step.id)
         return Result("ok")
 
     async def _wait_until_cleared(self) -> Result | None:

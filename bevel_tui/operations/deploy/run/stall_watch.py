@@ -63,6 +63,8 @@ class StallWatch:
         self._work = work
         self._steps: dict[str, _RunningStep] = {}
         self._searches: set[asyncio.Task[None]] = set()
+        #: the latest causes of each link step, which outlast the step
+        self._link_causes: dict[str, tuple[Finding, ...]] = {}
         #: the checks that are being retried, by their cluster
         self._retries: dict[str, dict[Hashable, str]] = {}
 
@@ -176,6 +178,8 @@ class StallWatch:
         is_known = not new_causes and len(causes) == len(step.causes) and waiting_for == step.reported_wait
         step.causes = tuple(causes)
         step.reported_wait = waiting_for
+        if step.kind == "links":
+            self._link_causes[step.id] = step.causes
         if is_known:
             return
         for cause in new_causes:
@@ -193,6 +197,7 @@ class StallWatch:
     def end_stall(self, step_id: str) -> None:
         """Report that a running step is no longer stalled, if it was."""
         step = self._steps[step_id]
+        self._link_causes.pop(step_id, None)
         if step.reported_wait is not None:
             step.causes = ()
             step.reported_wait = None
@@ -215,7 +220,10 @@ class StallWatch:
         problem = result.problem or Problem("")
         if step is None or result.outcome != "timed-out" or problem.remedy or step.kind == "dns":
             return result
+        if step.kind == "links" and result.parts and not step.causes:  # it was holding nothing, and found nothing
+            return replace(result, outcome="ok", problem=None)
         errors = [cause for cause in (*step.causes, *step.errors.values()) if cause.severity == "error"]
+        errors = errors or self._list_link_warnings(step)
         awaited = [need for need in self._progress.needs.get(step_id, ()) if not self._has_succeeded(need)]
         if errors:
             problem = replace(
@@ -228,6 +236,13 @@ class StallWatch:
         elif waiting_for := self._describe_wait(step):
             problem = replace(problem, cause=f"{problem.cause} while waiting for: {'; '.join(waiting_for)}")
         return replace(result, problem=problem)
+
+    def _list_link_warnings(self, step: _RunningStep) -> list[Finding]:
+        """Return the blocked links that explain why a link test or a check has not finished."""
+        if step.kind != "check":
+            return list(step.causes) if step.kind == "links" else []
+        causes = [cause for causes in self._link_causes.values() for cause in causes]
+        return [cause for cause in causes if cause.trace is not None and cause.trace.cluster == step.cluster]
 
     def _has_succeeded(self, step_id: str) -> bool:
         return self._progress.steps[step_id].kind == "links" or not self._progress.find_unfinished([step_id])
