@@ -46,6 +46,8 @@ async def find_unfinished(run: Run) -> UnfinishedNetwork | None:
         nodes = list(await evaluate(list_uninstalled, proposal.running, run.clusters))
     except BevelError:  # Helm's records are Secrets, which a reader may not see
         return None
+    if facts is None and not nodes:  # without a record, only a missing node shows that the deployment has stopped
+        return None
     return UnfinishedNetwork(nodes, is_first=facts is None or facts.completed is None)
 
 

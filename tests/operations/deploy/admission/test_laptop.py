@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import shlex
 from contextlib import aclosing
+from dataclasses import replace
 
 import pytest
 
@@ -89,7 +90,7 @@ async def test_a_ca_from_an_unfinished_deployment_cannot_change_its_hostname(tmp
     other_domain = load.parse(preset.replace("domain: east", "domain: north"))
     mismatch = ("failed", "TLS-NAMES")
     async with serve_laptop(tmp_path, "8Gi") as (_, options):
-        async with aclosing(api.deploy(load.parse(preset), options)) as events:
+        async with aclosing(api.deploy(load.parse(preset), replace(options, ignore_links=True))) as events:
             async for event in events:
                 if isinstance(event, StepFinished) and event.step.endswith("/supplychain-ca"):
                     break
