@@ -13,7 +13,7 @@ import pytest
 from bevel_tui.reachability.links.local_probe import run_link_probe
 from bevel_tui.reachability.probe_pod.script import LinkProbe, PortReading
 from bevel_tui.reachability.protocols.dialer import Dialer
-from tests.reachability.probe_pod.test_script import run, runs
+from tests.reachability.probe_pod.real_script import run, runs
 
 HOST = "127.0.0.1"
 
