@@ -76,9 +76,9 @@ async def test_what_breaks_is_mended_tried_again_and_reached(tmp_path: Path) -> 
         await ann.press_keys("p")
         await ann.wait_for_state(run, lambda view: not view.paused and view.counts()["running"])
         # the cause while it still waits, then the run is held for a person
-        await ann.wait_for_text("POD-IMG-NOTFOUND")
-        await ann.wait_for_text("DNS record")
+        await ann.wait_for_text("Still missing")
         await records()
+        await ann.wait_for_text("POD-IMG-NOTFOUND")
         await ann.wait_for_state(run, lambda view: view.held)
         (failed,) = run.view.held
         await ann.wait_for_text("then retry")

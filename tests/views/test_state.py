@@ -158,6 +158,11 @@ EVENTS = st.one_of(
         records=st.just((ev.DnsRecord(name="*.a", type="A", value="192.0.2.1"),)), **COMMON,
     ),
     st.builds(ev.DnsReady, step=IDS, cluster=NAMES, domain=TEXTS, addresses=st.just(()), **COMMON),
+    st.builds(ev.LinksTested, results=st.lists(RESULTS, max_size=2).map(tuple), **COMMON),
+    st.builds(
+        ev.StepStalled, step=IDS, cluster=NAMES, seconds=TIMES, waiting_for=st.lists(TEXTS, max_size=2).map(tuple),
+        causes=st.lists(TEXTS, max_size=1).map(tuple), is_holding=st.booleans(), is_over=st.booleans(), **COMMON,
+    ),
     st.builds(ev.CheckDone, result=RESULTS, **COMMON),
     st.builds(ev.CheckRetried, result=RESULTS, seconds_left=TIMES, **COMMON),
     st.builds(ev.FindingRaised, step=st.none() | IDS, finding=FINDINGS, **COMMON),
