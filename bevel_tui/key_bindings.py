@@ -48,7 +48,7 @@ _RELEASED: dict[str, str] = {
     "reach.copy": "y",
     "review.changes": "5", "review.command": "4", "review.document": "1", "review.needs": "3",
     "review.plan": "2",
-    "run.cancel": "c", "run.copy": "y", "run.extend": "x", "run.ignore-links": "a",
+    "run.cancel": "c", "run.copy": "y", "run.extend": "x", "run.ignore-links": "A",
     "run.pause": "p", "run.reach": "r",
     "run.retry": "t", "run.send": "i", "run.steps": "s", "run.watch": "w",
     "services.try": "ctrl+t",

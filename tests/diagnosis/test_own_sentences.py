@@ -34,6 +34,7 @@ KUBERNETES_VIEWS = ("event", "condition", "waiting", "terminated")
 AVOID_REPEATS = {
     "cli/output/short_summary.py",
     "operations/deploy/dns/dns_step.py",
+    "operations/deploy/run/stall_watch.py",
     "views/checks.py",
     "views/findings/problems.py",
 }

@@ -162,9 +162,11 @@ async def test_all_is_well(world):
         kind for kind in BY_ID if kind.startswith(("route-", "exposure-"))
     }
     assert {r.id for r in results} == set(BY_ID) - one_cluster_alone - asked_of_chains - {
+        "cluster-link",
         "dns-zone",
         "external-dns",
         "external-node",
+        "ledger-installed",
     }, "no delegation is looked at: the authority was given"
     rpc_check = of(results, "protocol", "http://validatorrpc.east.test")
     assert rpc_check.summary == "the node is responding: block 42 of chain 1337"

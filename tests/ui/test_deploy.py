@@ -66,9 +66,9 @@ async def test_a_part_of_the_drawing_opens_its_steps(size, snapshot):
 
 async def test_held_run_goes_on_only_after_a_confirmation():
     async with DeployScreenDriver(STATES["link-held"](), (80, 24)) as shown:
-        await shown.press("a", "escape")
+        await shown.press("A", "escape")
         assert not shown.session.control.ignoring_links.is_set()
-        await shown.press("a", "i")
+        await shown.press("A", "i")
         assert shown.session.control.ignoring_links.is_set()
 
 

@@ -112,7 +112,7 @@ class DeployScreen(BaseScreen):
         Binding("ctrl+q", "app.quit", "Quit", show=False, id="quit", priority=True),
         Binding("t", "retry", "Retry", id="run.retry", tooltip="Retry the failed steps"),
         Binding(
-            "a",
+            "A",
             "ignore_links",
             "Go on anyway",
             id="run.ignore-links",
