@@ -16,13 +16,13 @@ from bevel_tui.network.rules import (
     clusters,
     dns_vault_charts,
     exposure,
-    foreign_syntax,
     gateway,
     gateway_address,
     load_balancers,
     names,
     organizations,
     pods,
+    rejected_values,
 )
 from bevel_tui.platforms.common.computed_once import compute_once
 from bevel_tui.platforms.common.versions.supported_node_versions import CANNOT_START
@@ -46,7 +46,7 @@ def list_rules(platform_name: str) -> tuple[Rule, ...]:
         dns_vault_charts,
         exposure,
         pods,
-        foreign_syntax,
+        rejected_values,
     )
     return tuple(rule for subject in subjects for rule in subject.RULES)
 

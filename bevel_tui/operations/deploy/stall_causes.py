@@ -63,8 +63,7 @@ class StallCauses:
         step = self._ctx.progress.steps.get(step_id)
         if step is None or not step.managed:
             return
-        is_connecting = isinstance(step, ReleaseStep) and step.organization and not self._is_awaiting_pods(step)
-        if not isinstance(step, ReleaseStep) or not is_connecting:
+        if not isinstance(step, ReleaseStep) or not step.organization or self._is_awaiting_pods(step):
             yield await self._diagnose(step_id)
             return
         with contextlib.suppress(ApiError, BevelError):  # the next search tries again
@@ -103,7 +102,7 @@ class StallCauses:
         return step.id in self._ctx.progress.changed and step.id not in self._ctx.started_releases
 
     async def _diagnose(self, step_id: str) -> Sequence[Finding]:
-        """A release diagnoses its own objects all the time, so an error of its own needs no second opinion."""
+        """Return the diagnosed causes, unless the step has already found an error in its own objects."""
         return () if self._ctx.stalls.has_errors(step_id) else await self._diagnosis.find_causes(step_id)
 
     def _list_needed_groups(self, step: ReleaseStep) -> list[link_plan.NeededGroup]:

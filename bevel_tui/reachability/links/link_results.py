@@ -9,7 +9,7 @@ from bevel_tui.reachability.gateway_addresses import choose_addresses
 from bevel_tui.reachability.links.evaluate_link import Link
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.trace.elimination import HERE
-from bevel_tui.reachability.trace.explain import advise_on_firewall, advise_on_front, explain_trace
+from bevel_tui.reachability.trace.explain import advise_on_firewall, advise_on_load_balancer, explain_trace
 from bevel_tui.reachability.trace.hops import evaluate_hop
 from bevel_tui.records.checks import LINK_CHECK, CheckResult, CheckStatus
 from bevel_tui.records.commands import CommandAccess
@@ -177,7 +177,7 @@ def _advise(links: Sequence[Link], report: PodReport) -> Remedy:
 
 
 def _advise_on_balancer(link: Link, trace: PathTrace) -> str:
-    remedy = advise_on_front(trace)
+    remedy = advise_on_load_balancer(trace)
     if link.outcome not in UNCONNECTED:
         return remedy
     ranges = join_names(trace.facts.source_ranges, most=3)

@@ -146,7 +146,7 @@ def _explain_address(trace: PathTrace) -> Explanation:
         return _explain_error_alone(trace, failure)
     place = "on its node port" if has_node_port else "in its pod"
     cause = f"The gateway in {trace.cluster} responds {place}, but its public address {failure}."
-    remedy = advise_on_front(trace)
+    remedy = advise_on_load_balancer(trace)
     if address.status == "untested" and not trace.facts.source_ranges:
         cause = f"The gateway in {trace.cluster} responds {place}, but this machine cannot reach its private address {address.name}."
         remedy = f"Check that this machine is on the cluster's network or VPN. If it is: {remedy}"
@@ -175,10 +175,10 @@ def _explain_error_alone(trace: PathTrace, failure: str) -> Explanation:
     if not trace.facts.is_forwarded or trace.outcome not in {*UNCONNECTED, "not-tls", "bad-request"}:
         return Explanation()
     cause = f"The public address of the gateway in {trace.cluster} is not working: {failure}."
-    return _explain_with_object(cause, advise_on_front(trace), "describe service", trace.facts.gateway)
+    return _explain_with_object(cause, advise_on_load_balancer(trace), "describe service", trace.facts.gateway)
 
 
-def advise_on_front(trace: PathTrace) -> str:
+def advise_on_load_balancer(trace: PathTrace) -> str:
     """Return the remedy for a load balancer or router that does not lead to a working gateway."""
     facts = trace.facts
     address = trace.get_hop("address").name
@@ -233,7 +233,7 @@ def _explain_closed_gateway(trace: PathTrace) -> Explanation | None:
     ):
         return None
     cause = f"The gateway in {trace.cluster} responds in its pod, but NetworkPolicy {_join(policies)} restricts who can connect to it."
-    remedy = f"Allow the clients in that policy. If it already does: {advise_on_front(trace)}"
+    remedy = f"Allow the clients in that policy. If it already does: {advise_on_load_balancer(trace)}"
     return _explain_with_object(cause, remedy, "describe networkpolicy", policies[0])
 
 

@@ -64,7 +64,8 @@ def list_new_nodes(proposal: Proposal) -> list[ReleaseStep]:
 def list_new_organizations(proposal: Proposal) -> set[str]:
     """Return the organizations whose nodes are all new."""
     new_nodes = list_new_nodes(proposal)
-    others = {node.organization for node in list_nodes(proposal.plan.steps) if node not in new_nodes}
+    new_ids = {node.id for node in new_nodes}
+    others = {node.organization for node in list_nodes(proposal.plan.steps) if node.id not in new_ids}
     return {str(node.organization) for node in new_nodes if node.organization not in others}
 
 
@@ -81,7 +82,7 @@ def plan_link_steps(proposal: Proposal, options: RunOptions) -> tuple[LinkStep, 
     if not new_endpoints:
         return ()
     endpoints = list_own_endpoints(proposal.plan.steps)
-    known_ports = {(one.cluster, one.port) for one in endpoints if one not in new_endpoints}
+    known_ports = {(one.cluster, one.port) for one in set(endpoints).difference(new_endpoints)}
     on_new_ports = [one for one in new_endpoints if (one.cluster, one.port) not in known_ports]
     new_names = list_new_organizations(proposal)
     steps: dict[str, LinkStep] = {}
@@ -94,14 +95,13 @@ def plan_link_steps(proposal: Proposal, options: RunOptions) -> tuple[LinkStep, 
 
 
 def _plan_step(proposal: Proposal, cluster: str, namespace: str, endpoints: Sequence[Endpoint]) -> LinkStep:
-    """The pod needs its namespace and its pull secret. Its resolver would remember a name that does not exist yet."""
+    """Return a step that waits for its pod's namespace and pull secret, and for the names of its targets."""
     targets = {endpoint.cluster for endpoint in endpoints}
     needs = []
     for step in proposal.plan.steps:
-        is_for_pod = isinstance(step, NamespaceStep | SecretStep) and (step.cluster, step.namespace) == (
-            cluster,
-            namespace,
-        )
+        is_in_namespace = (step.cluster, step.namespace) == (cluster, namespace)
+        is_for_pod = isinstance(step, NamespaceStep | SecretStep) and is_in_namespace
+        # The pod's resolver would remember that a name does not exist yet.
         is_for_target = isinstance(step, AddressStep | DnsStep) and step.cluster in targets
         if step.managed and (is_for_pod or is_for_target):
             needs.append(step.id)
@@ -121,8 +121,8 @@ def list_needed_groups(network: Network, organization: str, endpoints: Sequence[
     return [group for group in platform(network.platform.type).checks().link_needs(network, member, endpoints) if group]
 
 
-def list_holding_groups(proposal: Proposal, cluster: str) -> list[NeededGroup]:
-    """Return the new links that a cluster needs, and that hold the run if they are blocked.
+def map_holding_groups(proposal: Proposal) -> dict[str, list[NeededGroup]]:
+    """Return the new links that hold the run if they are blocked, by the cluster that needs them.
 
     With ``dns.mode: skip``, the user has asked not to wait for a cluster's names.
     """
@@ -137,14 +137,14 @@ def list_holding_groups(proposal: Proposal, cluster: str) -> list[NeededGroup]:
     new_names = list_new_organizations(proposal)
     new_endpoints = set(_list_new_endpoints(proposal))
     endpoints = list_own_endpoints(steps)
-    groups = []
+    groups: dict[str, list[NeededGroup]] = {}
     for organization in network.organizations:
-        if not organization.managed or organization.cluster != cluster:
+        if not organization.managed:
             continue
         for group in list_needed_groups(network, organization.name, endpoints):
             is_new = organization.name in new_names or new_endpoints.issuperset(group)
             if is_new and skipped.isdisjoint(endpoint.cluster for endpoint in group):
-                groups.append(group)
+                groups.setdefault(organization.cluster, []).append(group)
     return groups
 
 

@@ -7,7 +7,7 @@ choose other domains. A step then goes on for as long as any of its links is blo
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 from bevel_tui.operations.deploy.dns.wait_cluster_dns import list_awaited_names, record_names
@@ -46,7 +46,8 @@ async def prepare_link_tests(ctx: RunContext, steps: Sequence[Step]) -> LinkStep
     link_steps = [step for step in progress.steps.values() if isinstance(step, LinkStep) and has_nodes]
     needs = dict(progress.needs)
     needs |= {step.id: tuple(need for need in step.needs if need in needs) for step in link_steps}
-    held_ids = await _choose_held_steps(ctx) if link_steps else set()
+    groups = link_plan.map_holding_groups(ctx.proposal) if link_steps and not ctx.options.ignore_links else {}
+    held_ids = await _choose_held_steps(ctx) if groups.keys() & ctx.clusters.keys() else set()
     held_ids -= add_needed_ids(needs, (step.id for step in link_steps))
     parts = dict(progress.partial_needs)
     for name in held_ids & needs.keys():
@@ -54,19 +55,19 @@ async def prepare_link_tests(ctx: RunContext, steps: Sequence[Step]) -> LinkStep
         parts[name] = {**parts.get(name, {}), **{step.id: CLEARED for step in link_steps}}
     progress.needs = dict(put_needs_first(needs))
     progress.partial_needs = parts
-    return LinkSteps(ctx, link_steps, is_holding=bool(held_ids))
+    return LinkSteps(ctx, link_steps, groups if held_ids else {})
 
 
 async def _choose_held_steps(ctx: RunContext) -> set[str]:
     """Return the IDs of the steps that wait for the links. A resumption, a repair or a removal never does."""
     proposal = ctx.proposal
-    has_needs = any(link_plan.list_holding_groups(proposal, cluster) for cluster in ctx.clusters)
-    if ctx.options.ignore_links or not has_needs:
-        return set()
     new_nodes = link_plan.list_new_nodes(proposal)
+    new_ids = {node.id for node in new_nodes}
     for node in link_plan.list_nodes(proposal.plan.steps):
         action = ctx.decisions.get(node.id, NOTHING).action
-        if (action != "install") if node in new_nodes else (action in ("install", "repair")):
+        is_resumed = node.id in new_ids and action != "install"
+        is_repaired = node.id not in new_ids and action in ("install", "repair")
+        if is_resumed or is_repaired:
             return set()
     if proposal.former_state is not None:
         removes_nodes = any(step.endpoints for step in select_releases(proposal.removed))
@@ -85,13 +86,15 @@ def choose_hold_limit(ctx: RunContext, step: LinkStep) -> float | None:
 
 
 class LinkSteps:
-    """The link steps of a run. With `is_holding`, other steps wait for them."""
+    """The link steps of a run. `groups` has the links that other steps wait for, by cluster."""
 
-    def __init__(self, ctx: RunContext, steps: Sequence[LinkStep], *, is_holding: bool) -> None:
+    def __init__(
+        self, ctx: RunContext, steps: Sequence[LinkStep], groups: Mapping[str, Sequence[link_plan.NeededGroup]]
+    ) -> None:
         self.steps = tuple(steps)
         self.tester = LinkTester(ctx.network, ctx.plan, ctx.clusters, ctx.tools.reach, ctx.emit)
         self._ctx = ctx
-        self._is_holding = is_holding
+        self._groups = groups
         self._attempts: dict[str, _ClusterLinks] = {}
 
     async def perform(self, step: LinkStep, hold: TaskHold) -> Result:
@@ -99,7 +102,7 @@ class LinkSteps:
         ctx = self._ctx
         if all(ctx.decisions.get(node.id, NOTHING).action == "none" for node in link_plan.list_new_nodes(ctx.proposal)):
             return Result("unchanged")
-        groups = link_plan.list_holding_groups(ctx.proposal, step.cluster) if self._is_holding else []
+        groups = self._groups.get(step.cluster, ())
         attempt = self._attempts[step.id] = _ClusterLinks(ctx, self.tester, step, groups, hold)
         result = await ctx.cancel.unless_stopped(attempt.run(tests_from_here=step is self.steps[0]))
         return result or (Result("ok") if CLEARED in hold.parts else Result("cancelled", "stopped while testing links"))

@@ -69,6 +69,7 @@ class LinkTester:
         self._gateways = SharedResults[GatewayReading](_SHARED_SECONDS)
         self._pods = SharedResults[PodReport](0.0)
         self._local_rows = SharedResults[LinkRow](_SHARED_SECONDS)
+        self._records = SharedResults[bool](_SHARED_SECONDS)
         #: The latest readings of each origin. That a load balancer forwards a port stays true, so none expires.
         self._logs: dict[str, ProbeLog] = {}
         #: the certificates that each cluster's gateway pods are known to serve
@@ -78,7 +79,7 @@ class LinkTester:
 
     async def close(self) -> None:
         """Stop all tests, and delete their pods."""
-        for work in (self._pods, self._local_rows, self._gateways, self._certificate_reads):
+        for work in (self._pods, self._local_rows, self._records, self._gateways, self._certificate_reads):
             await work.close()
 
     async def read_gateways(self, endpoints: Sequence[Endpoint]) -> list[GatewayReading]:
@@ -115,7 +116,10 @@ class LinkTester:
         access = self._clusters.get(target.cluster)
         if link.addresses or access is None or not target.addresses:
             return bool(link.addresses)
-        return await self._reach.has_record(access, target.host, target.addresses)
+        # The lookup may start a pod, and the checks of all clusters ask for the same name.
+        return await self._records.get(
+            target.host, partial(self._reach.has_record, access, target.host, target.addresses)
+        )
 
     async def _run_pod(
         self, cluster: str, namespace: str, gateways: Sequence[GatewayReading], names: Collection[str]

@@ -12,13 +12,13 @@ from bevel_tui.operations.deploy.run.backend_interface import Diagnoser
 from bevel_tui.operations.deploy.run.shared_results import SharedResults
 from bevel_tui.operations.deploy.run.step_results import Progress
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.findings import LINK_FINDING, Diagnosis, Finding
 from bevel_tui.records.steps import Step
 
 #: For how many seconds stalled steps share a diagnosis.
 _SHARED_SECONDS = 10.0
 #: These are about what is not installed, or about the user's permission to look, rather than about a fault.
-_UNRELATED_CODES = frozenset({"HELM-MISSING", "HELM-PENDING", "RUN-FAILED", "NET-LINK", "RBAC-READ", "AUTH-DENIED"})
+_UNRELATED_CODES = frozenset({"HELM-MISSING", "HELM-PENDING", "RUN-FAILED", LINK_FINDING, "RBAC-READ", "AUTH-DENIED"})
 
 
 class StallDiagnosis:
@@ -57,7 +57,7 @@ class StallDiagnosis:
         return []
 
     def _is_related(self, step: Step, diagnosis: Diagnosis, root: Finding) -> bool:
-        """A step of the ledger can wait for any node, whereas a gateway or a namespace only depends on its own objects."""
+        """Return whether a cause can hold up a step. Only a step of the ledger can wait for objects other than its own."""
         if root.severity != "error" or root.code in _UNRELATED_CODES or root.cluster not in self._clusters:
             return False
         is_ledger_step = step.kind == "check" or (step.kind == "release" and step.organization is not None)

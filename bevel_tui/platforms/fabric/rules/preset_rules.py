@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping
 from bevel_tui.platforms.common import organizations, shared_names
 from bevel_tui.platforms.fabric import names
 from bevel_tui.platforms.fabric.partners import preset_rules
-from bevel_tui.platforms.fabric.rules import chaincode_rules, foreign_syntax
+from bevel_tui.platforms.fabric.rules import chaincode_rules, rejected_values
 from bevel_tui.platforms.fabric.settings import Channel, Fabric, FabricRoles
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
@@ -237,5 +237,5 @@ RULES = (
     check_subjects,
     *preset_rules.RULES,
     *chaincode_rules.RULES,
-    *foreign_syntax.RULES,
+    *rejected_values.RULES,
 )
