@@ -16,7 +16,6 @@ from bevel_tui.platforms.common.step_ids import (
     external_dns_id,
     namespace_id,
 )
-from bevel_tui.reachability.gateway_addresses import is_ip
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS, TARGETS
 from bevel_tui.records.gateways.node_ports import choose_node_port, map_node_ports
 from bevel_tui.records.objects import Object
@@ -31,6 +30,7 @@ from bevel_tui.records.steps import (
     ReleaseStep,
     Step,
 )
+from bevel_tui.text.name_syntax import is_ip
 
 #: Without this, the AWS Load Balancer Controller and EKS Auto Mode create VPC-internal load balancers.
 _PUBLIC = {AWS_SCHEME: "internet-facing"}

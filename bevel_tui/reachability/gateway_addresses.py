@@ -8,10 +8,10 @@ from __future__ import annotations
 
 import ipaddress
 from collections.abc import Sequence
-from functools import lru_cache
 
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import AddressStep
+from bevel_tui.text.name_syntax import is_ip
 
 #: the code of a check that fails because the gateway has no usable address
 UNUSABLE_ADDRESS = "dns-gateway-unusable"
@@ -32,16 +32,6 @@ _PRIVATE_NETWORKS = tuple(
     )
 )
 _PRIVATE_SUFFIXES = (".internal", ".local", ".lan", ".corp", ".home.arpa")
-
-
-@lru_cache(maxsize=4096)  # in a large network, each host is compared once for every pair of clusters
-def is_ip(text: str) -> bool:
-    """Return whether `text` is an IPv4 or IPv6 address."""
-    try:
-        ipaddress.ip_address(text)
-    except ValueError:
-        return False
-    return True
 
 
 def is_private(address: str) -> bool:

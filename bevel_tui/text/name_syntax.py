@@ -1,6 +1,6 @@
 """The syntax that other programs require of names, addresses and image references.
 
-Each function returns what is wrong with a value and how to write it, or None if the program accepts it. The messages
+Each `find_` function returns what is wrong with a value and how to write it, or None if the program accepts it. The messages
 never quote a URL, which could contain credentials.
 """
 
@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import ipaddress
 import re
+from functools import lru_cache
 from urllib.parse import urlsplit
 
 _LABEL = r"[a-z0-9]([-a-z0-9]*[a-z0-9])?"
@@ -65,7 +66,7 @@ def find_dns_name_problem(name: str) -> str | None:
 
 def find_host_problem(host: str) -> str | None:
     """Check a hostname or an IP address."""
-    if _is_ip(host):
+    if is_ip(host):
         return None
     labels = host.removesuffix(".").split(".")
     if find_dns_name_problem(host) or labels[-1].isdigit() or not all(map(_HOST_LABEL.fullmatch, labels)):
@@ -75,7 +76,7 @@ def find_host_problem(host: str) -> str | None:
 
 def find_server_problem(server: str) -> str | None:
     """Check ``host`` or ``host:port``."""
-    if _is_ip(server):
+    if is_ip(server):
         return None
     if "/" in server:
         return "must be a host with an optional port; remove the scheme and the path"
@@ -123,7 +124,9 @@ def find_registry_problem(registry: str) -> str | None:
     return find_image_problem(f"{registry}/image")
 
 
-def _is_ip(text: str) -> bool:
+@lru_cache(maxsize=4096)  # in a large network, each host is compared once for every pair of clusters
+def is_ip(text: str) -> bool:
+    """Return whether `text` is an IPv4 or IPv6 address."""
     try:
         ipaddress.ip_address(text)
     except ValueError:

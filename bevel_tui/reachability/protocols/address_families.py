@@ -11,7 +11,7 @@ import socket
 import sys
 from collections.abc import Iterable, Sequence
 
-from bevel_tui.reachability.gateway_addresses import is_ip
+from bevel_tui.text.name_syntax import is_ip
 
 #: what connect(2) returns without a route, a source address or kernel support
 _NO_ROUTE = {errno.ENETUNREACH, errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT}

@@ -14,7 +14,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from ipaddress import ip_address
 
-from bevel_tui.reachability.gateway_addresses import is_ip
+from bevel_tui.text.name_syntax import is_ip
 
 
 @dataclass(frozen=True, slots=True)

@@ -17,7 +17,7 @@ from functools import cached_property
 from bevel_tui.gateways.common import exposed_endpoints
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, UnknownKind, apply_to_each, collect_each
-from bevel_tui.reachability.gateway_addresses import EXISTING_GATEWAY_REMEDY, is_ip, is_private, is_publishable
+from bevel_tui.reachability.gateway_addresses import EXISTING_GATEWAY_REMEDY, is_private, is_publishable
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.gateways import listeners
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAYS
@@ -27,6 +27,7 @@ from bevel_tui.records.objects import NAMESPACE_LABEL, JsonView, KubeObject, Kub
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.name_syntax import is_ip
 from bevel_tui.text.shell import quoted
 
 _CODE = "GW-REFUSED"

@@ -21,15 +21,11 @@ from bevel_tui.plan.observed.gateway_service import find_gateway_service
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
 from bevel_tui.plan.step_queries import add_needed_ids, has_several_gateways, map_needs
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
-from bevel_tui.reachability.gateway_addresses import (
-    advise_usable_address,
-    choose_addresses,
-    describe_unusable,
-    is_ip,
-)
+from bevel_tui.reachability.gateway_addresses import advise_usable_address, choose_addresses, describe_unusable
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import AddressStep, DnsStep, Step
 from bevel_tui.text import address_names
+from bevel_tui.text.name_syntax import is_ip
 
 _OWN_DOMAIN = "Alternatively, set your own domain for the cluster in the preset: clusters[].domain."
 

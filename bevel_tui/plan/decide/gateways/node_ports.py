@@ -9,7 +9,6 @@ from bevel_tui.plan.decide.gateways.shared_gateways import find_source_ranges
 from bevel_tui.plan.decide.neighbour_networks import Neighbour, OtherNetworks
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.step_queries import select_releases
-from bevel_tui.reachability.gateway_addresses import is_ip
 from bevel_tui.records.effects import make_effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
@@ -18,6 +17,7 @@ from bevel_tui.records.network import NODE_PORT_FIREWALL
 from bevel_tui.records.objects import KubeService, Object
 from bevel_tui.records.steps import AddressStep, DnsStep, ReleaseStep, Step
 from bevel_tui.text import address_names
+from bevel_tui.text.name_syntax import is_ip
 
 
 def check_gateway_node_ports(proposal: Proposal) -> Proposal:
