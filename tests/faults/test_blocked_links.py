@@ -230,6 +230,19 @@ def test_pod_that_cannot_run_holds_nothing(tmp_path):
     assert "besu-node" in list_ledger_charts(events)
 
 
+def test_failed_step_says_that_no_pod_could_test_its_connections(tmp_path):
+    async def deploy():
+        async with start_clusters(tmp_path, "fabric", "one-way:west") as user:
+            user.sandbox.clusters["west"].faults.append(forbid_probe_pods)
+            return await user.follow_deployment()
+
+    events = run_in_virtual_time(deploy())
+    (failed,) = select(events, "step-finished", outcome="failed", kind="release")
+    (warning,) = select(events, "notice", level="warning", step=failed.step)
+    release = failed.step.rpartition("/")[2]
+    assert warning.text.partition(": ")[0] == f"The connections of release {release} were not tested from a pod"
+
+
 def test_one_missed_test_does_not_end_a_hold(tmp_path):
     async def deploy():
         async with start_clusters(tmp_path, "two-clusters", "one-way:west") as user:

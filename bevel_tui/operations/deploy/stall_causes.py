@@ -42,6 +42,8 @@ class _BlockedLinks(NamedTuple):
 
     findings: Sequence[Finding] = ()
     clusters: Collection[str] = ()
+    #: why the pod could not test them, if it could not
+    skipped: str = ""
 
 
 class StallCauses:
@@ -95,6 +97,9 @@ class StallCauses:
 
     async def _find_broken_paths(self, step: ReleaseStep) -> list[Finding]:
         links = await self._test_links(step)
+        if links.skipped:
+            text = f"The connections of release {step.release} were not tested from a pod: {links.skipped}."
+            self._ctx.warn(step, text)
         return [*links.findings, *await self._trace(step, links.clusters)]
 
     def _is_awaiting_pods(self, step: ReleaseStep) -> bool:
@@ -137,9 +142,8 @@ class StallCauses:
             step.cluster, str(step.namespace), endpoints, {one.host for one in needed}
         )
         cutting = row.list_cutting_links([[endpoint] for endpoint in needed])
-        return _BlockedLinks(
-            list_link_findings(cutting, row.report, "error"), {link.target.cluster for link in cutting}
-        )
+        findings = list_link_findings(cutting, row.report, "error")
+        return _BlockedLinks(findings, {link.target.cluster for link in cutting}, row.report.skipped)
 
     async def _trace(self, step: ReleaseStep, blocked_clusters: Collection[str]) -> list[Finding]:
         from bevel_tui.operations.deploy.probe.needed_paths import trace_endpoints  # most runs never stall
