@@ -48,7 +48,9 @@ def write(printer: TextStream, view: RunView, *, next_steps: Sequence[str] = (),
     print_body = _print_failures if is_short else _print_everything
     print_body(printer, view, finished)
     if view.list_holding_steps():
-        printer.start_section(f"No new node was installed, so its domain can still change. {IGNORE_OPTION}")
+        printer.start_section(
+            f"No new nodes were installed. {IGNORE_OPTION} A new organization can still change its domain."
+        )
     _print_next_steps(printer, next_steps)
 
 
