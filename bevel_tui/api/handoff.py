@@ -73,8 +73,8 @@ def _build_plan(network: Network, recorded_state: PermanentFacts | None) -> Plan
         return build(network, None)
     facts = predict_facts(recorded_state, network)
     # the operators finish at different times, so a bundle confirms whatever the slowest one may still wait for
-    reopen = getattr(platform(network.platform.type).history(), "reopen_updates", None)
-    return build(network, facts if reopen is None else replace(facts, ledger=reopen(facts)))
+    reopened = platform(network.platform.type).history_hooks().reopen_updates(facts)
+    return build(network, replace(facts, ledger=reopened))
 
 
 async def take_over(network: Network, bundle: Bundle, options: RunOptions | None = None) -> Taken:

@@ -10,11 +10,12 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Container, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Literal
+from typing import Literal, cast
 
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.permanent_facts import TakenPorts, predict_facts
+from bevel_tui.platforms.common.history_hooks import HistoryHooks
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.names_and_ports import parse_ports
 from bevel_tui.platforms.registry import platform
@@ -92,7 +93,7 @@ class RecordedState(PermanentFacts):
         read_height: Callable[[], ChainHead | None],
     ) -> RecordedState:
         """Add the cluster state that the platform needs in order to deploy `wanted`. `now` is a Unix timestamp."""
-        observe_ledger = getattr(platform(self.founding.platform.type).history(), "observe", None)
+        observe_ledger = self._hooks.observe
         if observe_ledger is None or wanted.platform.type != self.founding.platform.type:
             return self
         return replace(self, ledger=observe_ledger(self, wanted, now, read, read_height))
@@ -102,24 +103,24 @@ class RecordedState(PermanentFacts):
 
         Return `self` if nothing was recovered.
         """
-        recover_facts = getattr(platform(self.founding.platform.type).history(), "recover", None)
-        recovered: RecordedState = self if recover_facts is None else recover_facts(self, read_objects())
-        return self if recovered is self else replace(recovered, is_recovered=True)
+        recover_facts = self._hooks.recover
+        recovered = self if recover_facts is None else recover_facts(self, read_objects())
+        return self if recovered is self else replace(cast("RecordedState", recovered), is_recovered=True)
 
     def describe_own_rules(self) -> str:
         """Describe what nodes need in order to follow the ledger, in addition to the preset and the genesis.
 
         An example is "chain rule changes". Return "" if they need nothing else.
         """
-        return self._call_history_hook("describe_own_rules")
+        return self._hooks.describe_own_rules(self)
 
     def describe_joint_change(self) -> str:
         """Describe the change that all organizations must make in the same run, or return "" if there is none."""
-        return self._call_history_hook("describe_joint_change")
+        return self._hooks.describe_joint_change(self)
 
-    def _call_history_hook(self, hook_name: str) -> str:
-        describe = getattr(platform(self.founding.platform.type).history(), hook_name, None)
-        return "" if describe is None else str(describe(self))
+    @property
+    def _hooks(self) -> HistoryHooks:
+        return platform(self.founding.platform.type).history_hooks()
 
     def keep_pending(self, names: Container[str]) -> RecordedState:
         """Record that all organizations have caught up, except for the named ones."""

@@ -89,7 +89,7 @@ def _decide_rollback(action: Action, running: ObservedState) -> RepairProposal:
     if is_opened or _describe_access(complete) != _describe_access(earlier):
         effects.append(_describe_rollback_effect(action.name, "change who can reach the nodes"))
     # the release may not belong to a known network, so let every platform check the objects for its chain rules
-    rule_checks = filter(None, (getattr(each.history(), "undoes_rules", None) for each in PLATFORMS.values()))
+    rule_checks = (each.history_hooks().undoes_rules for each in PLATFORMS.values())
     if any(undoes_rules(complete, present, earlier, namespace.secrets) for undoes_rules in rule_checks):
         effects.append(
             _describe_rollback_effect(action.name, "start the node with different rules than its chain uses")

@@ -14,7 +14,6 @@ from functools import partial
 from bevel_tui.network.change_rules import allow_in_new_ledger, list_effects
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import RecordedState
-from bevel_tui.network.membership import needs_ledger_lists
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.outside_validators import check_rule_changes, is_rule_change
 from bevel_tui.network.recorded_domains import use_recorded_domains
@@ -25,6 +24,7 @@ from bevel_tui.plan.decide.gate.destructive_changes import list_moved, starts_ne
 from bevel_tui.plan.decide.gateways import auto_domains
 from bevel_tui.plan.decide.gateways.other_networks import find_other_networks
 from bevel_tui.plan.decide.keys import lost_keys
+from bevel_tui.plan.decide.ledger_lists import add_ledger_lists, keeps_ledger
 from bevel_tui.plan.decide.moves import cluster_rules
 from bevel_tui.plan.decide.moves.unstarted_organizations import find_unstarted_organizations
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, find_removal_steps, list_added_steps
@@ -34,8 +34,7 @@ from bevel_tui.plan.decide.removals.dropped_nodes import find_uninstalled_nodes
 from bevel_tui.plan.decide.single_node_clusters import choose_small_sizes
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed import stored_records
-from bevel_tui.plan.observed.ledger_members import find_ledger_lists
-from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState, apply_to_each
+from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each
 from bevel_tui.plan.observed.other_clusters import find_newer_records
 from bevel_tui.plan.observed.questions import ChainHeight
 from bevel_tui.plan.observed.recorded_state_loader import (
@@ -220,7 +219,8 @@ def _plan_existing_network(proposal: Proposal, recorded_state: RecordedState) ->
         uninstalled = find_uninstalled_nodes(proposal, recorded_state, former_steps)
         unstarted = find_unstarted_organizations(proposal, recorded_state, former_steps)
         recorded_state = replace(recorded_state, uninstalled=uninstalled, unstarted=unstarted)
-        proposal, recorded_state = _add_ledger_lists(proposal, recorded_state, former_steps)
+        recorded_state, notices = add_ledger_lists(proposal, recorded_state, former_steps)
+        proposal = proposal.add_notices(notices)
     proposal = replace(
         proposal,
         former_record=recorded_state,
@@ -231,61 +231,6 @@ def _plan_existing_network(proposal: Proposal, recorded_state: RecordedState) ->
     proposal = _plan_next_state(replace(proposal, effects=_list_effects(proposal, recorded_state)), recorded_state)
     tried_steps = tuple(select_reachable(list_added_steps(former_steps, recorded_steps), running.clusters))
     return replace(proposal, tried_steps=tried_steps, removals=_find_removals(proposal, (*former_steps, *tried_steps)))
-
-
-def _add_ledger_lists(
-    proposal: Proposal, recorded_state: RecordedState, former_steps: tuple[Step, ...]
-) -> tuple[Proposal, RecordedState]:
-    """Add the ledger's own member lists to the recorded state if the change depends on them.
-
-    If the ledger does not respond, add a notice to the proposal instead.
-    """
-    partners = platform(recorded_state.founding.platform.type).partners()
-    is_compared = partners is not None and partners.is_ledger_compared(recorded_state)
-    if recorded_state.is_complete and proposal.network == recorded_state.applied and not is_compared:
-        return proposal, _add_outside_changes(proposal, recorded_state, former_steps)
-    effects = list_effects(recorded_state, proposal.network)
-    moved = list_moved(effects)
-    if not _keeps_ledger(effects):
-        return proposal, recorded_state
-    needs_lists = any(map(is_rule_change, effects)) or needs_ledger_lists(recorded_state, proposal.network, moved)
-    if not (needs_lists or is_compared):
-        return proposal, _add_outside_changes(proposal, recorded_state, former_steps)
-    try:
-        listed = find_ledger_lists(proposal.running, recorded_state, replace(proposal.plan, steps=former_steps))
-    except NoAnswer as error:
-        text = f"{error.message} bevel-tui counts the members from its records, which don't include manual changes."
-        return proposal.add_notices([Notice(text=text, code="members-from-records")]), recorded_state
-    return proposal, replace(recorded_state, listed=listed)
-
-
-def _add_outside_changes(
-    proposal: Proposal, recorded_state: RecordedState, former_steps: tuple[Step, ...]
-) -> RecordedState:
-    """Add the ledger's lists if they show that somebody has changed a value of the preset there.
-
-    A ledger that does not respond is left as it is, because this deployment may be what brings it back.
-    """
-    running = proposal.running
-    history = platform(recorded_state.founding.platform.type).history()
-    can_compare = getattr(history, "can_compare_settings", None)
-    has_outside_changes = getattr(history, "has_outside_changes", None)
-    is_running = running.has_inventory and not any(stored.is_restored for stored in running.records.values())
-    if can_compare is None or has_outside_changes is None or not (is_running and can_compare(recorded_state)):
-        return recorded_state
-    try:
-        listed = find_ledger_lists(
-            running, recorded_state, replace(proposal.plan, steps=former_steps), is_optional=True
-        )
-    except NoAnswer:
-        return recorded_state
-    listed_state = replace(recorded_state, listed=listed)
-    return listed_state if has_outside_changes(listed_state, proposal.network) else recorded_state
-
-
-def _keeps_ledger(effects: tuple[Effect, ...]) -> bool:
-    """Return whether all changed fields can be applied to the running ledger."""
-    return not any(effect.kind in {"found", "never"} and effect.path for effect in effects)
 
 
 def _plan_applied(command: Command, recorded_state: RecordedState) -> Plan:
@@ -328,7 +273,7 @@ def _list_effects(proposal: Proposal, recorded_state: RecordedState) -> tuple[Ef
         Effect(f"{loss.cluster}/{loss.namespace}", "deployed", "missing", "found", GENESIS, _NEW_LEDGER)
         for loss in losses
     )
-    if proposal.command.goal.runs_preset and _keeps_ledger(effects):
+    if proposal.command.goal.runs_preset and keeps_ledger(effects):
         effects = check_rule_changes(effects, recorded_state)
     if starts_new_ledger(effects) and GENESIS in proposal.command.allowed:
         former = recorded_state.applied

@@ -19,6 +19,7 @@ from bevel_tui.platforms.besu.chain_rules import CONFIRMATION, ChainRules, RuleC
 from bevel_tui.platforms.besu.founding import can_share_genesis
 from bevel_tui.platforms.besu.versions import read_settings
 from bevel_tui.platforms.besu.voted_out import list_voted_out
+from bevel_tui.platforms.common.history_hooks import HistoryHooks
 from bevel_tui.platforms.common.membership import Member, list_nodes
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
@@ -146,13 +147,13 @@ def after(recorded_state: PermanentFacts, network: Network) -> BesuHistory:
 
 
 def can_compare_settings(recorded_state: PermanentFacts) -> bool:
-    """Return whether a deployment has set the ledger's validators. See `History`."""
+    """Return whether a deployment has set the ledger's validators."""
     has_completed = recorded_state.is_complete or recorded_state.completed is not None
     return has_completed and not recorded_state.applied.platform.joins_chain
 
 
 def has_outside_changes(recorded_state: PermanentFacts, network: Network) -> bool:
-    """Return whether a validator of `network` was voted out. See `History`."""
+    """Return whether a validator of `network` was voted out."""
     return bool(list_voted_out(recorded_state, network))
 
 
@@ -446,3 +447,14 @@ def _read_change(entry: JsonView) -> RuleChange:
     if entry["state"] not in get_args(State):
         raise ValueError(f"a rule change has the unknown state {entry['state']}")
     return RuleChange(int(entry["time"]), rules, int(entry["room"]), entry["state"], int(entry["block"]))
+
+
+HOOKS = HistoryHooks(
+    observe=observe,
+    recover=recover,
+    describe_own_rules=describe_own_rules,
+    describe_joint_change=describe_joint_change,
+    can_compare_settings=can_compare_settings,
+    has_outside_changes=has_outside_changes,
+    undoes_rules=undoes_rules,
+)

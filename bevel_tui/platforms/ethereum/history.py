@@ -6,6 +6,7 @@ import json
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
+from bevel_tui.platforms.common.history_hooks import HistoryHooks
 from bevel_tui.platforms.common.organizations import founder, identify_release
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.ethereum.consensus_limits import count_validators
@@ -135,3 +136,6 @@ def of_data(data: Mapping[str, str], founding: Network) -> ValidatorHistory:
 
 def _read_counts(text: str) -> dict[str, int]:
     return {str(name): int(count) for name, count in dict(json.loads(text)).items()}
+
+
+HOOKS = HistoryHooks()

@@ -12,6 +12,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from bevel_tui.platforms.common.history_hooks import HistoryHooks
 from bevel_tui.platforms.common.organizations import founder, identify_release
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
@@ -222,7 +223,7 @@ def describe_own_rules(recorded_state: PermanentFacts) -> str:
 
 
 def reopen_updates(recorded_state: PermanentFacts) -> ChannelHistory:
-    """Return the history as if the updates among the current ordering organizations were unfinished. See `History`."""
+    """Return the history as if the updates among the current ordering organizations were unfinished."""
     ledger = get_channel_history(recorded_state)
     owners = set(map(owner_of, list_orderers(recorded_state.applied)))
     updates = []
@@ -240,12 +241,12 @@ def list_established_channels(recorded_state: PermanentFacts) -> set[str]:
 
 
 def can_compare_settings(recorded_state: PermanentFacts) -> bool:
-    """Return whether the ledger can report settings that a deployment has made. See `History`."""
+    """Return whether the ledger can report settings that a deployment has made."""
     return not has_system_channel(recorded_state.founding) and bool(list_established_channels(recorded_state))
 
 
 def has_outside_changes(recorded_state: PermanentFacts, network: Network) -> bool:
-    """Return whether the ledger's lists show a change that concerns a deployment of `network`. See `History`."""
+    """Return whether the ledger's lists show a change that concerns a deployment of `network`."""
     return compare_with_ledger(recorded_state, network) != OutsideChanges()
 
 
@@ -571,3 +572,11 @@ def _restore_replaced_join(update: Update) -> Update:
 
 def _to_json(value: object) -> str:
     return json.dumps(value, indent=1, sort_keys=True)
+
+
+HOOKS = HistoryHooks(
+    describe_own_rules=describe_own_rules,
+    can_compare_settings=can_compare_settings,
+    has_outside_changes=has_outside_changes,
+    reopen_updates=reopen_updates,
+)

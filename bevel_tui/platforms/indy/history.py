@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 
+from bevel_tui.platforms.common.history_hooks import HistoryHooks
 from bevel_tui.platforms.common.naming import PortMap
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.common.shared_names import given_ports
@@ -84,3 +85,6 @@ def to_data(ledger: PortMap) -> dict[str, str]:
 def of_data(data: Mapping[str, str], founding: Network) -> PortMap:
     """Parse the history from ConfigMap data. Raise ValueError if the data is invalid."""
     return parse_ports(data.get(_KEY, ""))
+
+
+HOOKS = HistoryHooks()

@@ -6,6 +6,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal, Protocol, cast
 
+from bevel_tui.platforms.common.history_hooks import HistoryHooks
 from bevel_tui.platforms.common.naming import PlatformNaming, import_optional
 from bevel_tui.records.network import Network, Organization
 
@@ -64,6 +65,11 @@ class ChangeMembers(PlatformNaming):
         """Return the `history` module, if the platform has one."""
         return cast("History | None", import_optional(self.modules.get("history")))
 
+    def history_hooks(self) -> HistoryHooks:
+        """Return the hooks of the `history` module, or the defaults if the platform has none."""
+        history = self.history()
+        return HistoryHooks() if history is None else history.HOOKS
+
     def change_rules(self) -> ChangeRules | None:
         """Return the `change_rules` module, if the platform has one."""
         return cast("ChangeRules | None", import_optional(self.modules.get("change_rules")))
@@ -101,10 +107,10 @@ class ChangeMembers(PlatformNaming):
 class History(Protocol):
     """The `history` module, which tracks facts about a running ledger beyond its ports and organizations.
 
-    All methods are pure. A platform whose deployments restore the preset's values on the ledger also has
-    ``can_compare_settings(recorded_state)`` and ``has_outside_changes(recorded_state, network)``. One whose steps only
-    wait for unfinished changes has ``reopen_updates(recorded_state)``, which returns a history with all those waits.
+    All methods are pure.
     """
+
+    HOOKS: HistoryHooks
 
     def after(self, recorded_state: PermanentFacts, network: Network) -> object:
         """Return the ledger's history after `network` has been applied. The result becomes `PermanentFacts.ledger`."""

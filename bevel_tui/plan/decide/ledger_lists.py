@@ -1,0 +1,69 @@
+"""Ask the ledger for its members and settings, so that a deployment starts from what the ledger really holds."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bevel_tui.network.change_rules import list_effects
+from bevel_tui.network.membership import needs_ledger_lists
+from bevel_tui.network.outside_validators import is_rule_change
+from bevel_tui.network.permanent_facts import Facts
+from bevel_tui.plan.decide.gate.destructive_changes import list_moved
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.observed.ledger_members import find_ledger_lists
+from bevel_tui.plan.observed.observed_state import NoAnswer
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.effects import Effect
+from bevel_tui.records.events import Notice
+from bevel_tui.records.steps import Step
+
+
+def add_ledger_lists(
+    proposal: Proposal, recorded_state: Facts, former_steps: tuple[Step, ...]
+) -> tuple[Facts, tuple[Notice, ...]]:
+    """Add the ledger's own member lists to the recorded state if the change depends on them.
+
+    If the ledger does not respond, return a notice that says so.
+    """
+    partners = platform(recorded_state.founding.platform.type).partners()
+    is_compared = partners is not None and partners.is_ledger_compared(recorded_state)
+    if recorded_state.is_complete and proposal.network == recorded_state.applied and not is_compared:
+        return _add_outside_changes(proposal, recorded_state, former_steps), ()
+    effects = list_effects(recorded_state, proposal.network)
+    moved = list_moved(effects)
+    if not keeps_ledger(effects):
+        return recorded_state, ()
+    needs_lists = any(map(is_rule_change, effects)) or needs_ledger_lists(recorded_state, proposal.network, moved)
+    if not (needs_lists or is_compared):
+        return _add_outside_changes(proposal, recorded_state, former_steps), ()
+    try:
+        listed = find_ledger_lists(proposal.running, recorded_state, replace(proposal.plan, steps=former_steps))
+    except NoAnswer as error:
+        text = f"{error.message} bevel-tui counts the members from its records, which don't include manual changes."
+        return recorded_state, (Notice(text=text, code="members-from-records"),)
+    return replace(recorded_state, listed=listed), ()
+
+
+def _add_outside_changes(proposal: Proposal, recorded_state: Facts, former_steps: tuple[Step, ...]) -> Facts:
+    """Add the ledger's lists if they show that somebody has changed a value of the preset there.
+
+    A ledger that does not respond is left as it is, because this deployment may be what brings it back.
+    """
+    running = proposal.running
+    hooks = platform(recorded_state.founding.platform.type).history_hooks()
+    is_running = running.has_inventory and not any(stored.is_restored for stored in running.records.values())
+    if not (is_running and hooks.can_compare_settings(recorded_state)):
+        return recorded_state
+    try:
+        listed = find_ledger_lists(
+            running, recorded_state, replace(proposal.plan, steps=former_steps), is_optional=True
+        )
+    except NoAnswer:
+        return recorded_state
+    listed_state = replace(recorded_state, listed=listed)
+    return listed_state if hooks.has_outside_changes(listed_state, proposal.network) else recorded_state
+
+
+def keeps_ledger(effects: tuple[Effect, ...]) -> bool:
+    """Return whether all changed fields can be applied to the running ledger."""
+    return not any(effect.kind in {"found", "never"} and effect.path for effect in effects)

@@ -1,0 +1,41 @@
+"""The optional parts of a platform's history. Each default suits a ledger that does not have the feature."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, TypeAlias
+
+if TYPE_CHECKING:
+    from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+    from bevel_tui.records.chain_head import ChainHead
+    from bevel_tui.records.network import Network
+    from bevel_tui.records.objects import Object
+    from bevel_tui.records.steps import ObjectRef
+
+    Objects: TypeAlias = Sequence[Object]
+    ObjectReader: TypeAlias = Callable[[str, ObjectRef], Object | None]
+    HeadReader: TypeAlias = Callable[[], ChainHead | None]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class HistoryHooks:
+    """The `HOOKS` of a `history` module. All of them are pure."""
+
+    #: (facts, wanted network, Unix time, readers) -> the history, updated from the clusters before a deployment
+    observe: Callable[[PermanentFacts, Network, float, ObjectReader, HeadReader], object] | None = None
+    #: (facts, each organization's objects) -> a corrected copy of the facts, or the same object if they are right
+    recover: Callable[[PermanentFacts, Mapping[str, Objects]], PermanentFacts] | None = None
+    #: what the nodes need in addition to the preset and the genesis, such as "chain rule changes"
+    describe_own_rules: Callable[[PermanentFacts], str] = lambda facts: ""
+    #: the change that all organizations must make in the same run
+    describe_joint_change: Callable[[PermanentFacts], str] = lambda facts: ""
+    #: whether the ledger can report the settings that a deployment has made
+    can_compare_settings: Callable[[PermanentFacts], bool] = lambda facts: False
+    #: whether `PermanentFacts.listed` differs from the preset in a way that a deployment has to act on
+    has_outside_changes: Callable[[PermanentFacts, Network], bool] = lambda facts, network: False
+    #: the history as if its changes were unfinished, so that a plan has all the waits for them
+    reopen_updates: Callable[[PermanentFacts], object] = lambda facts: facts.ledger
+    #: (a release's last deployed, newest and earlier objects, its namespace's Secrets) -> whether a rollback to the
+    #: earlier ones would undo a change of the chain's rules
+    undoes_rules: Callable[[Objects, Objects, Objects, Objects], bool] = lambda *objects: False
