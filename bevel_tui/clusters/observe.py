@@ -28,9 +28,12 @@ from bevel_tui.clusters.read_answers import (
 )
 from bevel_tui.clusters.state.lease import lease_ref
 from bevel_tui.network.model import Network
+from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.final_plan import plan_recorded
-from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.decide.proposal import (
+    DraftProposal,
+)
 from bevel_tui.plan.observed.observed_state import NotObserved, ObjectList, ObservedState, OneObject, Question
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -39,6 +42,7 @@ from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.tasks import gather_all, gather_or_stop, run_tasks
 
 T = TypeVar("T")
+Stage = TypeVar("Stage", bound=DraftProposal)
 #: the kinds that a deployment's rules and checks read in almost every namespace, by API version
 _LIKELY_KINDS = {
     "v1": ("ConfigMap", "Pod", "Service", "ServiceAccount"),
@@ -134,8 +138,8 @@ async def evaluate(
 
 
 async def apply_rule(
-    rule: Callable[[Proposal], T],
-    proposal: Proposal,
+    rule: Callable[[Stage], T],
+    proposal: Stage,
     clusters: Mapping[str, ConnectedCluster],
     readers: Readers | None = None,
 ) -> T:

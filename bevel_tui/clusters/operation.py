@@ -24,8 +24,9 @@ from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network
+from bevel_tui.plan.decide.command import Command, CommandName
 from bevel_tui.plan.decide.decide import decide_operation
-from bevel_tui.plan.decide.proposal import Command, CommandName, Proposal
+from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed.observed_state import ObservedCluster, ObservedState
 from bevel_tui.records.errors import BevelError, Code
 

@@ -15,7 +15,7 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.survey.permissions import find_missing_permissions
 from bevel_tui.network.model import Network
-from bevel_tui.plan.decide.proposal import Command
+from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.observed import cluster_identities, stored_records
 from bevel_tui.plan.observed.observed_state import (
     Forbidden,

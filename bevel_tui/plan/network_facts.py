@@ -16,7 +16,7 @@ from bevel_tui.network.save import dump
 from bevel_tui.plan.build import build
 from bevel_tui.plan.corrections import list_missing_corrections
 from bevel_tui.plan.decide.absence.received_steps import omit_pending_changes
-from bevel_tui.plan.decide.proposal import Planner
+from bevel_tui.plan.decide.command import Planner
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.key_evidence import KeyEvidence, collect_key_evidence, list_products
 from bevel_tui.plan.observed.stored_records import read_facts

@@ -13,7 +13,6 @@ change. This module performs no I/O.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import replace
 
 from pydantic import BaseModel
 
@@ -23,6 +22,7 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.network.permanent_facts import assign_permanent_ports, predict_facts
 from bevel_tui.plan.build import build
+from bevel_tui.plan.changes import has_changed
 from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.common.chart_values import value
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
@@ -145,13 +145,6 @@ def plan_steps(planner: _Planner, recorded_state: PermanentFacts, network: Netwo
         return {step.id: step for step in planner(network, predict_facts(recorded_state, network)).steps}
     except BevelError:
         return None
-
-
-def has_changed(previous: Step, step: Step) -> bool:
-    """Return whether two plans for a step differ in more than what it waits for."""
-    if isinstance(previous, ReleaseStep) and isinstance(step, ReleaseStep):
-        return (previous.values, previous.patches) != (step.values, step.patches)
-    return replace(previous, needs=step.needs, waits=step.waits) != step
 
 
 def _is_upgrade_skipped(previous: Step, step: Step) -> bool:

@@ -18,7 +18,7 @@ from bevel_tui.clusters.shared_connections import end_observation, share_connect
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
-from bevel_tui.plan.decide.proposal import Command
+from bevel_tui.plan.decide.command import Command
 from bevel_tui.records.events import StepWaiting
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig

@@ -12,8 +12,8 @@ from bevel_tui.clusters.state import inventory
 from bevel_tui.network.services import list_services
 from bevel_tui.operations.deploy.recording.founding_record import build_final_record, build_initial_record
 from bevel_tui.operations.deploy.run.network_records import find_outdated_records
+from bevel_tui.plan.decide.command import Command, make_caching_planner
 from bevel_tui.plan.decide.decide import decide
-from bevel_tui.plan.decide.proposal import Command, make_caching_planner
 from bevel_tui.plan.decide.removals.decide_removals import records_id
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.plan.observed.cluster_identities import SYSTEM

@@ -7,8 +7,7 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui.network.history import of_data, to_data
-from bevel_tui.plan.decide.absence.absent_steps import list_changed_steps
-from bevel_tui.plan.decide.absence.needed_organizations import can_change_records
+from bevel_tui.plan.decide.absence.needed_organizations import can_change_records, map_step_needs
 from bevel_tui.plan.ownership import awaited_steps
 from bevel_tui.records.errors import BevelError, Code
 from tests.laws import sample_networks
@@ -28,8 +27,8 @@ def test_a_pod_setting_stays_pending_and_no_step_waits_for_it(ledger):
     assert proposal.error is None and list(proposal.pending) == ["gamma"]
     assert not any(step.managed for step in proposal.plan.steps if step.cluster == "south" and step.kind != "handoff")
     assert not awaited_steps(proposal.plan.steps)
-    changed_ids = {step.id for step in list_changed_steps(proposal.plan.steps, proposal.former_steps)}
-    assert changed_ids.isdisjoint(proposal.step_needs)
+    changed_ids = {step.id for step in proposal.changes.steps}
+    assert changed_ids.isdisjoint(map_step_needs(proposal))
 
 
 def test_no_step_waits_for_the_hostnames_of_an_absent_organization():
@@ -68,4 +67,6 @@ def test_any_two_runs_that_may_change_the_records_share_a_cluster(members, away,
     arguments = ("besu", None, "trade", sample_networks.ORGANIZATIONS[:members])
     proposal = sample_networks.deploy_in_turn(arguments).propose(sample_networks.make_network(*arguments))
     errors = dict.fromkeys(away, BevelError(Code.CLUSTER_UNREACHABLE, "It does not respond."))
-    assert can_change_records(replace(proposal, command=replace(proposal.command, away=errors))) is expected
+    assert (
+        can_change_records(replace(proposal, attendance=replace(proposal.attendance, away_clusters=errors))) is expected
+    )

@@ -103,8 +103,10 @@ def test_a_running_setting_needs_no_consent_after_an_unfinished_run_or_without_r
     network = make_with_variable("besu", "member", "BESU_DATA_PATH", "/elsewhere")
     model.deploy(network, allowed=frozenset({"BESU_DATA_PATH"}))
     proposal = model.propose(network)
-    unfinished = replace(proposal.former_record, is_complete=False, completed=plain)
-    assert list_breaking_kinds(add_option_effects(replace(proposal, former_record=unfinished))) == ["warning"]
+    unfinished = replace(proposal.last.record, is_complete=False, completed=plain)
+    assert list_breaking_kinds(
+        add_option_effects(replace(proposal, last=replace(proposal.last, record=unfinished)))
+    ) == ["warning"]
     for cluster in network.clusters:
         model.delete_records(cluster.context)
     assert model.propose(network).error is None

@@ -12,7 +12,8 @@ from cryptography.hazmat.primitives import hashes, serialization
 
 from bevel_tui import api
 from bevel_tui.plan.build import build
-from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.decide.command import Command
+from bevel_tui.plan.decide.proposal import propose_plan
 from bevel_tui.plan.observed.observed_state import NotObserved, ObjectList, ObservedCluster, ObservedState
 from bevel_tui.platforms.common.certificates.extend_certificate import ExtendedCertificate
 from bevel_tui.platforms.fabric.certificates.identities import CA_SECRET
@@ -48,7 +49,7 @@ def list_reports(preset, secrets, *, authorities=False):
     clusters = {cluster.name: ObservedCluster(cluster.context) for cluster in network.clusters}
     answers = {}
     running = ObservedState(network.name, clusters, answers, time.time())
-    proposal = Proposal(command=Command("operate"), running=running, network=network, plan=build(network))
+    proposal = propose_plan(Command("operate"), running, network, build(network)).conclude()
     while True:
         try:
             reports = list_due_renewals(proposal, RenewalScope(30 * DAY, authorities)).list_reports()

@@ -29,7 +29,8 @@ from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.plan_diff import compare_deployment
 from bevel_tui.operations.deploy.propose import make_command, make_proposal
 from bevel_tui.operations.watch.decide_repair import RevisionObjects, decide_repair
-from bevel_tui.plan.decide.proposal import Proposal, make_caching_planner
+from bevel_tui.plan.decide.command import make_caching_planner
+from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.records.actions import Action
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.problem import ProblemError

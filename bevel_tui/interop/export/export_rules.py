@@ -15,9 +15,9 @@ def list_differing_releases(proposal: Proposal) -> list[str]:
 
     Raise BevelError(DESTRUCTIVE) if nodes with the exported values could no longer follow the ledger.
     """
-    if proposal.former_record is None:
+    if proposal.last.record is None:
         return []
-    rules = proposal.former_record.describe_own_rules()
+    rules = proposal.last.record.describe_own_rules()
     if rules:
         raise BevelError(
             Code.DESTRUCTIVE,

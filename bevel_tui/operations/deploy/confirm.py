@@ -14,7 +14,7 @@ from bevel_tui.plan.decide.consent import require_consent
 from bevel_tui.plan.decide.effects.step_effects import add_step_effects
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.adopted_release_values import list_kept_secrets
-from bevel_tui.plan.decide.steps.step_actions import add_decisions
+from bevel_tui.plan.decide.steps.step_actions import choose_actions
 from bevel_tui.plan.observed.stored_records import NETWORK_KEY
 from bevel_tui.records.errors import BevelError, Code
 
@@ -58,7 +58,7 @@ async def confirm_steps(ctx: RunContext) -> None:
         return
 
     def check_effects(current: Proposal) -> None:
-        with_effects = add_step_effects(current)
+        with_effects, _ = add_step_effects(current)
         with_effects.enforce()
         require_consent(with_effects)
 
@@ -67,9 +67,11 @@ async def confirm_steps(ctx: RunContext) -> None:
 
 async def decide_steps_again(ctx: RunContext, only: str | None = None) -> None:
     """Re-evaluate all steps, or just the step `only`, after the clusters have changed. Raises BevelError."""
-    decisions = (await ctx.evaluate(partial(add_decisions, only=only), list_step_readers(ctx.tools))).decisions
+    choose = partial(choose_actions, earlier=ctx.decisions, only=only)
+    chosen, _ = await ctx.evaluate(choose, list_step_readers(ctx.tools))
+    decisions = ctx.proposal.returning.lost.mark_unready(chosen)
     ctx.emit.hide(list_kept_secrets(decisions))
     if only is None:
-        ctx.decisions = dict(decisions)
+        ctx.decisions = decisions
     elif only in decisions:
         ctx.decisions[only] = decisions[only]

@@ -61,8 +61,8 @@ async def _observe_and_decide(run: Run) -> Proposal:
     """Return a proposal that passes all rules and admission checks. Raises BevelError."""
     if run.command.plan is not None or has_unset_or_special_secrets(run.preset):
         resolve_secrets(run.plan)  # report a missing or invalid password before querying any cluster
-    attendance = await connect_present(run.preset, run.command, run.options.kubeconfig, run.backends.connect)
-    run.preset, run.command, run.clusters = attendance
+    connected = await connect_present(run.preset, run.command, run.options.kubeconfig, run.backends.connect)
+    run.preset, run.command, run.clusters = connected
     readers = list_deployment_readers(run.clusters, run.options, run.backends, partial(_start_steps, run))
     running = await observe(run.preset, run.clusters, run.command, readers)
     proposal = decide(run.preset, running, run.command)

@@ -32,7 +32,7 @@ def list_deployment_readers(
     readers = dict(list_readers(clusters, options, backends))
 
     async def open_and_locate(question: PlannedCharts) -> object:
-        tools = await open_tools(question.proposal)
+        tools = await open_tools(question.proposal.conclude())
         readers.update({**list_step_readers(tools), AdmissionTrial: partial(_try_admission, tools)})
         return await readers[PlannedCharts](question)
 

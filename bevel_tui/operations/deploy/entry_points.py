@@ -17,7 +17,7 @@ from bevel_tui.operations.deploy.check import check_network
 from bevel_tui.operations.deploy.deploy_network import deploy_network
 from bevel_tui.operations.deploy.propose import make_command
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
-from bevel_tui.plan.decide.proposal import CommandName
+from bevel_tui.plan.decide.command import CommandName
 from bevel_tui.plan.graph import Plan
 from bevel_tui.records.events import AnyEvent
 

@@ -54,7 +54,7 @@ async def execute(run: Run, proposal: Proposal) -> None:
     run.proposal = proposal
     ctx = create_run_context(run, proposal)
     announce_network_changes(run, proposal)
-    changing_clusters = _find_changing_clusters(ctx) | set(proposal.revoking.values())
+    changing_clusters = _find_changing_clusters(ctx) | set(proposal.nodes.revoking.values())
     is_changing = bool(changing_clusters or proposal.removals.steps)
     build_initial_record = partial(founding_record.build_initial_record, proposal, is_changing=is_changing)
     record = await evaluate(build_initial_record, proposal.running, run.clusters)
@@ -141,12 +141,12 @@ def _leaves_unfinished(proposal: Proposal) -> bool:
     facts = proposal.former_state
     if facts is None or facts.is_complete:
         return False
-    return bool(proposal.skipped) or (bool(proposal.absent_clusters) and facts.completed is None)
+    return bool(proposal.skipped) or (bool(proposal.attendance.skipped_clusters) and facts.completed is None)
 
 
 async def _finish_catch_ups(run: Run, ctx: RunContext) -> None:
     """Wait for the peers that started behind the others, and restore their settings. Raises BevelError."""
-    if not ctx.proposal.catch_ups or (run.control and run.control.rollback):
+    if not ctx.proposal.nodes.catch_ups or (run.control and run.control.rollback):
         return
     from bevel_tui.operations.deploy.install.finish_catch_up import finish_catch_ups
 
@@ -167,7 +167,7 @@ async def _finish_revocations(run: Run) -> None:
 
     if not run.cancel.stopping.is_set():
         await run.cancel.unless_stopped(apply_revocations(run))
-    if run.cancel.stopping.is_set() and run.proposal.revoking and not (run.control and run.control.rollback):
+    if run.cancel.stopping.is_set() and run.proposal.nodes.revoking and not (run.control and run.control.rollback):
         code = Code.TIMEOUT if run.cancel.expired else Code.INTERRUPTED
         raise BevelError(code, "Stopped before the revocations were complete.", remedy="Run the same command again.")
 

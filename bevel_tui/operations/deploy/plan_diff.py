@@ -372,7 +372,7 @@ async def _list_changes(proposal: Proposal, tools: StepTools) -> list[Change]:
     for name, organizations in list_forgotten_clusters(proposal).items():
         cause = f"it no longer exists, and neither do its organizations ({', '.join(organizations)})"
         changes.append(Change(name, "remove", cause, "remove"))
-    for name in proposal.revoking:
+    for name in proposal.nodes.revoking:
         changes.append(
             Change(f"revocations/{name}", "update", "missing revocation lists will be added to its channels")
         )

@@ -21,28 +21,30 @@ from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.clusters.state.recorded_state_store import read_history
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.propose import list_used_clusters
-from bevel_tui.plan.decide.proposal import Command
+from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.observed import operators
 from bevel_tui.plan.ownership import list_own_clusters
 from bevel_tui.records.errors import BevelError, Code
 
 
-class Attendance(NamedTuple):
-    """The network with all of this operator's organizations managed, the command with the absent ones, and the clusters."""
+class ConnectedNetwork(NamedTuple):
+    """The network with all of this operator's organizations managed, the updated command, and the clusters."""
 
     network: Network
     command: Command
     clusters: dict[str, ConnectedCluster]
 
 
-async def connect_present(network: Network, command: Command, kubeconfig: str | None, connect: Connect) -> Attendance:
+async def connect_present(
+    network: Network, command: Command, kubeconfig: str | None, connect: Connect
+) -> ConnectedNetwork:
     """Connect to every cluster of this operator that can be used. The caller closes them. Raises BevelError.
 
     A selected cluster may only fail by not responding. One that ``--as`` leaves out may fail for any reason.
     """
     names = list_used_clusters(network, command)
     if command.plan is not None or command.sets_owner:
-        return Attendance(network, command, await connect_all(network, names, kubeconfig, connect))
+        return ConnectedNetwork(network, command, await connect_all(network, names, kubeconfig, connect))
     selected = {one.cluster for one in network.organizations if one.managed and one.name not in command.left_alone}
     clusters, silent = await connect_responding(network, names & selected, kubeconfig, connect)
     try:
@@ -60,15 +62,10 @@ async def connect_present(network: Network, command: Command, kubeconfig: str | 
     except BaseException:
         await close_connections(clusters.values())
         raise
-    away = silent | unusable
-    absent = {
-        *command.left_alone,
-        *left_out,
-        *(o.name for o in network.organizations if o.managed and o.cluster in away),
-    }
-    command = replace(command, left_alone=tuple(sorted(absent)), away=away, silent=frozenset(silent))
+    left_alone = tuple(sorted({*command.left_alone, *left_out}))
+    command = replace(command, left_alone=left_alone, away=silent | unusable, silent=frozenset(silent))
     ordered = {cluster.name: clusters[cluster.name] for cluster in network.clusters if cluster.name in clusters}
-    return Attendance(network, command, ordered)
+    return ConnectedNetwork(network, command, ordered)
 
 
 async def _find_obstacle(access: ConnectedCluster, network: Network) -> BevelError | None:

@@ -18,10 +18,11 @@ from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.readers.plan_readers import list_readers
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.plan.build import refuse_invalid_preset
+from bevel_tui.plan.decide.command import Command, CommandName, Planner, Scope
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.gateways.auto_domains import require_domains
 from bevel_tui.plan.decide.network_state import describe_as_checks
-from bevel_tui.plan.decide.proposal import Command, CommandName, Planner, Proposal, Scope
+from bevel_tui.plan.decide.proposal import Proposal, propose_plan
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import list_own_clusters, list_required_clusters
 from bevel_tui.records.checks import CheckResult
@@ -101,7 +102,7 @@ async def make_partial_proposal(
                 require_domains(proposal.network, proposal.plan)
             return proposal
     plan = command.plan or command.planner(network, None)
-    return Proposal(command=command, running=start_observation(network, clusters), network=network, plan=plan)
+    return propose_plan(command, start_observation(network, clusters), network, plan).conclude()
 
 
 @contextlib.asynccontextmanager

@@ -21,10 +21,10 @@ async def mark_revocations_pending(run: Run) -> None:
 
     Raises BevelError or ApiError.
     """
-    if not run.proposal.revoking:
+    if not run.proposal.nodes.revoking:
         return
     for org in await read_own_organizations(run.network, run.clusters):
-        if org.organization.name in run.proposal.revoking:
+        if org.organization.name in run.proposal.nodes.revoking:
             record = await read_record(org)
             record.channels = set()
             await write_record(org, record)
@@ -40,7 +40,7 @@ async def apply_revocations(run: Run) -> None:
     consents = [effect.name for effect in run.proposal.effects if effect.is_guarded]
     tolerated = [effect.name for effect in run.proposal.effects if effect.code == USER_STAYS]
     for org in await read_own_organizations(run.network, {name: run.clusters[name] for name in run.leases}):
-        if run.proposal.is_absent(org.organization.name):
+        if run.proposal.attendance.is_absent(org.organization.name):
             continue
         await _revoke_in_organization(
             run, org, select_subjects(consents, USER, org), select_subjects(tolerated, USER, org)

@@ -57,7 +57,7 @@ async def run_step(ctx: RunContext, step: Step, hold: TaskHold, budget: float | 
     if (
         not step.managed
         and step.id not in ctx.handoffs.awaited_steps
-        and find_home(step) in ctx.proposal.absent_clusters
+        and find_home(step) in ctx.proposal.attendance.skipped_clusters
     ):
         is_pending = any(step.id in step_ids for step_ids in ctx.proposal.pending.values())
         note = f"cluster {find_home(step)} takes no part in this run"

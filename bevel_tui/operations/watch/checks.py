@@ -31,7 +31,7 @@ from bevel_tui.operations.deploy.probe.reachability import LiveReachability
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.operations.watch.check_result_store import CheckResultStore
 from bevel_tui.plan.decide.absence.received_steps import omit_pending_changes
-from bevel_tui.plan.decide.proposal import Planner
+from bevel_tui.plan.decide.command import Planner
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.network_facts import read_recorded_state
 from bevel_tui.platforms.registry import platform

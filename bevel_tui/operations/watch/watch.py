@@ -51,7 +51,7 @@ from bevel_tui.operations.watch.cluster_matching import (
 from bevel_tui.operations.watch.last_run import read_last_run
 from bevel_tui.operations.watch.watched_kinds import API_VERSION, KINDS
 from bevel_tui.plan.build import build
-from bevel_tui.plan.decide.proposal import Planner, make_caching_planner
+from bevel_tui.plan.decide.command import Planner, make_caching_planner
 from bevel_tui.plan.network_facts import build_network_facts, rename_clusters
 from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.stored_records import NETWORK_KEY, StoredHistory, list_stopped_presets

@@ -25,7 +25,7 @@ _HARMLESS_EFFECTS = frozenset(
 def avoids_downtime(proposal: Proposal) -> bool:
     """Return whether the network is intact, and the changes interrupt none of its services. False can mean unknown."""
     facts = proposal.former_state
-    if facts is None or not (facts.is_complete and proposal.was_deployed) or proposal.error or proposal.repairs:
+    if facts is None or not (facts.is_complete and proposal.last.is_installed) or proposal.error or proposal.repairs:
         return False
     if any(decision.action in ("repair", "refuse") for decision in proposal.decisions.values()):
         return False
@@ -33,4 +33,4 @@ def avoids_downtime(proposal: Proposal) -> bool:
         return False
     # Only these nodes restart in an order that keeps their quorum, or else have an effect that announces a pause.
     ordered_ids = {node.id for node in list_stoppable_nodes(facts.deployed)}
-    return all(node.step in ordered_ids for node in proposal.nodes if node.action in ("restart", "may-restart"))
+    return all(node.step in ordered_ids for node in proposal.nodes.changes if node.action in ("restart", "may-restart"))

@@ -9,19 +9,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bevel_tui.network.changed_fields import ChangedField, undo_change
-from bevel_tui.network.model import Network
-from bevel_tui.plan.change_list.preset_rows import PresetEdit, add_implicit_settings, list_preset_edits
+from bevel_tui.plan.change_list.preset_rows import PresetEdit, describe_edits
+from bevel_tui.plan.changes import PlannedChanges, add_implicit_settings, has_changed
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.unapplied_changes import Steps, has_changed, plan_steps
+from bevel_tui.plan.unapplied_changes import Steps, plan_steps
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.change_rows import ChangeRow
 
 #: Each edit needs a plan of its own, so this limits the number of edits times the number of steps.
 _MAX_PLANNED_STEPS = 3000
 _EXPOSURE = "organizations.exposure"
-#: fields that only say how this machine connects to a cluster
-_CONNECTION_FIELDS = ("clusters.context", "clusters.kubeconfig")
 
 
 def trace_edits(proposal: Proposal) -> Iterator[tuple[PresetEdit, set[str] | None]]:
@@ -29,7 +27,7 @@ def trace_edits(proposal: Proposal) -> Iterator[tuple[PresetEdit, set[str] | Non
     facts = proposal.former_state
     if facts is None:
         return
-    edits = _list_edits(facts, proposal.network)
+    edits = _list_edits(proposal.changes)
     is_affordable = len(edits) * len(proposal.plan.steps) <= _MAX_PLANNED_STEPS
     edited = _plan_all_edits(proposal, facts) if edits and is_affordable else None
     for edit in edits:
@@ -37,13 +35,12 @@ def trace_edits(proposal: Proposal) -> Iterator[tuple[PresetEdit, set[str] | Non
     yield from _trace_closing(proposal, facts)
 
 
-def _list_edits(facts: PermanentFacts, wanted: Network) -> list[PresetEdit]:
+def _list_edits(changes: PlannedChanges) -> list[PresetEdit]:
     """Return the edits since the last complete deployment, and those that take back an incomplete one."""
-    edits = {edit.field.name: edit for edit in list_preset_edits(facts.deployed, wanted)}
-    if not facts.is_complete:
-        for edit in list_preset_edits(facts.applied, wanted):
-            edits.setdefault(edit.field.name, edit)
-    return [edit for edit in edits.values() if edit.field.key not in (_EXPOSURE, *_CONNECTION_FIELDS)]
+    edits: dict[str, PresetEdit] = {}
+    for edit in describe_edits(changes.network, (*changes.edits, *changes.unstored_edits)):
+        edits.setdefault(edit.field.name, edit)
+    return [edit for edit in edits.values() if edit.field.key != _EXPOSURE]
 
 
 def _plan_all_edits(proposal: Proposal, facts: PermanentFacts) -> Steps | None:

@@ -24,7 +24,7 @@ class PendingWork:
         self.established_ids = proposal.list_established_ids()
         steps = (*filter(self._is_pending, proposal.plan.steps), *proposal.removed)
         self.steps = {step.id: step for step in steps}
-        self.nodes = {(PREFIX if node.action == "remove" else "") + node.step: node for node in proposal.nodes}
+        self.nodes = {(PREFIX if node.action == "remove" else "") + node.step: node for node in proposal.nodes.changes}
         self._gateway_ids = self._find_restarting("gateway-changes")
         self._tool_ids = self._find_restarting("pods-restart")
 

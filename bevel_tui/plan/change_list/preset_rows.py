@@ -5,16 +5,17 @@ Names are derived from the fields' paths, so a new field or ledger needs no code
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from pydantic import BaseModel
 
 from bevel_tui.masking.harmless_values import is_harmless, is_secret_field
 from bevel_tui.masking.redaction import mask_text
-from bevel_tui.network.changed_fields import ChangedField, list_changed_fields
+from bevel_tui.network.changed_fields import ChangedField
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
+from bevel_tui.plan.changes import add_implicit_settings, list_edited_fields
 from bevel_tui.plan.masked_json import MASK, is_secret_key
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.change_rows import ChangeRow
@@ -37,25 +38,16 @@ class PresetEdit(NamedTuple):
 
 def list_preset_edits(before: Network, after: Network) -> list[PresetEdit]:
     """Return what `after` changes. Omitting a setting that a running network keeps is not a change."""
-    if before.platform.type != after.platform.type:
-        old, new = before.platform.type, after.platform.type
-        field = ChangedField(("platform", "type"), "platform.type", "platform.type", old, new)
-        return [PresetEdit(field, [ChangeRow(sign="~", subject="ledger", old=old, new=new)])]
-    before = resolve_defaults(before)
-    after = add_implicit_settings(resolve_defaults(after, before))
-    kept_keys = ("organizations.exposure", *after.platform.kept_if_omitted)
-    edits = []
-    for field in list_changed_fields(add_implicit_settings(before), after):
-        is_kept = field.after is None and field.key.startswith(kept_keys)
-        rows = [] if is_kept else _describe_field(after, field)
-        if rows:
-            edits.append(PresetEdit(field, rows))
-    return edits
+    if before.platform.type == after.platform.type:
+        after = resolve_defaults(after, resolve_defaults(before))
+    return describe_edits(after, list_edited_fields(before, after))
 
 
-def add_implicit_settings(network: Network) -> Network:
-    """Fill in the list entries that the ledger creates by default."""
-    return network.model_copy(update={"platform": network.platform.with_implicit_entries()})
+def describe_edits(network: Network, fields: Iterable[ChangedField]) -> list[PresetEdit]:
+    """Return the rows for the edited fields of a resolved network."""
+    network = add_implicit_settings(network)
+    edits = [PresetEdit(field, _describe_field(network, field)) for field in fields]
+    return [edit for edit in edits if edit.rows]
 
 
 def list_ledger_entries(network: Network) -> Iterator[ChangeRow]:
@@ -83,6 +75,8 @@ def list_secret_values(tree: object, keys: Sequence[str] = ()) -> Iterator[str]:
 
 
 def _describe_field(network: Network, field: ChangedField) -> list[ChangeRow]:
+    if field.key == "platform.type":
+        return [ChangeRow(sign="~", subject="ledger", old=str(field.before), new=str(field.after))]
     scope, words = _name_field(network, field)
     if not field.is_entry:
         return list(_compare_values(scope, words, [str(field.path[-1])], field.before, field.after))

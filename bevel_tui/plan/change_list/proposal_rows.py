@@ -24,7 +24,6 @@ from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed.organization_certificates import list_own_organizations
 from bevel_tui.plan.observed.user_states import find_record
-from bevel_tui.plan.unapplied_changes import has_changed
 from bevel_tui.platforms.common.step_ids import RELEASE_PURPOSES
 from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.steps import ReleaseStep, Step
@@ -190,7 +189,7 @@ def _list_counted_nodes(work: PendingWork, edit: PresetEdit, step_ids: Sequence[
 
 
 def _list_catch_up_rows(work: PendingWork, explained_ids: Collection[str]) -> Iterator[ChangeRow]:
-    record = work.proposal.former_record
+    record = work.proposal.last.record
     for organization, pending_ids in record.pending.items() if record else ():
         ids_by_name: dict[str, list[str]] = {}
         for step_id in work.select_ids(pending_ids):
@@ -212,12 +211,12 @@ def _list_catch_up_rows(work: PendingWork, explained_ids: Collection[str]) -> It
 
 def _list_step_rows(work: PendingWork, rows: Sequence[ChangeRow], covered_ids: Collection[str]) -> list[ChangeRow]:
     """Return rows for the steps that `rows` do not explain. Those in `covered_ids` need none in any case."""
-    former_steps = {step.id: step for step in work.proposal.former_steps}
+    changed_ids = {step.id for step in work.proposal.changes.steps}
     explained_ids = _collect_ids(rows)
     steps = [step for step in work.steps.values() if step.id not in covered_ids]
     notable = []
     for step in steps:
-        is_unexplained = step.id not in explained_ids and not _is_side_effect(work, step, former_steps.get(step.id))
+        is_unexplained = step.id not in explained_ids and not _is_side_effect(work, step, changed_ids)
         if is_unexplained or _is_always_listed(work, step):
             notable.append(step)
     if not rows:
@@ -237,9 +236,9 @@ def _is_always_listed(work: PendingWork, step: Step) -> bool:
     return bool(work.select_nodes([step.id], "add", "resume", "remove") or _find_data_outcome(work, [step.id]))
 
 
-def _is_side_effect(work: PendingWork, step: Step, former_step: Step | None) -> bool:
+def _is_side_effect(work: PendingWork, step: Step, changed_ids: Collection[str]) -> bool:
     """Return whether a step changes because the plan or another step does, and not because the cluster has drifted."""
-    if former_step is None or step.kind in ("handoff", "address", "dns") or has_changed(former_step, step):
+    if step.id in changed_ids or step.id.startswith(PREFIX) or step.kind in ("handoff", "address", "dns"):
         return True
     decision = work.proposal.decisions.get(step.id, NOTHING)
     return not decision.changes or (decision.action == "upgrade" and bool(decision.files))
@@ -287,10 +286,10 @@ def list_revocation_rows(proposal: Proposal) -> Iterator[ChangeRow]:
     A run also compares the channels of the other organizations, in case their records were lost. That is only a
     precaution, so it gets no row.
     """
-    if not proposal.revoking:
+    if not proposal.nodes.revoking:
         return
     names = {effect.subject.partition("/")[0] for effect in proposal.effects if effect.code in _REVOKING_CODES}
     for own in list_own_organizations(proposal.network, proposal.running):
         name = own.organization.name
-        if name in proposal.revoking and (name in names or find_record(own, proposal.running).lists):
+        if name in proposal.nodes.revoking and (name in names or find_record(own, proposal.running).lists):
             yield ChangeRow(sign="~", subject=f"{name}: revocation lists", detail="in its channels")

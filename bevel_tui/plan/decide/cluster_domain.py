@@ -10,7 +10,9 @@ from collections.abc import Iterable
 
 from bevel_tui.kubernetes_objects.cluster_dns import COREDNS, DEFAULT_DOMAIN, list_cluster_domains
 from bevel_tui.plan.decide.obstacle import make_problem
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, apply_to_each
 from bevel_tui.platforms.common.service_names import SETTING, has_short_names
 from bevel_tui.platforms.registry import platform
@@ -50,7 +52,7 @@ def find_other_domain(running: ObservedState, cluster: str) -> str | None:
     return next(iter(list_cluster_domains(configuration)), None)
 
 
-def check_cluster_domain(proposal: Proposal, cluster: str, changing: Iterable[ReleaseStep]) -> list[Problem]:
+def check_cluster_domain(proposal: PlannedProposal, cluster: str, changing: Iterable[ReleaseStep]) -> list[Problem]:
     """Return an obstacle if the DNS names of the changing releases would not resolve in the cluster."""
     network = proposal.network
     releases = [step for step in changing if step.organization]
@@ -65,7 +67,7 @@ def check_cluster_domain(proposal: Proposal, cluster: str, changing: Iterable[Re
     can_change = hasattr(network.platform, SETTING) and not was_stored
     cause = _describe_mismatch(domain, stored_in or "the endpoints of this network")
     # nodes that already use these names may be resolving them in a way that the Corefile does not show
-    is_certain = bool(stored_in) and not (was_stored and proposal.was_deployed)
+    is_certain = bool(stored_in) and not (was_stored and proposal.last.is_installed)
     problem = make_problem(_CODE, cause, _USE_SHORT_NAMES if can_change else _SERVE_BOTH, is_certain=is_certain)
     return [problem.at_step(cluster, releases[0].id)]
 

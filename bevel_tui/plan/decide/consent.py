@@ -8,7 +8,9 @@ that restarts the same nodes.
 from __future__ import annotations
 
 from bevel_tui.plan.decide.effects.permanence.way_back import mark_lasting
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.records.effects import PERMANENT_CHANGE, Effect, ShownEffects
 from bevel_tui.records.errors import BevelError, Code
@@ -19,17 +21,17 @@ _PER_OBJECT_CODES = frozenset(
 )
 
 
-def read_stored_preset(proposal: Proposal) -> str:
+def read_stored_preset(proposal: PlannedProposal) -> str:
     """Return the text of the preset stored in the clusters, or "" for a new network."""
     return stored_records.select_inventory(proposal.running.records.values()).get(stored_records.NETWORK_KEY, "")
 
 
-def describe_shown(proposal: Proposal) -> ShownEffects:
+def describe_shown(proposal: PlannedProposal) -> ShownEffects:
     """Return the effects and the stored preset that a user agrees to by confirming this proposal."""
     return ShownEffects(frozenset(proposal.effects), read_stored_preset(proposal))
 
 
-def require_consent(proposal: Proposal) -> None:
+def require_consent(proposal: PlannedProposal) -> None:
     """Raise BevelError(CONFIRMATION) if the proposal does more than the user confirmed."""
     shown = proposal.command.shown
     if shown is None:

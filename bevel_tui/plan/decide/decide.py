@@ -11,12 +11,15 @@ import contextlib
 from collections.abc import Sequence
 from dataclasses import replace
 
+from bevel_tui.kubernetes_objects.permit import Permit
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.list_order import locate_in_preset
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide import network_state
-from bevel_tui.plan.decide.absence.needed_organizations import leave_out_absent
+from bevel_tui.plan.decide.absence.missed_changes import announce_absences
+from bevel_tui.plan.decide.absence.needed_organizations import list_needs
 from bevel_tui.plan.decide.absence.received_steps import omit_pending_changes
+from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.departures.review_departures import review_departures
 from bevel_tui.plan.decide.final_plan import plan_command
 from bevel_tui.plan.decide.gate import loss_gate
@@ -27,7 +30,12 @@ from bevel_tui.plan.decide.moves.cluster_rules import list_wrong_clusters
 from bevel_tui.plan.decide.moves.move_rules import check_moves
 from bevel_tui.plan.decide.neighbours.share_clusters import share_clusters
 from bevel_tui.plan.decide.option_effects import add_option_effects
-from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+    Proposal,
+    ReviewedProposal,
+    propose_plan,
+)
 from bevel_tui.plan.decide.recovery.forked_ledger import list_additions_to_forks
 from bevel_tui.plan.decide.removals import decide_removals, remaining_organizations
 from bevel_tui.plan.decide.removals.decide_removals import describe_staying_releases
@@ -54,33 +62,37 @@ def decide(network: Network, running: ObservedState, command: Command) -> Propos
     `running` is the result of `observe` for the same command. Raise BevelError if no plan can be built because the
     preset is invalid, the records are unreadable, or a read was forbidden or got no response.
     """
-    if command.plan is None:
-        if not command.goal.runs_preset:
-            network = apply_deployed_domains(network, running)
-        proposal = share_clusters(plan_command(network, running, command))
-        if command.goal.runs_preset:
-            proposal = leave_out_absent(correct_stuck_gateways(proposal))
-        elif not command.goal.changes_releases:
-            proposal = replace(
-                proposal, plan=omit_pending_changes(proposal.plan, proposal.former_state, command.planner)
-            )
-    else:
-        proposal = Proposal(command=command, running=running, network=network, plan=command.plan)
     goal = command.goal
-    if not goal.uses_clusters or proposal.conflict is not None:
-        return proposal
-    proposal = _check_clusters(proposal)
-    if goal.uses_data and command.plan is None and not proposal.refusals:
-        proposal = check_moves(proposal)
+    planned = _plan(network, running, command)
+    if not goal.uses_clusters or planned.conflict is not None:
+        return planned.conclude()
+
+    planned = _check_clusters(planned)
+    if goal.uses_data and command.plan is None and not planned.refusals:
+        planned = check_moves(planned)
+
     if goal.runs_preset:
         from bevel_tui.plan.decide.decide_steps import decide_steps  # `status` needs none of these rules
 
-        return _refer_to_preset(decide_steps(_decide_deployment(proposal)), network)
-    if goal.changes_releases and not proposal.refusals:
-        return _decide_destroy(proposal)
+        return _refer_to_preset(decide_steps(_review_deployment(planned)), network)
+    if goal.changes_releases and not planned.refusals:
+        return _decide_destroy(planned)
     if goal.uses_data:
-        return proposal.evaluate(network_state.list_state_effects(proposal))
-    return proposal
+        planned = planned.evaluate(network_state.list_state_effects(planned))
+    return planned.conclude()
+
+
+def _plan(network: Network, running: ObservedState, command: Command) -> PlannedProposal:
+    """Return what the command deploys or, if it deploys nothing, the running network that it acts on."""
+    if command.plan is not None:
+        return propose_plan(command, running, network, command.plan)
+    if command.goal.runs_preset:
+        proposal = correct_stuck_gateways(share_clusters(plan_command(network, running, command)))
+        return announce_absences(proposal).add_effects(list_needs(proposal))
+    proposal = share_clusters(plan_command(apply_deployed_domains(network, running), running, command))
+    if command.goal.changes_releases:
+        return proposal
+    return replace(proposal, plan=omit_pending_changes(proposal.plan, proposal.former_state, command.planner))
 
 
 def _refer_to_preset(proposal: Proposal, preset: Network) -> Proposal:
@@ -93,7 +105,7 @@ def _refer_to_preset(proposal: Proposal, preset: Network) -> Proposal:
     return replace(proposal, effects=tuple(map(relocate, proposal.effects)), refusals=refusals)
 
 
-def _check_clusters(proposal: Proposal) -> Proposal:
+def _check_clusters(proposal: PlannedProposal) -> PlannedProposal:
     """Refuse clusters that are not the recorded ones, including clusters that only the last deployment used."""
     recorded_state = proposal.former_state
     renamed = []
@@ -106,17 +118,15 @@ def _check_clusters(proposal: Proposal) -> Proposal:
     return proposal.evaluate([*renamed, *list_wrong_clusters(proposal)])
 
 
-def _decide_deployment(proposal: Proposal) -> Proposal:
+def _review_deployment(proposal: PlannedProposal) -> ReviewedProposal:
     proposal = add_option_effects(name_listeners(relax_budgets(proposal)))
-    proposal = replace(
-        proposal, effects=(*proposal.effects, *remaining_organizations.warn_about_stopped_services(proposal))
-    )
+    proposal = proposal.add_effects(remaining_organizations.warn_about_stopped_services(proposal))
     present = decide_removals.select_present(proposal, proposal.removals.steps, purge=True)
-    proposal = replace(proposal, effects=(*proposal.effects, *list_unverified_removals(proposal, present)))
-    proposal = replace(proposal, effects=(*proposal.effects, *list_replaced_validators(proposal)))
-    proposal = replace(proposal, effects=(*proposal.effects, *warn_about_dropped_nodes(proposal, present)))
-    proposal = replace(proposal, effects=(*proposal.effects, *warn_about_critical_clusters(proposal)))
-    proposal = replace(proposal, effects=(*proposal.effects, *check_stopped_peers(proposal)))
+    proposal = proposal.add_effects(list_unverified_removals(proposal, present))
+    proposal = proposal.add_effects(list_replaced_validators(proposal))
+    proposal = proposal.add_effects(warn_about_dropped_nodes(proposal, present))
+    proposal = proposal.add_effects(warn_about_critical_clusters(proposal))
+    proposal = proposal.add_effects(check_stopped_peers(proposal))
     proposal = review_departures(proposal, present)
     effects = [
         *network_state.list_state_effects(proposal),
@@ -127,14 +137,12 @@ def _decide_deployment(proposal: Proposal) -> Proposal:
         *list_forgotten_nodes(proposal),
         *list_additions_to_forks(proposal),
     ]
-    proposal = _apply_loss_gate(proposal, effects)
+    proposal = proposal.evaluate(effects)
     kept_ids = loss_gate.list_kept_steps(proposal.refusals)
-    return replace(
-        proposal,
-        existing_ids=frozenset(step.id for step in proposal.former_steps if _is_existing(proposal.running, step)),
-        removed=tuple(step for step in present if step.id not in kept_ids),
-        notices=(*proposal.notices, *warn_about_root_owned_volumes(proposal)),
-    )
+    removed = [step for step in present if step.id not in kept_ids]
+    existing_ids = [step.id for step in proposal.former_steps if _is_existing(proposal.running, step)]
+    proposal = proposal.add_notices(warn_about_root_owned_volumes(proposal))
+    return proposal.as_reviewed(_issue_permit(proposal, effects), removed, staying=(), existing_ids=existing_ids)
 
 
 def _is_existing(running: ObservedState, step: Step) -> bool:
@@ -148,33 +156,31 @@ def _is_existing(running: ObservedState, step: Step) -> bool:
     return running.has_inventory
 
 
-def _decide_destroy(proposal: Proposal) -> Proposal:
+def _decide_destroy(proposal: PlannedProposal) -> Proposal:
     present = decide_removals.select_present(proposal, removal_order(proposal.all_steps), purge=proposal.command.purge)
     other_ledger = cluster_rules.list_other_ledger(proposal)
     if other_ledger:
-        return proposal.evaluate(other_ledger)
+        return proposal.evaluate(other_ledger).conclude()
     effects = (
         *decide_removals.warn_about_unlisted_organizations(proposal, present),
         *remaining_organizations.list_departure_effects(proposal),
     )
-    proposal = _apply_loss_gate(
-        replace(proposal, effects=effects), [*effects, *decide_removals.list_for_destroy(proposal, present)]
-    )
+    gated_effects = [*effects, *decide_removals.list_for_destroy(proposal, present)]
+    proposal = replace(proposal, effects=effects).evaluate(gated_effects)
     shared_ids = loss_gate.list_kept_steps(proposal.refusals, ["share"])
-    proposal = replace(proposal, removed=tuple(step for step in present if step.id not in shared_ids))
+    removed = [step for step in present if step.id not in shared_ids]
+    reviewed = proposal.as_reviewed(_issue_permit(proposal, gated_effects), removed, staying=(), existing_ids=())
     if proposal.command.scope == "plan" or proposal.error is not None:
-        return proposal
-    staying = describe_staying_releases(proposal, removal_order(proposal.all_steps))
+        return reviewed.conclude()
     from bevel_tui.plan.decide.effects.removed_objects import add_removal_effects  # `status` needs no effects
 
-    return add_removal_effects(replace(proposal, staying=(*staying, *loss_gate.describe_kept(proposal.refusals))))
+    releases = describe_staying_releases(proposal, removal_order(proposal.all_steps))
+    staying = (*releases, *loss_gate.describe_kept(proposal.refusals))
+    return add_removal_effects(replace(reviewed, staying=staying)).conclude()
 
 
-def _apply_loss_gate(proposal: Proposal, effects: Sequence[Effect]) -> Proposal:
-    proposal = proposal.evaluate(effects)
-    if proposal.error is not None:
-        return proposal
-    return replace(proposal, permit=loss_gate.issue_permit(effects, proposal.command.allowed))
+def _issue_permit(proposal: PlannedProposal, effects: Sequence[Effect]) -> Permit:
+    return loss_gate.issue_permit(effects, proposal.command.allowed) if proposal.error is None else Permit()
 
 
 def decide_operation(network: Network, running: ObservedState, command: Command) -> Proposal:
@@ -193,7 +199,7 @@ def decide_operation(network: Network, running: ObservedState, command: Command)
         with contextlib.suppress(BevelError):
             applied = stored_records.find_applied_network(network.name, running.records.values())
         network = resolve_defaults(network, applied)
-        proposal = Proposal(command=command, running=running, network=network, plan=command.planner(network, None))
+        proposal = propose_plan(command, running, network, command.planner(network, None)).conclude()
     with contextlib.suppress(Forbidden):
         return proposal.evaluate(list_wrong_clusters(proposal) if command.goal.uses_clusters else ())
     return proposal

@@ -88,9 +88,12 @@ class LostResults:
 
     jobs: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
-    def mark_unready(self, step_id: str, decision: Decision) -> Decision:
-        """Return a step's decision, marked as not ready if its Jobs must run again although its release looks intact."""
-        return replace(decision, ready=False) if step_id in self.jobs else decision
+    def mark_unready(self, decisions: Mapping[str, Decision]) -> dict[str, Decision]:
+        """Return the decisions, marked as not ready where Jobs must run again although their release looks intact."""
+        marked = dict(decisions)
+        for step_id in self.jobs.keys() & decisions.keys():
+            marked[step_id] = replace(decisions[step_id], ready=False)
+        return marked
 
 
 @dataclass(frozen=True, slots=True)

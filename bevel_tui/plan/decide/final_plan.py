@@ -7,61 +7,58 @@ last deployment's plan serves as all three.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import replace
-from functools import partial
 
 from bevel_tui.network.change_rules import allow_in_new_ledger, list_effects
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import RecordedState
-from bevel_tui.network.model import Network, Organization
+from bevel_tui.network.model import Network
 from bevel_tui.network.outside_validators import check_rule_changes, is_rule_change
 from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.network.rpc_effects import list_rpc_effects
 from bevel_tui.plan.build import refuse_new_network, refuse_rejected_values
-from bevel_tui.plan.decide.absence.missed_changes import find_last_states, restore_last_steps
+from bevel_tui.plan.decide.absence.absent_steps import defer_removals, plan_present_steps
+from bevel_tui.plan.decide.absence.missed_changes import record_pending_steps
+from bevel_tui.plan.decide.attendance import find_attendance
+from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.gate.destructive_changes import list_moved, starts_new_ledger
 from bevel_tui.plan.decide.gateways import auto_domains
 from bevel_tui.plan.decide.gateways.other_networks import find_other_networks
 from bevel_tui.plan.decide.keys import lost_keys
-from bevel_tui.plan.decide.ledger_lists import add_ledger_lists, keeps_ledger
+from bevel_tui.plan.decide.last_deployment import find_attempted_network, find_last_deployment, plan_applied
+from bevel_tui.plan.decide.ledger_lists import keeps_ledger
 from bevel_tui.plan.decide.moves import cluster_rules
-from bevel_tui.plan.decide.moves.unstarted_organizations import find_unstarted_organizations
-from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, find_removal_steps, list_added_steps
-from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, find_removal_steps
+from bevel_tui.plan.decide.proposal import (
+    NOT_DEPLOYED,
+    DraftProposal,
+    LastDeployment,
+    PlannedProposal,
+)
 from bevel_tui.plan.decide.recovery.second_ledger import list_lost_channels
-from bevel_tui.plan.decide.removals.dropped_nodes import find_uninstalled_nodes
 from bevel_tui.plan.decide.single_node_clusters import choose_small_sizes
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.observed import stored_records
-from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each
+from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.other_clusters import find_newer_records
-from bevel_tui.plan.observed.questions import ChainHeight
 from bevel_tui.plan.observed.recorded_state_loader import (
     infer_defaults,
     infer_exposure,
     load_recorded_state,
     resolve_recorded,
     update_from_live_nodes,
-    update_step_progress,
 )
-from bevel_tui.plan.ownership import select_reachable
-from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.plan.unapplied_changes import list_unapplied_changes
-from bevel_tui.platforms.common.organizations import founder
-from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS, SETTING_KEPT, Effect, Fact, format_value
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
-from bevel_tui.records.network import Cluster
-from bevel_tui.records.steps import Step
 
 _NEW_LEDGER = "the ledger starts over from its genesis"
 _ALLOWED_LEDGER = "you have allowed a new ledger. Without --allow-destructive genesis, bevel-tui would keep the ledger and apply this change to it"
 
 
-def plan_command(preset: Network, running: ObservedState, command: Command) -> Proposal:
+def plan_command(preset: Network, running: ObservedState, command: Command) -> PlannedProposal:
     """Return a proposal with the plan, its effects and its removals, before any refusals are evaluated.
 
     Raise BevelError if no plan can be built.
@@ -71,25 +68,29 @@ def plan_command(preset: Network, running: ObservedState, command: Command) -> P
     recorded_state = load_recorded_state(
         preset, running, find_newer_records(preset, running) if command.goal.runs_preset else ()
     )
+    attendance = find_attendance(preset, recorded_state.applied if recorded_state else None, command)
     if recorded_state is not None:
-        recorded_state = replace(recorded_state, absent=frozenset(command.left_alone))
-    # while a run is replacing the ledger, the nodes still belong to the previous one
-    if (
-        recorded_state is not None
-        and command.goal.changes_releases
-        and _find_attempted_network(running, recorded_state) is None
-    ):
-        recorded_state = update_from_live_nodes(recorded_state, running)
+        recorded_state = replace(recorded_state, absent=frozenset(attendance.absent_names))
+        # while a run is replacing the ledger, the nodes still belong to the previous one
+        if command.goal.changes_releases and find_attempted_network(running, recorded_state) is None:
+            recorded_state = update_from_live_nodes(recorded_state, running)
     network, plan = _plan_provisionally(preset, recorded_state, running, command)
-    shared = find_other_networks(running, command.planner)
-    proposal = Proposal(command=command, running=running, network=network, plan=plan, shared=shared)
+    proposal = DraftProposal(
+        command=command,
+        running=running,
+        attendance=attendance,
+        network=network,
+        plan=plan,
+        shared=find_other_networks(running, command.planner),
+        downsized_clusters=frozenset(),
+    )
     if recorded_state is None:
         proposal, recorded_state = _infer_recorded_state(proposal, preset)
     if recorded_state is None:
         return _plan_new_network(proposal)
     if command.goal.runs_preset:
         refuse_rejected_values(proposal.network, recorded_state.applied)
-        proposal = replace(proposal, notices=tuple(_report_retained_settings(preset, proposal.network, recorded_state)))
+        proposal = proposal.add_notices(_report_retained_settings(preset, proposal.network, recorded_state))
     return _plan_existing_network(proposal, recorded_state)
 
 
@@ -101,7 +102,7 @@ def plan_recorded(preset: Network, command: Command, running: ObservedState) -> 
     if command.plan is not None:
         return command.plan
     recorded_state = load_recorded_state(preset, running)
-    return command.planner(preset, None) if recorded_state is None else _plan_applied(command, recorded_state)
+    return command.planner(preset, None) if recorded_state is None else plan_applied(command, recorded_state)
 
 
 def _plan_provisionally(
@@ -110,7 +111,7 @@ def _plan_provisionally(
     """Return the preset with its defaults and domains filled in, and a provisional plan for the rules to refine."""
     network = resolve_recorded(preset, recorded_state, running)
     if recorded_state is not None and _is_unchanged(network, recorded_state, running, command):
-        return use_recorded_domains(network, (recorded_state.applied,), command.allowed), _plan_applied(
+        return use_recorded_domains(network, (recorded_state.applied,), command.allowed), plan_applied(
             command, recorded_state
         )
     plan = command.planner(preset, None)
@@ -153,7 +154,7 @@ def _report_retained_settings(preset: Network, network: Network, recorded_state:
             yield Notice(text=text, code=SETTING_KEPT)
 
 
-def _infer_recorded_state(proposal: Proposal, preset: Network) -> tuple[Proposal, RecordedState | None]:
+def _infer_recorded_state(proposal: DraftProposal, preset: Network) -> tuple[DraftProposal, RecordedState | None]:
     """Infer the recorded state of a network whose records are lost, if its data or releases show it was deployed."""
     running = proposal.running
     created = lost_keys.find_unrecorded(proposal)
@@ -170,7 +171,7 @@ def _infer_recorded_state(proposal: Proposal, preset: Network) -> tuple[Proposal
     return replace(proposal, network=network), infer_exposure(recorded_state, running)
 
 
-def _plan_new_network(proposal: Proposal) -> Proposal:
+def _plan_new_network(proposal: DraftProposal) -> PlannedProposal:
     command = proposal.command
     if command.close:
         raise BevelError(
@@ -189,73 +190,45 @@ def _plan_new_network(proposal: Proposal) -> Proposal:
     plan = command.planner(proposal.network, new_record) if is_changed else proposal.plan
     partner_effects = platform(proposal.network.platform.type).list_partner_effects(proposal.network, "create")
     effects = (*list_rpc_effects(None, proposal.network), *partner_effects)
-    return replace(proposal, plan=plan, new_record=new_record, effects=effects)
+    return _plan_run(replace(proposal, plan=plan), NOT_DEPLOYED, new_record, RemovalSteps()).add_effects(effects)
 
 
-def _plan_existing_network(proposal: Proposal, recorded_state: RecordedState) -> Proposal:
-    """Plan the changes relative to the recorded state, and determine what they remove."""
-    command = proposal.command
-    running = proposal.running
-    attempted = _find_attempted_network(running, recorded_state)
-    recorded = replace(recorded_state, applied=attempted or recorded_state.applied)
-    recorded_steps = _plan_applied(command, recorded).steps
-    if recorded.is_begun:
-        recorded_state = replace(
-            update_step_progress(recorded, recorded_steps, running), applied=recorded_state.applied
-        )
-    former_steps = recorded_steps if attempted is None else _plan_applied(command, recorded_state).steps
-    last_states = find_last_states(proposal, recorded_state)
-    former_steps = restore_last_steps(recorded_state, former_steps, last_states, partial(_plan_applied, command))
-    if command.goal.uses_data and attempted is None:
-        recorded_state = replace(
-            recorded_state, created=recorded_state.created | lost_keys.find_bound_by_genesis(proposal, recorded_state)
-        )
-    # only the confirmations in all clusters show whether an interrupted joint change took effect
-    if command.goal.runs_preset and not (command.away and recorded_state.describe_joint_change()):
-        read_height = partial(running.answer, ChainHeight(recorded_state.deployed, former_steps))
-        recorded_state = recorded_state.observe(proposal.network, running.time, running.get_if_connected, read_height)
-    if command.goal.runs_preset:
-        recorded_state = replace(recorded_state, leaving=_find_leaving_signers(proposal, recorded_state, former_steps))
-        uninstalled = find_uninstalled_nodes(proposal, recorded_state, former_steps)
-        unstarted = find_unstarted_organizations(proposal, recorded_state, former_steps)
-        recorded_state = replace(recorded_state, uninstalled=uninstalled, unstarted=unstarted)
-        recorded_state, notices = add_ledger_lists(proposal, recorded_state, former_steps)
-        proposal = proposal.add_notices(notices)
-    proposal = replace(
-        proposal,
-        former_record=recorded_state,
-        former_steps=cluster_rules.mark_gone(former_steps, command.forgotten),
-        losses=lost_keys.find_losses(proposal, recorded_state, former_steps) if command.goal.uses_data else (),
-        was_deployed=command.goal.runs_preset and lost_keys.is_deployed(running, former_steps),
-    )
-    proposal = _plan_next_state(replace(proposal, effects=_list_effects(proposal, recorded_state)), recorded_state)
-    tried_steps = tuple(select_reachable(list_added_steps(former_steps, recorded_steps), running.clusters))
-    return replace(proposal, tried_steps=tried_steps, removals=_find_removals(proposal, (*former_steps, *tried_steps)))
+def _plan_existing_network(proposal: DraftProposal, stored: RecordedState) -> PlannedProposal:
+    """Plan the changes relative to the last deployment, and determine what they remove."""
+    last, notices = find_last_deployment(proposal, stored)
+    record = last.record or stored
+    effects = _list_effects(proposal, last, record)
+    network, new_record = _predict_record(proposal, last, record, effects)
+    edited = replace(proposal, network=network, plan=proposal.command.planner(network, new_record))
+    removals = _find_removals(edited, last, effects)
+    return _plan_run(edited, last, new_record, removals).add_effects(effects).add_notices(notices)
 
 
-def _plan_applied(command: Command, recorded_state: RecordedState) -> Plan:
-    return command.planner(recorded_state.applied, recorded_state.after(recorded_state.applied))
+def _plan_run(
+    proposal: DraftProposal, last: LastDeployment, new_record: RecordedState, removals: RemovalSteps
+) -> PlannedProposal:
+    """Plan this run's share of the work on the whole network, and record the rest as pending."""
+    last = _mark_lost_steps(proposal, last)
+    changes = proposal.compare_with(last)
+    if not proposal.command.goal.runs_preset:
+        return proposal.as_planned(last, changes, new_record, removals)
+    plan = plan_present_steps(proposal.attendance, changes)
+    removals = defer_removals(proposal.attendance, removals)
+    if last.record is not None:
+        new_record = record_pending_steps(proposal, last.record, new_record, changes, removals.deferred)
+    return replace(proposal, plan=plan).as_planned(last, changes, new_record, removals)
 
 
-def _find_attempted_network(running: ObservedState, recorded_state: RecordedState) -> Network | None:
-    """Return the preset of an incomplete run that was going to remove something, or None.
-
-    After such a run, `recorded_state.applied` is the preset from before it.
-    """
-    inventories = (stored.last_inventory for stored in stored_records.select_current(running.records.values()))
-    data = next((data for data in inventories if stored_records.LEAVING_KEY in data), None)
-    if data is None:
-        return None
-    attempted = stored_records.parse_inventory(running.network, data[stored_records.NETWORK_KEY])
-    return attempted if attempted.platform.type == recorded_state.founding.platform.type else None
+def _mark_lost_steps(proposal: DraftProposal, last: LastDeployment) -> LastDeployment:
+    return replace(last, steps=cluster_rules.mark_gone(last.steps, proposal.attendance.lost_clusters))
 
 
-def _list_replaced(proposal: Proposal) -> list[Effect]:
+def _list_replaced(proposal: DraftProposal, last: LastDeployment) -> list[Effect]:
     """Return the losses in which an organization has lost all of its keys and the user has allowed new ones."""
-    return [loss for loss in proposal.losses if loss.action == "create-keys" and loss.name in proposal.command.allowed]
+    return [loss for loss in last.losses if loss.action == "create-keys" and loss.name in proposal.command.allowed]
 
 
-def _list_effects(proposal: Proposal, recorded_state: RecordedState) -> tuple[Effect, ...]:
+def _list_effects(proposal: DraftProposal, last: LastDeployment, recorded_state: RecordedState) -> tuple[Effect, ...]:
     effects = list_effects(recorded_state, proposal.network)
     if not proposal.running.has_records and not any(effect.code.startswith("rpc-") for effect in effects):
         effects += tuple(list_rpc_effects(None, proposal.network))  # there is no record of who had access before
@@ -266,9 +239,12 @@ def _list_effects(proposal: Proposal, recorded_state: RecordedState) -> tuple[Ef
             else allow_in_new_ledger(each)
             for each in effects
         )
-    losses = [loss for loss in _list_replaced(proposal) if loss.name == GENESIS]
+    losses = [loss for loss in _list_replaced(proposal, last) if loss.name == GENESIS]
     if GENESIS in proposal.command.allowed and proposal.command.goal.runs_preset and not losses:
-        losses = list_lost_channels(proposal)  # peers that kept their blocks would reject those of the new channels
+        # peers that kept their blocks would reject those of the new channels
+        marked = _mark_lost_steps(proposal, last)
+        same_ledger = proposal.as_planned(marked, proposal.compare_with(marked), recorded_state, RemovalSteps())
+        losses = list_lost_channels(same_ledger)
     effects += tuple(
         Effect(f"{loss.cluster}/{loss.namespace}", "deployed", "missing", "found", GENESIS, _NEW_LEDGER)
         for loss in losses
@@ -283,85 +259,42 @@ def _list_effects(proposal: Proposal, recorded_state: RecordedState) -> tuple[Ef
     return (*effects, *list_unapplied_changes(closed_state, proposal.network, effects, proposal.command.planner))
 
 
-def _list_closing(proposal: Proposal) -> set[str]:
+def _list_closing(proposal: DraftProposal) -> set[str]:
     """Return the organizations that `close` applies to. One whose cluster is silent is closed when it returns."""
-    command = proposal.command
-    own = [each for each in proposal.network.organizations if each.managed and command.close]
-    return {each.name for each in own if each.cluster in command.silent or not proposal.is_absent(each.name)}
+    attendance = proposal.attendance
+    if not proposal.command.close:
+        return set()
+    return {name for name in attendance.homes if attendance.is_present(name) or attendance.is_silent(name)}
 
 
-def _plan_next_state(proposal: Proposal, recorded_state: RecordedState) -> Proposal:
+def _predict_record(
+    proposal: DraftProposal, last: LastDeployment, recorded_state: RecordedState, effects: tuple[Effect, ...]
+) -> tuple[Network, RecordedState]:
+    """Return the network and its record after the command. A new ledger gets the current defaults."""
     network = proposal.network
     taken_ports = proposal.shared.list_used_ports()
-    if starts_new_ledger(proposal.effects) and GENESIS in proposal.command.allowed:
+    if starts_new_ledger(effects) and GENESIS in proposal.command.allowed:
         network = resolve_defaults(network, founding=network)
         new_record = replace(RecordedState.of(network, taken_ports), generation=recorded_state.generation)
     else:
-        rebuilt = list_moved(proposal.effects) | {loss.organization for loss in _list_replaced(proposal)}
+        rebuilt = list_moved(effects) | {loss.organization for loss in _list_replaced(proposal, last)}
         new_record = recorded_state.after(network, taken_ports)
         new_record = replace(new_record, created=new_record.created - rebuilt, leaving=recorded_state.leaving)
     _refuse_expired_partners(proposal, replace(new_record, listed=recorded_state.listed))
-    new_record = new_record.with_exposure(_list_closing(proposal), "closed")
-    return replace(proposal, network=network, new_record=new_record, plan=proposal.command.planner(network, new_record))
+    return network, new_record.with_exposure(_list_closing(proposal), "closed")
 
 
-def _refuse_expired_partners(proposal: Proposal, new_record: RecordedState) -> None:
+def _refuse_expired_partners(proposal: DraftProposal, new_record: RecordedState) -> None:
     if proposal.command.goal.runs_preset:
         platform(proposal.network.platform.type).refuse_expired_partners(new_record, proposal.running.time)
 
 
-def _find_removals(proposal: Proposal, former_steps: Sequence[Step]) -> RemovalSteps:
+def _find_removals(proposal: DraftProposal, last: LastDeployment, effects: tuple[Effect, ...]) -> RemovalSteps:
     rebuilt: set[str] | None = None  # all organizations
-    if not starts_new_ledger(proposal.effects):
-        rebuilt = list_moved(proposal.effects)
-        rebuilt |= {loss.organization for loss in _list_replaced(proposal) if Fact.IN_VAULT not in loss.facts}
-    replaced_nodes = {step for loss in proposal.losses if loss.name in proposal.command.allowed for step in loss.steps}
-    return find_removal_steps(former_steps, proposal.plan.steps, afresh=rebuilt, nodes=replaced_nodes)
-
-
-def _find_leaving_signers(
-    proposal: Proposal, recorded_state: RecordedState, former_steps: Sequence[Step]
-) -> tuple[tuple[Organization, Cluster], ...]:
-    """Return the departing organizations that can still sign their own removal from the ledger.
-
-    Their releases are removed after all other steps, so their keys and nodes are available for one last Job.
-    """
-    network = proposal.network
-    leaving = _list_leaving_members(proposal, recorded_state)
-    if not leaving or cluster_rules.list_renamed_clusters(
-        network, proposal.plan.steps, recorded_state, proposal.running
-    ):
-        return ()
-    removals = find_removal_steps(former_steps, proposal.command.planner(network, recorded_state.after(network)).steps)
-    cluster_rules.require_former_clusters(proposal, recorded_state, removals)
-    displaced = {step.organization for step in removals.early}
-    return tuple(
-        (each, recorded_state.applied.cluster(each.cluster))
-        for each in leaving
-        if each.name not in displaced and _can_sign(proposal.running, recorded_state.applied, each, former_steps)
+    if not starts_new_ledger(effects):
+        rebuilt = list_moved(effects)
+        rebuilt |= {loss.organization for loss in _list_replaced(proposal, last) if Fact.IN_VAULT not in loss.facts}
+    replaced_nodes = {step for loss in last.losses if loss.name in proposal.command.allowed for step in loss.steps}
+    return find_removal_steps(
+        (*last.steps, *last.tried_steps), proposal.plan.steps, afresh=rebuilt, nodes=replaced_nodes
     )
-
-
-def _can_sign(running: ObservedState, network: Network, organization: Organization, steps: Sequence[Step]) -> bool:
-    """Return whether the organization's first node is installed and has its keys, including the administrator's."""
-    roles = find_roles(network)
-    nodes = [step for step in select_releases(steps, organization.name) if roles.get(step.id) in {"orderer", "peer"}]
-    if not nodes or organization.cluster not in running.clusters:
-        return False
-    refs = list_rendered(nodes[0], "StatefulSet") + [product.ref for product in nodes[0].produces if product.private]
-    return all(apply_to_each(lambda ref: running.find(organization.cluster, ref), refs))
-
-
-def _list_leaving_members(proposal: Proposal, recorded_state: RecordedState) -> list[Organization]:
-    """Return this operator's departing organizations, if the ledger continues and keeps a list of its members."""
-    staying = {organization.name for organization in proposal.network.organizations}
-    kind = recorded_state.founding.platform.type
-    is_same_ledger = proposal.network.platform.type == kind and founder(recorded_state.founding).name in staying
-    if not is_same_ledger or not platform(kind).members_in_genesis:
-        return []
-    own = [
-        org
-        for org in recorded_state.applied.organizations
-        if org.managed and org.cluster not in proposal.command.forgotten
-    ]
-    return [org for org in own if org.name not in staying]

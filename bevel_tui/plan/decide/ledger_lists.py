@@ -9,7 +9,9 @@ from bevel_tui.network.membership import needs_ledger_lists
 from bevel_tui.network.outside_validators import is_rule_change
 from bevel_tui.network.permanent_facts import Facts
 from bevel_tui.plan.decide.gate.destructive_changes import list_moved
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DraftProposal,
+)
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists
 from bevel_tui.plan.observed.observed_state import NoAnswer
 from bevel_tui.platforms.registry import platform
@@ -19,7 +21,7 @@ from bevel_tui.records.steps import Step
 
 
 def add_ledger_lists(
-    proposal: Proposal, recorded_state: Facts, former_steps: tuple[Step, ...]
+    proposal: DraftProposal, recorded_state: Facts, former_steps: tuple[Step, ...]
 ) -> tuple[Facts, tuple[Notice, ...]]:
     """Add the ledger's own member lists to the recorded state if the change depends on them.
 
@@ -44,7 +46,7 @@ def add_ledger_lists(
     return replace(recorded_state, listed=listed), ()
 
 
-def _add_outside_changes(proposal: Proposal, recorded_state: Facts, former_steps: tuple[Step, ...]) -> Facts:
+def _add_outside_changes(proposal: DraftProposal, recorded_state: Facts, former_steps: tuple[Step, ...]) -> Facts:
     """Add the ledger's lists if they show that somebody has changed a value of the preset there.
 
     A ledger that does not respond is left as it is, because this deployment may be what brings it back.

@@ -13,7 +13,9 @@ from bevel_tui.network.model import Organization
 from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
 from bevel_tui.plan.decide.gate.gate_table import Refusal
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.decide.recovery import second_ledger
 from bevel_tui.plan.observed import fingerprints, stored_records
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each, collect_each
@@ -40,10 +42,10 @@ _CODES = {
 }
 
 
-def list_state_effects(proposal: Proposal) -> list[Effect]:
+def list_state_effects(proposal: PlannedProposal) -> list[Effect]:
     """Return the effects of using the data that is in the clusters, and of recreating the data that is lost."""
     retired = proposal.running.placement.select(Standing.RETIRED)  # their keys have moved, and are not lost
-    effects = [loss for loss in proposal.losses if loss.cluster not in retired]
+    effects = [loss for loss in proposal.last.losses if loss.cluster not in retired]
     if starts_new_ledger(
         proposal.effects
     ):  # a new ledger needs nothing from the previous one, but it still needs the right clusters
@@ -56,7 +58,7 @@ def list_state_effects(proposal: Proposal) -> list[Effect]:
     return effects + second_ledger.list_new_ledgers(proposal)
 
 
-def describe_as_checks(proposal: Proposal) -> list[CheckResult]:
+def describe_as_checks(proposal: PlannedProposal) -> list[CheckResult]:
     """Return a failed check for each refusal that is caused by the network's state."""
     network = proposal.network.name
     return [_describe_as_check(refusal, network) for refusal in proposal.refusals if refusal.is_about_state]
@@ -82,7 +84,7 @@ def _describe_as_check(refusal: Refusal, network: str) -> CheckResult:
     ).with_advice(refusal.remedy)  # its commands already name the context and kubeconfig
 
 
-def _list_refused_genesis(proposal: Proposal) -> list[Effect]:
+def _list_refused_genesis(proposal: PlannedProposal) -> list[Effect]:
     """Return an effect if the nodes reject the genesis, since a deployment would wait for them indefinitely."""
     if proposal.former_state is None:
         return []
@@ -104,7 +106,7 @@ def _list_refused_genesis(proposal: Proposal) -> list[Effect]:
     return [replace(use, action="use-genesis", subject=reason, consents=frozenset({GENESIS}), name=GENESIS)]
 
 
-def _describe_use(proposal: Proposal, organization: Organization) -> Effect:
+def _describe_use(proposal: PlannedProposal, organization: Organization) -> Effect:
     namespace = namespace_of(proposal.network, organization)
     return Effect(
         action="use-data",
@@ -119,7 +121,7 @@ def _describe_use(proposal: Proposal, organization: Organization) -> Effect:
     )
 
 
-def _list_uses(proposal: Proposal, organization: Organization) -> list[Effect]:
+def _list_uses(proposal: PlannedProposal, organization: Organization) -> list[Effect]:
     """Return the effects of starting an organization's nodes with the data that is already in its namespace."""
     running = proposal.running
     use = _describe_use(proposal, organization)
@@ -149,7 +151,7 @@ def _list_unfinished_uses(running: ObservedState, use: Effect, claims: Iterable[
         yield replace(use, action="use-unfinished", subject=stopped, words={"command": command})
 
 
-def _is_recorded(proposal: Proposal, organization: Organization) -> bool:
+def _is_recorded(proposal: PlannedProposal, organization: Organization) -> bool:
     """Return whether the network's records list the organization in its current cluster and namespace."""
     recorded_state = proposal.former_state
     joined = recorded_state.joined.get(organization.name) if recorded_state is not None else None
@@ -158,7 +160,7 @@ def _is_recorded(proposal: Proposal, organization: Organization) -> bool:
     return namespace_of(proposal.network, joined) == namespace_of(proposal.network, organization)
 
 
-def find_other_owner(proposal: Proposal, organization: Organization) -> str:
+def find_other_owner(proposal: PlannedProposal, organization: Organization) -> str:
     """Return the name of another network that owns the keys or volumes an organization would use, or "".
 
     The fingerprints on the data identify its network. Without fingerprints, the namespace's label identifies the
@@ -179,7 +181,7 @@ def find_other_owner(proposal: Proposal, organization: Organization) -> str:
     return owner if owner and has_data(proposal.running, proposal.plan.steps, organization) else ""
 
 
-def _choose_owner(proposal: Proposal, organization: Organization, creator: str) -> str:
+def _choose_owner(proposal: PlannedProposal, organization: Organization, creator: str) -> str:
     """Return the other network whose records claim the namespace. `creator` comes from the namespace's label."""
     namespace = proposal.namespace_of(organization)
     claimants = [
@@ -196,7 +198,7 @@ def _choose_owner(proposal: Proposal, organization: Organization, creator: str) 
     return creator or next(iter(claimants), "")
 
 
-def _find_marked_networks(proposal: Proposal, organization: Organization) -> set[str]:
+def _find_marked_networks(proposal: PlannedProposal, organization: Organization) -> set[str]:
     """Return the networks named in the fingerprints on the keys and claims that an organization would use."""
     running = proposal.running
     namespace = proposal.namespace_of(organization)

@@ -28,6 +28,8 @@ class RemovalSteps:
     early: tuple[Step, ...] = ()
     late: tuple[Step, ...] = ()
     kept: frozenset[tuple[str, ObjectRef]] = frozenset()
+    #: the removals that wait for an absent organization, and are no part of this run
+    deferred: tuple[Step, ...] = ()
 
     @property
     def steps(self) -> tuple[Step, ...]:

@@ -10,7 +10,9 @@ from dataclasses import replace
 
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
 from bevel_tui.plan.decide.keys.lost_keys import is_deployed
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.option_collisions import OptionCollision, find_collisions
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.pod_roles import find_roles
@@ -28,7 +30,7 @@ _CODES = {
 }
 
 
-def add_option_effects(proposal: Proposal) -> Proposal:
+def add_option_effects(proposal: PlannedProposal) -> PlannedProposal:
     """Add an effect for each new collision, and a notice for each deployed one. The caller applies the loss gate."""
     collisions = find_collisions(proposal.network, proposal.plan.steps)
     recorded_state = proposal.former_state
@@ -43,7 +45,7 @@ def add_option_effects(proposal: Proposal) -> Proposal:
 
 
 def _list_removed_locations(
-    proposal: Proposal, deployed: list[OptionCollision], collisions: list[OptionCollision]
+    proposal: PlannedProposal, deployed: list[OptionCollision], collisions: list[OptionCollision]
 ) -> Iterator[Effect]:
     """Yield a refusal for each data path that returns to its default while the nodes that use it remain."""
     locations = [each.option for each in deployed if each.rule.is_location]
@@ -59,7 +61,7 @@ def _list_removed_locations(
             yield make_effect("data-path-removed", path, sentence, "risk", option.name)
 
 
-def _list_tolerated(proposal: Proposal, collisions: list[OptionCollision]) -> list[OptionCollision]:
+def _list_tolerated(proposal: PlannedProposal, collisions: list[OptionCollision]) -> list[OptionCollision]:
     """Return the collisions that need no consent, because nodes may already run with them or have no data yet."""
     if proposal.former_state is not None:  # the last deployment may have stopped after it changed the nodes
         return find_collisions(proposal.former_state.applied, proposal.former_steps)

@@ -18,7 +18,10 @@ from itertools import product
 from bevel_tui.gateways import ambassador
 from bevel_tui.network.defaults import with_small_size
 from bevel_tui.plan import policy_chart
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DraftProposal,
+    PlannedProposal,
+)
 from bevel_tui.plan.footprint import Footprint, footprint
 from bevel_tui.plan.observed.capacity import can_grow, is_in_cloud
 from bevel_tui.plan.observed.node_hosts import count_hosts, has_hidden_limit, identify_host, measure_hosts
@@ -33,7 +36,7 @@ from bevel_tui.records.objects import KubeObject
 _USABLE = 0.6
 
 
-def choose_small_sizes(proposal: Proposal) -> Proposal:
+def choose_small_sizes(proposal: DraftProposal) -> DraftProposal:
     """Switch a new network to the small size in each cluster whose only host is short of CPU or memory."""
     network = proposal.network
     if not has_restricted_pods(network) or network.pods.size is not None:
@@ -61,7 +64,7 @@ def choose_small_sizes(proposal: Proposal) -> Proposal:
     return proposal.add_notices(notices.values())
 
 
-def _list_fixed_nodes(proposal: Proposal, cluster: str) -> list[KubeObject]:
+def _list_fixed_nodes(proposal: DraftProposal, cluster: str) -> list[KubeObject]:
     """Return the cluster's Kubernetes nodes if they run on one host and it cannot add more, otherwise an empty list.
 
     A cloud cluster never qualifies, because it can get more nodes and volumes of any size.
@@ -88,7 +91,7 @@ def _explain_small_size(cluster: str, nodes: Sequence[KubeObject], on_same_host:
     return None
 
 
-def relax_budgets(proposal: Proposal) -> Proposal:
+def relax_budgets(proposal: PlannedProposal) -> PlannedProposal:
     """Relax the default disruption budgets in single-node clusters so that they permit all evictions."""
     network = proposal.network
     steps = proposal.plan.steps

@@ -10,7 +10,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.network.load import parse
 from bevel_tui.operations.deploy.propose import list_used_clusters
-from bevel_tui.plan.decide.proposal import Command
+from bevel_tui.plan.decide.command import Command
 from bevel_tui.records.errors import BevelError, Code
 from tests.plan.planned_pods import make_chaincodes, make_network
 

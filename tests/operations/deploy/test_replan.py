@@ -13,8 +13,8 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.operations.deploy.propose import list_used_clusters
 from bevel_tui.plan.build import build
+from bevel_tui.plan.decide.command import Command, make_caching_planner
 from bevel_tui.plan.decide.decide import decide
-from bevel_tui.plan.decide.proposal import Command, make_caching_planner
 from tests.laws.cluster_model import ClusterModel
 from tests.laws.sample_networks import ORGANIZATIONS, make_network
 

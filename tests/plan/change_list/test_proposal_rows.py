@@ -14,12 +14,17 @@ from bevel_tui.operations.deploy.plan_diff import value_differences
 from bevel_tui.plan.build import build
 from bevel_tui.plan.change_list.preset_rows import list_secret_values
 from bevel_tui.plan.change_list.proposal_rows import list_change_rows
+from bevel_tui.plan.changes import has_changed
+from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.decision import Decision
-from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.decide.proposal import (
+    NO_NODE_WORK,
+    NOT_DEPLOYED,
+    propose_plan,
+)
 from bevel_tui.plan.decide.removals.lost_redundancy import warn_about_critical_clusters
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.step_queries import select_releases
-from bevel_tui.plan.unapplied_changes import has_changed
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.pods import Pods
@@ -43,16 +48,10 @@ def propose_change(before, after):
         if step.id in roles and decisions[step.id].changes:
             node_action = "restart" if step.id in former else "add"
             nodes.append(NodeChange(step.id, step.organization, step.release, roles[step.id], node_action))
-    return Proposal(
-        command=Command("deploy"),
-        running=ObservedState(after.name),
-        network=after,
-        plan=plan,
-        former_record=record,
-        former_steps=tuple(former.values()),
-        decisions=decisions,
-        nodes=tuple(nodes),
-    )
+    proposal = propose_plan(Command("deploy"), ObservedState(after.name), after, plan).conclude()
+    last = replace(NOT_DEPLOYED, record=record, steps=tuple(former.values()))
+    node_work = replace(NO_NODE_WORK, changes=tuple(nodes))
+    return replace(proposal, last=last, changes=proposal.compare_with(last), decisions=decisions, nodes=node_work)
 
 
 def add_label(network):

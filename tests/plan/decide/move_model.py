@@ -15,9 +15,9 @@ from bevel_tui.backup.restore_volumes import build_completion_patch
 from bevel_tui.network.context_option import use_contexts
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
+from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.moves.decide_cleanup import decide_cleanup
 from bevel_tui.plan.decide.moves.replaced_clusters import find_moves
-from bevel_tui.plan.decide.proposal import Command
 from bevel_tui.plan.observed import data_origins, stored_positions
 from bevel_tui.plan.observed.cluster_identities import MOVED_TO, Home, format_successor
 from bevel_tui.plan.observed.data_origins import DataOrigin

@@ -9,8 +9,8 @@ import pytest
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import seen_by
+from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.decide import decide
-from bevel_tui.plan.decide.proposal import Command
 from bevel_tui.plan.observed.observed_state import ObservedCluster
 from bevel_tui.plan.observed.operators import OPERATORS_KEY
 from bevel_tui.plan.observed.stored_records import inventory_ref

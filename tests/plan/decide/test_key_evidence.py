@@ -52,8 +52,8 @@ def begin_deployment(platform, network):
 def test_planned_key_blocks_neither_preset_nor_the_backup(platform, nodes):
     edited = make_network(platform, **nodes)
     model = begin_deployment(platform, edited)
-    assert model.propose(edited).losses == ()
-    assert model.propose(make_network(platform)).losses == ()
+    assert model.propose(edited).last.losses == ()
+    assert model.propose(make_network(platform)).last.losses == ()
     backup = select_backup(edited.organizations[1], model.propose(edited, "back-up"))
     assert missing_objects(edited, backup) == ()
 
@@ -62,7 +62,7 @@ def test_established_key_is_still_lost_during_an_unfinished_deployment():
     edited = make_network("fabric", **USER)
     model = begin_deployment("fabric", edited)
     model.delete_objects("east", lambda ref: (ref.namespace, ref.name) == ("beta-net", "peer0-msp"))
-    assert [loss.organization for loss in model.propose(edited).losses] == ["beta"]
+    assert [loss.organization for loss in model.propose(edited).last.losses] == ["beta"]
     backup = select_backup(edited.organizations[1], model.propose(edited, "back-up"))
     assert [ref.name for ref in missing_objects(edited, backup)] == ["peer0-msp"]
 
@@ -74,7 +74,7 @@ def test_key_of_the_installed_revision_is_lost_although_no_record_lists_it():
     model.deploy(edited).enforce()
     model.objects_in("east").update(records)
     model.delete_objects("east", lambda ref: ref.name == "clerk-msp")
-    assert [loss.organization for loss in model.propose(edited).losses] == ["beta"]
+    assert [loss.organization for loss in model.propose(edited).last.losses] == ["beta"]
 
 
 def test_diagnosis_is_told_which_keys_are_only_planned():
@@ -96,7 +96,7 @@ def test_backup_of_a_cluster_that_missed_a_deployment_is_complete():
 def test_pending_key_of_an_absent_organization_is_not_expected():
     edited = make_network("fabric", **USER)
     proposal = deploy_world("fabric").propose(edited)
-    state = replace(proposal.new_record, pending={"beta": ("peer0",)}, last_states={"beta": proposal.former_record})
+    state = replace(proposal.new_record, pending={"beta": ("peer0",)}, last_states={"beta": proposal.last.record})
     facts = build_network_facts(edited, dump(edited), to_data(state))
     expected = {key for step in facts.steps for key in step.produces if key not in step.unproven}
     assert ("Secret/beta-net/peer0-msp" in expected, "Secret/beta-net/clerk-msp" in expected) == (True, False)

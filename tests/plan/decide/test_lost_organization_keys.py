@@ -11,10 +11,10 @@ from bevel_tui import api
 from bevel_tui.clusters.observe import observe
 from bevel_tui.network.history import RecordedState
 from bevel_tui.plan.build import build
+from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.gate.loss_gate import evaluate, make_error
 from bevel_tui.plan.decide.keys.lost_keys import mark_listed
-from bevel_tui.plan.decide.proposal import Command
 from bevel_tui.records.effects import GENESIS, Effect, Fact
 from bevel_tui.records.steps import ReleaseStep
 from tests.network.documents import INDY, build_network, with_values
@@ -125,6 +125,6 @@ async def test_organizations_that_others_need_are_missing_without_records(
         for name, cluster in clusters.items()
     }
     command = Command("check")
-    losses = decide(wanted, await observe(wanted, access, command), command).losses
+    losses = decide(wanted, await observe(wanted, access, command), command).last.losses
     assert {loss.organization for loss in losses} == unrecorded
     assert all((Fact.LACKS_RECORDS in loss.facts) == (loss.organization == "carrier") for loss in losses)

@@ -12,8 +12,8 @@ from functools import partial
 import pytest
 
 from bevel_tui.operations.watch.cluster_matching import ContextChoice, place_found_network
+from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.moves.decide_cleanup import decide_cleanup
-from bevel_tui.plan.decide.proposal import Command
 from bevel_tui.plan.decide.removals.removal_listing import list_removals
 from bevel_tui.plan.observed.cluster_identities import MOVES_KEY, Home
 from bevel_tui.plan.observed.observed_state import ObservedCluster

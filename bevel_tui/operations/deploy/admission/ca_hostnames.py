@@ -10,7 +10,9 @@ from collections.abc import Sequence
 
 from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease
 from bevel_tui.plan.decide.obstacle import make_problem
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+)
 from bevel_tui.plan.observed.organization_certificates import read_organization
 from bevel_tui.plan.observed.stored_records import find_applied_network
 from bevel_tui.platforms.common.certificates.enrolment_records import read_dns_names
@@ -18,7 +20,7 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.problem import Problem
 
 
-def check_ca_hostnames(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
+def check_ca_hostnames(proposal: DecidedProposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     """Return an obstacle if a CA from an earlier attempt has no certificate for its planned hostname."""
     network = proposal.network
     running = proposal.running

@@ -15,7 +15,9 @@ from bevel_tui.operations.deploy.install.render_check import render_releases
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.chart_manifests import find_behaviour, manifests
 from bevel_tui.plan.decide.decision import pair_releases
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+)
 from bevel_tui.plan.observed.release_records import objects
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.volumes import list_claims
@@ -41,7 +43,7 @@ class PlannedRelease:
 
 
 async def list_planned_releases(
-    proposal: Proposal, tools: StepTools, rendered: Mapping[str, str | None]
+    proposal: DecidedProposal, tools: StepTools, rendered: Mapping[str, str | None]
 ) -> list[PlannedRelease]:
     """Return the releases that will change and have pods.
 
@@ -70,13 +72,13 @@ def _select_workloads_and_claims(manifest: Iterable[Object]) -> tuple[Workload, 
     return tuple(Workload(obj) for obj in manifest if obj["kind"] in _KINDS)
 
 
-def _list_changing_steps(proposal: Proposal) -> Iterator[ReleaseStep]:
+def _list_changing_steps(proposal: DecidedProposal) -> Iterator[ReleaseStep]:
     for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
         if decision.changes and find_behaviour(step.chart) is not None and list_rendered(step, *_KINDS):
             yield decision.form or step
 
 
-def _is_placeholder(proposal: Proposal, step: ReleaseStep) -> bool:
+def _is_placeholder(proposal: DecidedProposal, step: ReleaseStep) -> bool:
     located = proposal.decisions[step.id].located
     return located is None or located.is_placeholder
 

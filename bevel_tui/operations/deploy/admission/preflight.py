@@ -21,7 +21,9 @@ from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelea
 from bevel_tui.operations.deploy.admission.volumes import list_planned_volumes
 from bevel_tui.plan.chart_manifests import find_behaviour, manifests
 from bevel_tui.plan.decide.decision import will_change
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+)
 from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer, ObservedState, Question
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.volumes import CLUSTER_CLASS
@@ -61,7 +63,9 @@ def _read_objects(running: ObservedState, cluster: str) -> ClusterFacts:
     return ClusterFacts(partial(_list_if_readable, running, cluster))
 
 
-def check_duplicate_cluster(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
+def check_duplicate_cluster(
+    proposal: DecidedProposal, cluster: str, releases: Sequence[PlannedRelease]
+) -> list[Problem]:
     """Report a cluster that the preset lists under two names.
 
     A run that made changes under both names would acquire the cluster's Lease twice, and so block itself.
@@ -95,7 +99,9 @@ def _identify_machine(node: KubeObject) -> tuple[str, ...]:
     return node.uid, node.status.text("nodeInfo", "bootID"), *list_node_addresses(node)
 
 
-def check_planned_ip_family(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
+def check_planned_ip_family(
+    proposal: DecidedProposal, cluster: str, releases: Sequence[PlannedRelease]
+) -> list[Problem]:
     """Warn if new releases would be installed in an IPv6-only cluster."""
     step = next((release.step for release in releases if release.is_new), None)
     if step is None:
@@ -104,7 +110,7 @@ def check_planned_ip_family(proposal: Proposal, cluster: str, releases: Sequence
     return [problem.at_step(cluster, step.id)] if problem else []
 
 
-def check_planned_storage(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
+def check_planned_storage(proposal: DecidedProposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     """Report new claims that could not be bound to a volume.
 
     They share a StorageClass, so only the first is checked.
@@ -124,7 +130,9 @@ def check_planned_storage(proposal: Proposal, cluster: str, releases: Sequence[P
     return [problem.at_step(cluster, step.id)] if problem else []
 
 
-def check_planned_load_balancers(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
+def check_planned_load_balancers(
+    proposal: DecidedProposal, cluster: str, releases: Sequence[PlannedRelease]
+) -> list[Problem]:
     """Report any gateway installed by bevel-tui whose Service has no address yet and may never get one."""
     running = proposal.running
     obstacles = []
@@ -154,7 +162,7 @@ def check_planned_load_balancers(proposal: Proposal, cluster: str, releases: Seq
     return obstacles
 
 
-def _list_planned_balancers(proposal: Proposal, cluster: str) -> Iterator[tuple[ReleaseStep, KubeService]]:
+def _list_planned_balancers(proposal: DecidedProposal, cluster: str) -> Iterator[tuple[ReleaseStep, KubeService]]:
     for step in select_releases(proposal.plan.steps):
         is_gateway = step.cluster == cluster and step.managed and step.origin == "gateways"
         if is_gateway and find_behaviour(step.chart) is not None:

@@ -28,7 +28,9 @@ from bevel_tui.operations.deploy.admission.volumes import PatchDryRun, check_vol
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.decide.cluster_domain import check_cluster_domain
 from bevel_tui.plan.decide.decision import list_unsettled
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+)
 from bevel_tui.plan.masked_json import MASK
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, collect_each, select_each
 from bevel_tui.plan.route_chart import list_needs
@@ -37,7 +39,9 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.problem import Problem
 
 
-async def find_obstacles(proposal: Proposal, tools: StepTools, rendered: Mapping[str, str | None]) -> list[Problem]:
+async def find_obstacles(
+    proposal: DecidedProposal, tools: StepTools, rendered: Mapping[str, str | None]
+) -> list[Problem]:
     """Return the obstacles that the deployment would run into in its clusters.
 
     `rendered` holds the manifests that Helm has already rendered. Raises BevelError.
@@ -54,7 +58,7 @@ async def find_obstacles(proposal: Proposal, tools: StepTools, rendered: Mapping
     return [_mask_secrets(obstacle, tools.secrets.values()) for obstacle in obstacles]
 
 
-def _check_admission(releases: Sequence[PlannedRelease], proposal: Proposal) -> list[Problem]:
+def _check_admission(releases: Sequence[PlannedRelease], proposal: DecidedProposal) -> list[Problem]:
     """Apply each check to each cluster's share of `releases`, the changing releases that have pods.
 
     Raises Forbidden or NoAnswer.
@@ -79,33 +83,33 @@ def _check_admission(releases: Sequence[PlannedRelease], proposal: Proposal) -> 
     return collect_each(call, [partial(rule, proposal, name, by_cluster[name]) for rule in rules for name in names])
 
 
-def _check_volumes(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
+def _check_volumes(proposal: DecidedProposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     return check_volume_changes(
         proposal.running, cluster, [release.step for release in releases], proposal.former_steps
     )
 
 
-def _check_nodes(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
+def _check_nodes(proposal: DecidedProposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     obstacles = check_schedulability(proposal, releases)
     is_unschedulable = any(obstacle.code.startswith("POD-SCHED-") for obstacle in obstacles)
     return obstacles if is_unschedulable else obstacles + check_free_capacity(proposal.running, releases)
 
 
-def _check_domain(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
+def _check_domain(proposal: DecidedProposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     return check_cluster_domain(proposal, cluster, [release.step for release in releases])
 
 
-def _check_provider(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
+def _check_provider(proposal: DecidedProposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     return check_cloud_provider(proposal.running, proposal.network, releases)
 
 
-def _check_new_namespaces(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
+def _check_new_namespaces(proposal: DecidedProposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     unsettled = list_unsettled(proposal.decisions)
     steps = [step for step in proposal.plan.steps if step.cluster == cluster and step.id in unsettled]
     return check_new_namespaces(proposal.running, cluster, steps)
 
 
-def _check_namespaces(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
+def _check_namespaces(proposal: DecidedProposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     running = proposal.running
     names = dict.fromkeys(str(release.step.namespace) for release in releases)
     missing = tuple(select_each(lambda name: running.namespace(cluster, name).manifest is None, names))
@@ -132,7 +136,7 @@ def _has_own_level(running: ObservedState, cluster: str, namespace: str) -> bool
     return False
 
 
-def _check_gateway(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
+def _check_gateway(proposal: DecidedProposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     """Check the existing gateway if a release with routes will change, or if the gateway has rejected its routes."""
     network = proposal.network
     unsettled_ids = list_unsettled(proposal.decisions)
@@ -148,7 +152,7 @@ def _check_gateway(proposal: Proposal, cluster: str, releases: Sequence[PlannedR
     return [problem.at_step(cluster, first.id) for problem in dict.fromkeys(problems)]
 
 
-def _list_namespaces(proposal: Proposal, cluster: str) -> frozenset[str]:
+def _list_namespaces(proposal: DecidedProposal, cluster: str) -> frozenset[str]:
     """Return the namespaces that organizations use in the cluster, now or in the previous deployment."""
     steps = (*proposal.plan.steps, *proposal.former_steps)
     return frozenset(str(step.namespace) for step in steps if step.cluster == cluster and step.organization)

@@ -16,7 +16,9 @@ from bevel_tui.network.model import Cluster, Network
 from bevel_tui.operations.deploy.admission.planned_workloads import WORKLOADS, PlannedRelease
 from bevel_tui.operations.deploy.admission.quotas import Usage, measure_pod, select_replaced_pods
 from bevel_tui.plan.decide.obstacle import make_problem
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+)
 from bevel_tui.plan.observed import capacity
 from bevel_tui.plan.observed.node_hosts import count_hosts, measure_hosts
 from bevel_tui.plan.observed.observed_state import ObservedState
@@ -44,7 +46,7 @@ _TRANSIENT_TAINT = re.compile(
 )
 
 
-def check_schedulability(proposal: Proposal, releases: Sequence[PlannedRelease]) -> list[Problem]:
+def check_schedulability(proposal: DecidedProposal, releases: Sequence[PlannedRelease]) -> list[Problem]:
     """Return the obstacles to scheduling the pods of new releases. All `releases` must be in the same cluster.
 
     The result is empty if the user is not allowed to list nodes.
@@ -225,7 +227,7 @@ def _format_amount(amount: float, resource: str) -> str:
     return f"{amount / 2**30:.1f} GiB of memory" if resource == "memory" else f"{round(amount, 2):g} CPU"
 
 
-def _advise_on_shortage(proposal: Proposal, cluster: Cluster) -> tuple[str, bool]:
+def _advise_on_shortage(proposal: DecidedProposal, cluster: Cluster) -> tuple[str, bool]:
     """Return the remedy for pods that do not fit, and whether to refuse the deployment."""
     network = proposal.network
     lower_requests = "Add Kubernetes nodes, or lower the requests in `pods.resources`."
@@ -246,7 +248,7 @@ def _advise_on_shortage(proposal: Proposal, cluster: Cluster) -> tuple[str, bool
     )
 
 
-def _has_explicit_size(proposal: Proposal, cluster: Cluster) -> bool:
+def _has_explicit_size(proposal: DecidedProposal, cluster: Cluster) -> bool:
     """Return whether the sizes in the cluster come from the preset, or from the record of a running network."""
     for settings in _list_pod_settings(proposal.network, cluster):
         is_automatic = settings is cluster.pods and cluster.name in proposal.downsized_clusters

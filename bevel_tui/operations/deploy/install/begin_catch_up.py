@@ -20,7 +20,7 @@ async def begin_catch_up(ctx: RunContext, step: ReleaseStep) -> None:
     A new pod usually reads them in time, because its init container runs first. Any other pod is replaced. The stop rule
     does not apply, because a peer that is behind cannot endorse valid transactions yet.
     """
-    catch_up = ctx.proposal.catch_ups.get(step.id)
+    catch_up = ctx.proposal.nodes.catch_ups.get(step.id)
     if catch_up is None or catch_up.record.phase != "starting":
         return
     access = ctx.access(step)

@@ -55,9 +55,9 @@ async def finish_catch_ups(ctx: RunContext) -> None:
     if reader is None:
         return
     # All peers catch up first, because one that is behind cannot say which private data it has.
-    await wait_until_caught_up(ctx, None, tuple(ctx.proposal.catch_ups))
+    await wait_until_caught_up(ctx, None, tuple(ctx.proposal.nodes.catch_ups))
     stops = NodeStops(ctx.network, ctx.plan.steps, ctx.clusters)
-    for catch_up in ctx.proposal.catch_ups.values():
+    for catch_up in ctx.proposal.nodes.catch_ups.values():
         with explain_api_errors(ctx.access(catch_up.step).client):
             await _CatchingUpPeer(ctx, reader, stops, catch_up).finish()
 

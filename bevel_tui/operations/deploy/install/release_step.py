@@ -157,7 +157,7 @@ async def _install(
     """Install, upgrade or repair the release with Helm. Return None on success, or the step's result otherwise."""
     if not await wait_for_names(ctx, step):
         return Result("cancelled", "stopped while waiting for hostnames to resolve inside the cluster")
-    unfinished = None if step.id in ctx.proposal.unguarded_ids else await wait_for_turn(ctx, step)
+    unfinished = None if step.id in ctx.proposal.nodes.unguarded_ids else await wait_for_turn(ctx, step)
     if unfinished is not None:
         return unfinished
     hook_timeout = _choose_hook_timeout(deadline(), extendable=ctx.control is not None)

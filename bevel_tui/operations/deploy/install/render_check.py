@@ -13,12 +13,14 @@ from collections.abc import Iterable
 from bevel_tui.operations.deploy.readers.step_readers import render_step
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.decide.decision import may_change, pair_releases
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+)
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.tasks import gather_all
 
 
-async def render_each_chart(proposal: Proposal, tools: StepTools) -> dict[str, str | None]:
+async def render_each_chart(proposal: DecidedProposal, tools: StepTools) -> dict[str, str | None]:
     """Render one release of each chart, and return the manifests as `render_releases` does.
 
     Raises BevelError(CHART_RENDER) with Helm's message, or any error from `ChartProvider.prepare`.

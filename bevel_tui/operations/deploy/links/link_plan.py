@@ -56,7 +56,11 @@ def list_new_nodes(proposal: Proposal) -> list[ReleaseStep]:
     nodes = []
     for node in list_nodes(proposal.plan.steps):
         is_established = node.id in established_ids and node.organization in created
-        if not is_established and node.organization not in adopted and not proposal.is_absent(str(node.organization)):
+        if (
+            not is_established
+            and node.organization not in adopted
+            and not proposal.attendance.is_absent(str(node.organization))
+        ):
             nodes.append(node)
     return nodes
 

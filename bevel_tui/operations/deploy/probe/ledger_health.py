@@ -110,7 +110,7 @@ def _is_too_early_to_tell(health: Health) -> bool:
 
 def _name_silent_clusters(line: CheckResult, proposal: Proposal) -> CheckResult:
     """Add the clusters that don't respond to a line that reports a problem, because the snapshot omits them."""
-    silent = sorted(proposal.command.silent)
+    silent = sorted(proposal.attendance.silent_clusters)
     if not silent or line.status not in _SEVERITY:
         return line
     subject = f"cluster {silent[0]} is" if len(silent) == 1 else f"clusters {join_names(silent)} are"

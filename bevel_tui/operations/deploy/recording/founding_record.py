@@ -42,14 +42,14 @@ def build_initial_record(proposal: Proposal, running: ObservedState, *, is_chang
     The record has no fingerprint for an organization that may get new keys. That fingerprint is only added when the run
     finishes, so that the next run can resume if this one is interrupted.
     """
-    previous = proposal.former_record
+    previous = proposal.last.record
     state = proposal.new_record
     if state is None:
         return FoundingRecord(None)
     if not is_changing:
         state = _add_created(proposal, state, running).keep_pending(proposal.pending)
     changing_names = {step.organization for step in proposal.removals.early}
-    changing_names |= {loss.organization for loss in proposal.losses}
+    changing_names |= {loss.organization for loss in proposal.last.losses}
     all_keys = _take_fingerprints(proposal, state, running)
     keys = {name: fingerprint for name, fingerprint in all_keys.items() if name not in changing_names}
     if previous is not None and previous.is_complete:
@@ -60,12 +60,12 @@ def build_initial_record(proposal: Proposal, running: ObservedState, *, is_chang
     if _supersedes_records(proposal):
         # With the time, the number also exceeds that of a run which was killed before it reached these clusters.
         state = replace(state, generation=max(state.generation + 1, int(running.time)))
-    return FoundingRecord(state.as_begun(previous, was_deployed=proposal.was_deployed), keys)
+    return FoundingRecord(state.as_begun(previous, was_deployed=proposal.last.is_installed), keys)
 
 
 def _supersedes_records(proposal: Proposal) -> bool:
     """Return whether the records that the run writes must win over those in the clusters that are away."""
-    return bool(proposal.command.away) and can_change_records(proposal)
+    return bool(proposal.attendance.away_clusters) and can_change_records(proposal)
 
 
 def build_final_record(
@@ -120,7 +120,7 @@ async def settle_before_removal(run: Run) -> None:
 
     Raises BevelError.
     """
-    recorded_state = run.proposal.former_record
+    recorded_state = run.proposal.last.record
     records = run.proposal.running.records
     await mark_volumes.mark_after_changes(run, (*run.proposal.former_steps, *run.plan.steps), is_stopping=True)
     if recorded_state is None or recorded_state.stage != "settled":

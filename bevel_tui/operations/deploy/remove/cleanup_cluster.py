@@ -31,8 +31,8 @@ from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import DONE
+from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.moves.decide_cleanup import LEFTOVERS, Cleanup, decide_cleanup
-from bevel_tui.plan.decide.proposal import Command
 from bevel_tui.plan.decide.removals.decide_removals import list_installed_releases, records_id
 from bevel_tui.plan.decide.removals.removal_listing import describe_removal, list_removals
 from bevel_tui.plan.observed.observed_state import ObservedState

@@ -110,9 +110,9 @@ async def _delete_network_records(run: Run, access: ConnectedCluster, last_inven
     proposal = run.proposal
     with explain_api_errors(access.client):
         has_founding = bool((await recorded_state_store.read_history(access.client, name)).founding)
-        if not has_founding and proposal.former_record is not None and not run.options.purge_data:
+        if not has_founding and proposal.last.record is not None and not run.options.purge_data:
             await recorded_state_store.write_config_map(
-                access.client, recorded_state_store.document(proposal.former_record, name)
+                access.client, recorded_state_store.document(proposal.last.record, name)
             )
         await delete_records(access, name, proposal.permit, last_inventory)
 

@@ -37,7 +37,8 @@ from bevel_tui.operations.deploy.run.stall_watch import StallWatch
 from bevel_tui.operations.deploy.run.step_results import Progress
 from bevel_tui.operations.deploy.run.step_tools import StepTools, open_tools
 from bevel_tui.operations.deploy.run.task_scheduler import ControlCallbacks, Result, Task
-from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.decide.command import Command
+from bevel_tui.plan.decide.proposal import Proposal, propose_plan
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.platforms.common.pod_roles import find_roles
@@ -173,7 +174,7 @@ class Run:
         early.
         """
         plan = self.command.plan or self.command.planner(self.preset, None)
-        return Proposal(command=self.command, running=ObservedState(self.preset.name), network=self.preset, plan=plan)
+        return propose_plan(self.command, ObservedState(self.preset.name), self.preset, plan).conclude()
 
     @property
     def network(self) -> Network:
@@ -343,7 +344,7 @@ class Run:
                 error=ending.message,
                 remedy=ending.remedy,
                 code=ending.code,
-                was_deployed=self.proposal.was_deployed,
+                was_deployed=self.proposal.last.is_installed,
                 open_items=list_items_after(self.proposal) if ending.outcome == "ok" else (),
             )
         )

@@ -1,4 +1,4 @@
-"""Find the steps that a run leaves to absent organizations, and take them out of its schedule."""
+"""Divide the work on a network between this run and the organizations that are absent from it."""
 
 from __future__ import annotations
 
@@ -6,10 +6,13 @@ from collections.abc import Iterable, Mapping, Set
 from dataclasses import replace
 
 from bevel_tui.network.model import Network
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.changes import PlannedChanges
+from bevel_tui.plan.decide.attendance import Attendance
+from bevel_tui.plan.decide.obsolete_releases import RemovalSteps
+from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.removal_order import cluster_of
 from bevel_tui.plan.step_queries import select_releases
-from bevel_tui.records.steps import AddressStep, CheckStep, DnsStep, HandoffStep, ReleaseStep, Step, StepNeed
+from bevel_tui.records.steps import CheckStep, DnsStep, HandoffStep, Step, StepNeed
 
 
 def find_home(step: Step) -> str:
@@ -24,36 +27,33 @@ def find_holder(network: Network, step: Step) -> str | None:
     return next((one.name for one in network.organizations if one.managed and one.cluster == find_home(step)), None)
 
 
-def is_absent_step(proposal: Proposal, step: Step) -> bool:
+def is_absent_step(attendance: Attendance, step: Step) -> bool:
     """Return whether the command cannot run one of this operator's steps, or must not."""
-    if not step.managed or not proposal.command.left_alone:
+    if not step.managed or not attendance.absent_names:
         return False
-    is_left_alone = proposal.is_absent(step.organization) and not isinstance(step, HandoffStep)
-    return is_left_alone or find_home(step) in proposal.absent_clusters
+    is_left_alone = attendance.is_absent(step.organization) and not isinstance(step, HandoffStep)
+    return is_left_alone or find_home(step) in attendance.skipped_clusters
 
 
-def list_changed_steps(steps: Iterable[Step], former_steps: Iterable[Step]) -> list[Step]:
-    """Return the steps that create something new, or differ from their earlier form, judging only by the plans."""
-    former = {step.id: step for step in former_steps}
-    lasting = [step for step in steps if not isinstance(step, AddressStep | CheckStep | HandoffStep)]
-    return [step for step in lasting if step.id not in former or _has_changed(step, former[step.id])]
+def defer_removals(attendance: Attendance, removals: RemovalSteps) -> RemovalSteps:
+    """Set aside the removals that only absent organizations can perform."""
+    early = tuple(step for step in removals.early if not is_absent_step(attendance, step))
+    late = tuple(step for step in removals.late if not is_absent_step(attendance, step))
+    deferred = tuple(step for step in removals.steps if is_absent_step(attendance, step))
+    return replace(removals, early=early, late=late, deferred=deferred)
 
 
-def _has_changed(step: Step, former: Step) -> bool:
-    if isinstance(step, ReleaseStep) and isinstance(former, ReleaseStep):
-        return not step.once and (step.chart, step.values) != (former.chart, former.values)
-    return replace(step, needs=former.needs, waits=former.waits, managed=former.managed) != former
-
-
-def unschedule_absent_steps(proposal: Proposal) -> tuple[Step, ...]:
-    """Return the plan's steps, changed so that the run neither performs nor waits for those in absent clusters.
+def plan_present_steps(attendance: Attendance, changes: PlannedChanges) -> Plan:
+    """Return the plan of this run, which neither performs nor waits for the steps in skipped clusters.
 
     The checks also skip the nodes that absent organizations have yet to install.
     """
-    steps = proposal.plan.steps
-    former_ids = {step.id for step in proposal.former_steps}
-    absent = [step for step in steps if is_absent_step(proposal, step)]
-    away_ids = {step.id for step in absent if find_home(step) in proposal.absent_clusters}
+    if not attendance.absent_names:
+        return changes.plan
+    steps = changes.plan.steps
+    former_ids = {step.id for step in changes.former_steps}
+    absent = [step for step in steps if is_absent_step(attendance, step)]
+    away_ids = {step.id for step in absent if find_home(step) in attendance.skipped_clusters}
     away_hosts = {host for step in steps if isinstance(step, DnsStep) and step.id in away_ids for host in step.hosts}
     missing = {(step.organization, step.release) for step in select_releases(absent) if step.id not in former_ids}
     bypasses: dict[str, tuple[str, ...]] = {}
@@ -68,7 +68,7 @@ def unschedule_absent_steps(proposal: Proposal) -> tuple[Step, ...]:
         if step.id in away_ids:
             bypasses[step.id] = needs
         scheduled.append(changed)
-    return tuple(scheduled)
+    return replace(changes.plan, steps=tuple(scheduled))
 
 
 def _drop_absent_waits(waits: Iterable[StepNeed], away_ids: Set[str], away_hosts: Set[str]) -> tuple[StepNeed, ...]:

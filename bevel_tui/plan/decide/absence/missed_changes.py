@@ -12,15 +12,20 @@ from typing import cast
 
 from bevel_tui.network.pending_names import name_pending_steps
 from bevel_tui.network.permanent_facts import Facts
-from bevel_tui.plan.decide.absence.absent_steps import find_holder, is_absent_step, list_changed_steps
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.changes import PlannedChanges
+from bevel_tui.plan.decide.absence.absent_steps import find_holder, is_absent_step
+from bevel_tui.plan.decide.proposal import (
+    DraftProposal,
+    PlannedProposal,
+)
 from bevel_tui.plan.graph import Plan
 from bevel_tui.records.effects import CHANGES_PENDING, Effect, make_effect
+from bevel_tui.records.events import CLUSTER_ABSENT, Notice
 from bevel_tui.records.steps import HandoffStep, ReleaseStep, Step
 from bevel_tui.text.enumerations import join_names
 
 
-def find_last_states(proposal: Proposal, recorded_state: Facts) -> dict[str, Facts]:
+def find_last_states(proposal: DraftProposal, recorded_state: Facts) -> dict[str, Facts]:
     """Return the last state of each organization that may lack changes of an earlier deployment."""
     foreign = {one.name for one in proposal.network.organizations if not one.managed}  # a bundle may list them
     stored_states = cast("Mapping[str, Facts]", recorded_state.last_states)  # mypy doesn't bind Self to a TypeVar
@@ -28,7 +33,7 @@ def find_last_states(proposal: Proposal, recorded_state: Facts) -> dict[str, Fac
     if recorded_state.completed is not None:  # nothing shows how far an absent cluster got with the last run
         completed_state = replace(recorded_state, applied=recorded_state.completed)
         for organization in recorded_state.applied.organizations:
-            if organization.cluster in proposal.absent_clusters:
+            if organization.cluster in proposal.attendance.skipped_clusters:
                 last_states.setdefault(organization.name, completed_state)
     return last_states
 
@@ -57,34 +62,41 @@ def _keep_needs(step: Step, step_ids: Container[str]) -> Step:
     return replace(step, needs=needs, waits=tuple(wait for wait in step.waits if wait.step in step_ids))
 
 
-def record_pending_steps(proposal: Proposal, removals: Sequence[Step]) -> Proposal:
-    """Store the steps and `removals` that the absent organizations miss, and announce them."""
-    former_record = proposal.former_record
-    new_record = proposal.new_record
-    if former_record is None or new_record is None:
-        return proposal
-    absent = [step for step in proposal.plan.steps if is_absent_step(proposal, step)]
-    removals = [step for step in removals if not isinstance(step, HandoffStep)]
-    pending: dict[str, tuple[str, ...]] = {}
-    changed = list_changed_steps(absent, proposal.former_steps)
-    changed.sort(key=lambda step: not (isinstance(step, ReleaseStep) and step.origin == "ledger"))
-    for step in (*changed, *removals):
+def record_pending_steps(
+    proposal: DraftProposal, former: Facts, new: Facts, changes: PlannedChanges, deferred: Sequence[Step]
+) -> Facts:
+    """Return the `new` record with the changes and the `deferred` removals that the absent organizations miss."""
+    attendance = proposal.attendance
+    if not attendance.absent_names and not former.pending:
+        return new
+    missed = [step for step in changes.steps if is_absent_step(attendance, step)]
+    missed.sort(key=lambda step: not (isinstance(step, ReleaseStep) and step.origin == "ledger"))
+    missed += [step for step in deferred if not isinstance(step, HandoffStep)]
+    # the organizations that catch up in this run keep their entries until it is complete
+    pending = {name: step_ids for name, step_ids in former.pending.items() if attendance.is_present(name)}
+    for step in missed:
         name = find_holder(proposal.network, step)
         if name is not None:
             pending[name] = (*pending.get(name, ()), step.id)
-    last_states = find_last_states(proposal, former_record)
-    # the organizations that catch up in this run keep their entries until it is complete
-    names = [one.name for one in proposal.network.organizations if one.managed and not proposal.is_absent(one.name)]
-    returning = {name: former_record.pending[name] for name in names if name in former_record.pending}
-    states = {name: last_states.get(name, former_record) for name in (*returning, *pending)}
-    new_record = replace(new_record, pending=returning | pending, last_states=states)
-    effects = [_describe_pending(proposal, name, step_ids) for name, step_ids in pending.items()]
-    return replace(proposal, new_record=new_record, pending=pending, effects=(*effects, *proposal.effects))
+    last_states = find_last_states(proposal, former)
+    return replace(new, pending=pending, last_states={name: last_states.get(name, former) for name in pending})
 
 
-def _describe_pending(proposal: Proposal, name: str, step_ids: Sequence[str]) -> Effect:
-    cluster = next(one.cluster for one in proposal.network.organizations if one.name == name)
-    when = f"when cluster {cluster} is back" if cluster in proposal.command.away else "without --as"
+def announce_absences(proposal: PlannedProposal) -> PlannedProposal:
+    """Say which clusters the run skips, and what stays pending for whom."""
+    attendance = proposal.attendance
+    notices = []
+    for name in sorted(attendance.skipped_clusters):
+        reason = "it does not respond" if name in attendance.silent_clusters else "its organizations are not selected"
+        text = f"This run skips cluster {name}, because {reason}."
+        notices.append(Notice(cluster=name, text=text, code=CLUSTER_ABSENT))
+    pending = [_describe_pending(proposal, name, step_ids) for name, step_ids in proposal.pending.items()]
+    return replace(proposal, effects=(*pending, *proposal.effects)).add_notices(notices)
+
+
+def _describe_pending(proposal: PlannedProposal, name: str, step_ids: Sequence[str]) -> Effect:
+    cluster = proposal.attendance.homes[name]
+    when = f"when cluster {cluster} is back" if proposal.attendance.is_away(name) else "without --as"
     changes = join_names(name_pending_steps(proposal.network, step_ids), most=3)
     sentence = f"pending for {name}: {changes}. To complete that, deploy again {when}"
     return make_effect(CHANGES_PENDING, name, sentence, "warning")

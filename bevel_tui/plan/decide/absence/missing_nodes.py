@@ -6,17 +6,19 @@ the run would bring back.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping
-from dataclasses import dataclass, field, replace
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 
 from bevel_tui.network import stop_rule
 from bevel_tui.network.model import Network
+from bevel_tui.network.node_effects import NodeChange
 from bevel_tui.network.services import list_ledger_nodes
 from bevel_tui.network.stop_rule import QuorumShortfall, State
 from bevel_tui.plan.corrections import has_only_jobs
-from bevel_tui.plan.decide.absence.absent_steps import list_changed_steps
 from bevel_tui.plan.decide.decision import NOTHING, may_change, pair_releases
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+)
 from bevel_tui.plan.observed.observed_state import Question
 from bevel_tui.platforms.common.absence import make_need
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
@@ -43,40 +45,41 @@ class NodeStatesOf(Question[ServiceStates]):
     steps: tuple[Step, ...] = field(compare=False, repr=False)
 
 
-def check_missing_nodes(proposal: Proposal) -> Proposal:
-    """Refuse steps that cannot succeed while nodes are missing, and require consent for restarts that stop a service."""
+def check_missing_nodes(proposal: DecidedProposal, nodes: Sequence[NodeChange]) -> tuple[DecidedProposal, set[str]]:
+    """Refuse steps that cannot succeed while nodes are missing, and require consent for restarts that stop a service.
+
+    Also return the IDs of the nodes with such restarts.
+    """
     facts = proposal.former_state
-    if facts is None or not proposal.was_deployed or proposal.error is not None:
-        return proposal
+    if facts is None or not proposal.last.is_installed or proposal.error is not None:
+        return proposal, set()
     # after a failed run, the edit may be what brings the nodes back
-    is_edit = facts.is_complete and bool(list_changed_steps(proposal.plan.steps, proposal.former_steps))
-    restarting_ids = {node.step for node in proposal.nodes if node.action in ("restart", "may-restart")}
+    is_edit = facts.is_complete and bool(proposal.changes.steps)
+    restarting_ids = {node.step for node in nodes if node.action in ("restart", "may-restart")}
     down = list(_list_down_organizations(proposal)) if is_edit else []
     if down:
-        return proposal.evaluate(down)
+        return proposal.evaluate(down), set()
     may_be_cut_off = is_edit and len(proposal.running.clusters) > 1
     gone = {str(step.organization) for step in proposal.former_steps if step.is_gone}
-    if not (may_be_cut_off or ((proposal.command.left_alone or gone) and (is_edit or restarting_ids))):
-        return proposal
+    if not (may_be_cut_off or ((proposal.attendance.absent_names or gone) and (is_edit or restarting_ids))):
+        return proposal, set()
     states = proposal.running.answer(NodeStatesOf(facts.deployed, proposal.former_steps))
     cut_off = list_cut_off_names(states) if is_edit else set()
     stalled = [*_list_stalled_jobs(proposal, cut_off), *(_list_halt_needs(proposal, states) if is_edit else ())]
     if stalled:
-        return proposal.evaluate(stalled)
-    shortfalls = find_lasting_shortfalls(states, restarting_ids, {*proposal.command.left_alone, *cut_off})
+        return proposal.evaluate(stalled), set()
+    shortfalls = find_lasting_shortfalls(states, restarting_ids, {*proposal.attendance.absent_names, *cut_off})
     # a forgotten cluster's voters count until they are removed, which happens after the restarts
     voting = {service: own_states for service, own_states in states.items() if service.kind == "consensus"}
     shortfalls |= find_lasting_shortfalls(voting, restarting_ids, gone)
     effects = describe_pauses(shortfalls)
-    unguarded_ids = proposal.unguarded_ids | {node.id for node in shortfalls}
-    return replace(proposal, effects=(*proposal.effects, *effects), unguarded_ids=unguarded_ids).evaluate(effects)
+    return proposal.add_effects(effects).evaluate(effects), {node.id for node in shortfalls}
 
 
-def exempt_running_nodes(proposal: Proposal) -> Proposal:
-    """Exempt the upgrades that keep a node's pod, such as for a new user, from waiting for a node to spare."""
-    kept_ids = {node.step for node in proposal.nodes if node.action == "keep"}
-    upgraded_ids = {step_id for step_id in kept_ids if proposal.decisions[step_id].action == "upgrade"}
-    return replace(proposal, unguarded_ids=proposal.unguarded_ids | upgraded_ids)
+def list_upgrades_in_place(proposal: DecidedProposal, nodes: Sequence[NodeChange]) -> set[str]:
+    """Return the IDs of the upgrades that keep a node's pod, such as for a new user, and so need no node to spare."""
+    kept_ids = {node.step for node in nodes if node.action == "keep"}
+    return {step_id for step_id in kept_ids if proposal.decisions[step_id].action == "upgrade"}
 
 
 def list_cut_off_names(states: ServiceStates) -> set[str]:
@@ -121,7 +124,7 @@ def describe_pauses(shortfalls: Mapping[LedgerNode, QuorumShortfall]) -> list[Ef
     return effects
 
 
-def _list_down_organizations(proposal: Proposal) -> Iterator[Effect]:
+def _list_down_organizations(proposal: DecidedProposal) -> Iterator[Effect]:
     """Yield a refusal for each organization that has no ready node, if the run changes nothing in its cluster."""
     decisions = proposal.decisions
     changing = {step.cluster for step in proposal.plan.steps if may_change(decisions.get(step.id, NOTHING))}
@@ -129,11 +132,11 @@ def _list_down_organizations(proposal: Proposal) -> Iterator[Effect]:
     for organization in proposal.own_organizations:
         own = [decisions.get(node.id, NOTHING) for node in nodes if node.organization == organization.name]
         if own and changing and organization.cluster not in changing and not any(one.ready for one in own):
-            left_out = {organization.name, *proposal.command.left_alone}
+            left_out = {organization.name, *proposal.attendance.absent_names}
             yield describe_stall(proposal.network, organization.name, "none of its nodes is ready", left_out)
 
 
-def _list_stalled_jobs(proposal: Proposal, cut_off: Collection[str]) -> Iterator[Effect]:
+def _list_stalled_jobs(proposal: DecidedProposal, cut_off: Collection[str]) -> Iterator[Effect]:
     """Yield a refusal for each organization that is cut off, and would have to reach the ledger with a Job or a new node."""
     names: dict[str, None] = {}
     for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
@@ -141,17 +144,21 @@ def _list_stalled_jobs(proposal: Proposal, cut_off: Collection[str]) -> Iterator
         if step.organization in cut_off and decision.changes and needs_ledger:
             names[str(step.organization)] = None
     for name in names:
-        left_out = {*cut_off, *proposal.command.left_alone}
+        left_out = {*cut_off, *proposal.attendance.absent_names}
         yield describe_stall(proposal.network, name, "its nodes are cut off from the others", left_out)
 
 
-def _list_halt_needs(proposal: Proposal, states: ServiceStates) -> Iterator[Effect]:
+def _list_halt_needs(proposal: DecidedProposal, states: ServiceStates) -> Iterator[Effect]:
     """Yield a need for each absent organization without whose voters the ledger cannot accept a Job's transactions."""
     decided = pair_releases(proposal.plan.steps, proposal.decisions)
     jobs = [step for step, decision in decided if decision.changes and has_only_jobs(step)]
     for service, own_states in states.items() if jobs else ():
         voters = list(service.quorum.list_nodes())
-        lost = [node for node in voters if proposal.is_absent(node.organization) and own_states.get(node) != "working"]
+        lost = [
+            node
+            for node in voters
+            if proposal.attendance.is_absent(node.organization) and own_states.get(node) != "working"
+        ]
         is_halted = not any(own_states.get(node) == "working" for node in voters)
         if service.kind == "consensus" and is_halted and not service.quorum.is_met(set(voters) - set(lost)):
             for name in dict.fromkeys(node.organization for node in lost):

@@ -6,8 +6,7 @@ only its ledger knows, such as signatures and votes (see `platforms.common.absen
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import replace
+from collections.abc import Iterator, Mapping
 
 from bevel_tui.network.pending_names import name_pending_steps
 from bevel_tui.network.services import list_services
@@ -15,21 +14,21 @@ from bevel_tui.plan.corrections import has_only_jobs
 from bevel_tui.plan.decide.absence.absent_steps import (
     find_holder,
     is_absent_step,
-    list_changed_steps,
-    unschedule_absent_steps,
 )
-from bevel_tui.plan.decide.absence.missed_changes import record_pending_steps
 from bevel_tui.plan.decide.absence.stored_handoffs import find_stored_file, is_sender_away
 from bevel_tui.plan.decide.decision import NOTHING, may_change
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+    PlannedProposal,
+    Proposal,
+)
 from bevel_tui.plan.observed.observed_state import select_each
 from bevel_tui.plan.ownership import facts_of
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.absence import make_need
 from bevel_tui.platforms.common.quorums import Service
 from bevel_tui.records.effects import CERTIFICATE, IDENTITY, USER, Effect
-from bevel_tui.records.events import CLUSTER_ABSENT, Notice
 from bevel_tui.records.steps import DnsStep, HandoffStep, ReleaseStep, Step
 from bevel_tui.text.enumerations import join_names
 
@@ -37,44 +36,20 @@ from bevel_tui.text.enumerations import join_names
 _JOB_SETTINGS = frozenset({"image", "images", "podPolicy", "placement", "version"})
 
 
-def leave_out_absent(proposal: Proposal) -> Proposal:
-    """Leave the absent organizations' steps pending, and add an effect for each change that cannot wait for them."""
-    command = proposal.command
-    is_catching_up = proposal.former_record is not None and bool(proposal.former_record.pending)
-    if command.plan is not None or not (command.left_alone or is_catching_up):
-        return proposal
-    removals = proposal.removals
-    deferred = [step for step in removals.steps if is_absent_step(proposal, step)]
-    needs = [
+def list_needs(proposal: PlannedProposal) -> list[Effect]:
+    """Return an effect for each change that cannot wait for an absent organization."""
+    if not proposal.attendance.absent_names:
+        return []
+    allowed = proposal.command.allowed
+    if any(effect.kind in ("found", "never") and effect.name not in allowed for effect in proposal.effects):
+        return []  # the change would be refused with everyone present, too
+    return [
         *_list_founding_needs(proposal),
-        *_list_removal_needs(proposal, deferred),
+        *_list_removal_needs(proposal),
         *_list_revocation_needs(proposal),
         *_list_quorum_needs(proposal),
         *_list_record_needs(proposal),
     ]
-    if any(effect.kind in ("found", "never") and effect.name not in command.allowed for effect in proposal.effects):
-        needs = []  # the change would be refused with everyone present, too
-    proposal = record_pending_steps(proposal, deferred)
-    steps = unschedule_absent_steps(proposal)
-    return replace(
-        proposal,
-        plan=replace(proposal.plan, steps=steps),
-        removals=replace(removals, early=_drop(removals.early, deferred), late=_drop(removals.late, deferred)),
-        effects=(*proposal.effects, *needs),
-        step_needs=_map_step_needs(proposal),
-        notices=(*proposal.notices, *_list_absence_notices(proposal)),
-    )
-
-
-def _list_absence_notices(proposal: Proposal) -> Iterator[Notice]:
-    for name in sorted(proposal.absent_clusters):
-        reason = "it does not respond" if name in proposal.command.silent else "its organizations are not selected"
-        yield Notice(cluster=name, text=f"This run skips cluster {name}, because {reason}.", code=CLUSTER_ABSENT)
-
-
-def _drop(removals: Sequence[Step], deferred: Sequence[Step]) -> tuple[Step, ...]:
-    deferred_ids = {step.id for step in deferred}
-    return tuple(step for step in removals if step.id not in deferred_ids)
 
 
 def _name_step(step: Step) -> str:
@@ -82,27 +57,23 @@ def _name_step(step: Step) -> str:
     return f"{step.organization}/{name}" if step.organization else step.id.removeprefix(PREFIX)
 
 
-def _list_away_names(proposal: Proposal) -> list[str]:
-    return [one.name for one in proposal.network.organizations if one.managed and one.cluster in proposal.command.away]
-
-
-def _list_founding_needs(proposal: Proposal) -> Iterator[Effect]:
+def _list_founding_needs(proposal: PlannedProposal) -> Iterator[Effect]:
     facts = proposal.former_state
-    has_run = facts is not None and (facts.is_complete or facts.completed is not None or proposal.was_deployed)
+    has_run = facts is not None and (facts.is_complete or facts.completed is not None or proposal.last.is_installed)
     known = {one.name for one in facts.applied.organizations} if facts else set()
     for organization in proposal.network.organizations:
-        if organization.cluster in proposal.command.silent and organization.managed and not has_run:
+        if proposal.attendance.is_silent(organization.name) and not has_run:
             yield make_need(organization.name, "the network's first deployment has not finished")
-        elif facts is not None and proposal.is_absent(organization.name) and organization.name not in known:
+        elif facts is not None and proposal.attendance.is_absent(organization.name) and organization.name not in known:
             yield make_need(organization.name, "it joins the network with this change")
 
 
-def _list_removal_needs(proposal: Proposal, removals: Sequence[Step]) -> Iterator[Effect]:
+def _list_removal_needs(proposal: PlannedProposal) -> Iterator[Effect]:
     """Yield a need for each organization that would lose data, or that nobody would clean up after."""
     network = proposal.former_state.applied if proposal.former_state else proposal.network
     staying = {one.name for one in proposal.network.organizations}
     names: dict[str, list[str]] = {}
-    for step in select_releases(removals):
+    for step in select_releases(proposal.removals.deferred):
         holder = find_holder(network, step)
         has_data = step.origin == "ledger" and list_rendered(step, "StatefulSet", "PersistentVolumeClaim")
         if holder is not None and (has_data or holder not in staying):
@@ -111,16 +82,16 @@ def _list_removal_needs(proposal: Proposal, removals: Sequence[Step]) -> Iterato
         yield make_need(holder, f"this change removes its {join_names(releases, most=3)}")
 
 
-def _list_revocation_needs(proposal: Proposal) -> Iterator[Effect]:
+def _list_revocation_needs(proposal: PlannedProposal) -> Iterator[Effect]:
     """Yield a need for each revocation, because a revoked key must not keep working until a cluster returns."""
     consents = {*proposal.command.allowed, *(effect.name for effect in proposal.effects if effect.is_guarded)}
-    for name in proposal.command.left_alone:
+    for name in proposal.attendance.absent_names:
         prefixes = tuple(f"{kind}{name}/" for kind in (USER, IDENTITY, CERTIFICATE))
         if any(consent.startswith(prefixes) for consent in consents):
             yield make_need(name, "only its CA can revoke its certificates")
 
 
-def _list_quorum_needs(proposal: Proposal) -> Iterator[Effect]:
+def _list_quorum_needs(proposal: PlannedProposal) -> Iterator[Effect]:
     """Yield a need if the voters change, and those that are present are not a quorum both before and afterwards."""
     if proposal.former_state is None:
         return
@@ -131,15 +102,15 @@ def _list_quorum_needs(proposal: Proposal) -> Iterator[Effect]:
         former_ids = {node.id for node in former[service.channel].quorum.list_nodes()}
         voters = list(service.quorum.list_nodes())
         for node in voters:
-            if proposal.is_absent(node.organization) and node.id not in former_ids:
+            if proposal.attendance.is_absent(node.organization) and node.id not in former_ids:
                 yield make_need(node.organization, f"this change adds its {node.role} {node.release}")
         if former_ids != {node.id for node in voters}:
             yield from _require_quorum(proposal, former[service.channel]) or _require_quorum(proposal, service)
 
 
-def _require_quorum(proposal: Proposal, service: Service) -> list[Effect]:
+def _require_quorum(proposal: PlannedProposal, service: Service) -> list[Effect]:
     voters = list(service.quorum.list_nodes())
-    present = [node for node in voters if not proposal.is_absent(node.organization)]
+    present = [node for node in voters if not proposal.attendance.is_absent(node.organization)]
     if service.quorum.is_met(present):
         return []
     needed = f"{service.quorum.needed} of {len(voters)} {voters[0].role}s"
@@ -147,43 +118,44 @@ def _require_quorum(proposal: Proposal, service: Service) -> list[Effect]:
     return [make_need(name, reason) for name in dict.fromkeys(one.organization for one in voters if one not in present)]
 
 
-def can_change_records(proposal: Proposal) -> bool:
+def can_change_records(proposal: PlannedProposal) -> bool:
     """Return whether the run is certain to have seen the newest records, and to hold a Lease that any other run needs.
 
     That takes more than half of this operator's clusters, or exactly half including the first one.
     """
     former = proposal.former_state.applied if proposal.former_state else proposal.network
     known = {cluster.name for cluster in former.clusters}
-    own = [one.cluster for one in proposal.network.organizations if one.managed and one.cluster in known]
-    away_count = len(set(own) & proposal.command.away.keys())
+    own = [cluster for cluster in proposal.attendance.homes.values() if cluster in known]
+    away_count = len(set(own) & proposal.attendance.away_clusters.keys())
     surplus = len(set(own)) - 2 * away_count
-    return not away_count or surplus > 0 or (surplus == 0 and own[0] not in proposal.command.away)
+    return not away_count or surplus > 0 or (surplus == 0 and own[0] not in proposal.attendance.away_clusters)
 
 
-def _list_record_needs(proposal: Proposal) -> Iterator[Effect]:
+def _list_record_needs(proposal: PlannedProposal) -> Iterator[Effect]:
     facts = proposal.former_state
     if facts is None or can_change_records(proposal):
         return
-    present = [step for step in proposal.plan.steps if step.managed and not is_absent_step(proposal, step)]
-    if proposal.removals.steps or list_changed_steps(present, proposal.former_steps):
+    attendance = proposal.attendance
+    present = [step for step in proposal.changes.steps if step.managed and not is_absent_step(attendance, step)]
+    if present or proposal.removals.steps or proposal.removals.deferred:
         reason = "too few of your clusters respond to rule out that another run has changed the network"
-        yield from (make_need(name, reason) for name in _list_away_names(proposal))
+        yield from (make_need(name, reason) for name in attendance.away_names)
 
 
-def _map_step_needs(proposal: Proposal) -> dict[str, tuple[Effect, ...]]:
+def map_step_needs(proposal: PlannedProposal) -> dict[str, tuple[Effect, ...]]:
     """Return the needs that apply to each present step if it turns out to change something."""
-    plan = proposal.plan
+    plan = proposal.changes.plan
     former = {step.id: step for step in proposal.former_steps}
     pending_ids = {step_id for step_ids in proposal.pending.values() for step_id in step_ids}
     needs: dict[str, list[Effect]] = {}
     for step in plan.steps if pending_ids else ():
-        if not step.managed or is_absent_step(proposal, step) or step.kind in ("check", "handoff"):
+        if not step.managed or is_absent_step(proposal.attendance, step) or step.kind in ("check", "handoff"):
             continue
         for earlier in _list_inputs(proposal, step):
             if earlier.id in pending_ids and _needs_result(step, earlier, former.get(earlier.id)):
                 reason = f"{_name_step(step)} has to wait for {_name_step(earlier)}"
                 needs.setdefault(step.id, []).append(make_need(str(find_holder(proposal.network, earlier)), reason))
-    for fact, releases in facts_of(plan.steps, proposal.command.away).items():
+    for fact, releases in facts_of(plan.steps, proposal.attendance.away_clusters).items():
         for name in (one.name for one in proposal.network.organizations if one.cluster == fact.cluster):
             for step in releases:
                 reason = f"{_name_step(step)} needs the address of cluster {fact.cluster}"
@@ -191,10 +163,10 @@ def _map_step_needs(proposal: Proposal) -> dict[str, tuple[Effect, ...]]:
     return {step_id: tuple(effects) for step_id, effects in needs.items()}
 
 
-def _list_inputs(proposal: Proposal, step: Step) -> list[Step]:
+def _list_inputs(proposal: PlannedProposal, step: Step) -> list[Step]:
     """Return the steps that a step depends on directly, or receives material from."""
     inputs = []
-    for need in map(proposal.plan.step, step.needs):
+    for need in map(proposal.changes.plan.step, step.needs):
         inputs += _list_inputs(proposal, need) if isinstance(need, HandoffStep) else [need]
     return inputs
 
@@ -217,12 +189,12 @@ def _drop_job_settings(values: object) -> object:
     return {key: value for key, value in kept.items() if value != {}}
 
 
-def require_step_needs(proposal: Proposal) -> Proposal:
+def require_step_needs(proposal: DecidedProposal) -> DecidedProposal:
     """Refuse the run if a step that changes something depends on an absent organization."""
-    if not proposal.command.left_alone:
+    if not proposal.attendance.absent_names:
         return proposal
     changing_ids = {step_id for step_id, decision in proposal.decisions.items() if may_change(decision)}
-    needs = [need for step_id, own in proposal.step_needs.items() if step_id in changing_ids for need in own]
+    needs = [need for step_id, own in map_step_needs(proposal).items() if step_id in changing_ids for need in own]
     handoffs = [
         step for step in proposal.plan.steps if isinstance(step, HandoffStep) and is_sender_away(proposal, step)
     ]
@@ -232,7 +204,7 @@ def require_step_needs(proposal: Proposal) -> Proposal:
     return proposal.evaluate({need.organization: need for need in reversed(needs)}.values())
 
 
-def _is_unavailable(proposal: Proposal, step: HandoffStep) -> bool:
+def _is_unavailable(proposal: DecidedProposal, step: HandoffStep) -> bool:
     """Return whether the run needs a handoff's material, but cannot get it without the sender."""
     if step.target_object is not None:
         dependants = [proposal.decisions.get(step_id, NOTHING) for step_id in proposal.plan.dependants(step.id)]
@@ -243,25 +215,21 @@ def _is_unavailable(proposal: Proposal, step: HandoffStep) -> bool:
 
 def require_useful_run(proposal: Proposal) -> Proposal:
     """Refuse the run if only the clusters that are away could have anything to do."""
-    command = proposal.command
+    attendance = proposal.attendance
     facts = proposal.former_state
-    if not command.away or facts is None or proposal.error is not None:
+    if not attendance.away_clusters or facts is None or proposal.error is not None:
         return proposal
     has_work = any(map(may_change, proposal.decisions.values())) or proposal.removed or proposal.repairs
-    if has_work or proposal.revoking or not facts.is_complete or proposal.running.pending_checks:
+    if has_work or proposal.nodes.revoking or not facts.is_complete or proposal.running.pending_checks:
         return proposal
     needs = []
-    for name in _list_away_names(proposal):
+    for name in attendance.away_names:
         step_ids = proposal.pending.get(name, ())
-        is_silent = any(one.name == name and one.cluster in command.silent for one in proposal.network.organizations)
+        is_silent = attendance.is_silent(name)
         is_recorded = step_ids == facts.pending.get(name, ())
-        if step_ids and (not is_recorded or (is_silent and command.scope == "execution")):
-            needs.append(
-                make_need(
-                    name,
-                    f"only it has changes to make: {join_names(name_pending_steps(proposal.network, step_ids), most=3)}",
-                )
-            )
+        if step_ids and (not is_recorded or (is_silent and proposal.command.scope == "execution")):
+            changes = join_names(name_pending_steps(proposal.network, step_ids), most=3)
+            needs.append(make_need(name, f"only it has changes to make: {changes}"))
         elif is_silent and not proposal.pending:
             needs.append(make_need(name, "the other organizations have nothing to change"))
     return proposal.evaluate(needs)

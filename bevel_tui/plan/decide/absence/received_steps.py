@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.plan.decide.absence.missed_changes import restore_last_steps
-from bevel_tui.plan.decide.proposal import Planner
+from bevel_tui.plan.decide.command import Planner
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts

@@ -4,19 +4,21 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView
 from bevel_tui.plan.observed.release_records import list_chart_files, unpacked
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.steps import HandoffStep, ReleaseStep
 
 
-def is_sender_away(proposal: Proposal, step: HandoffStep) -> bool:
+def is_sender_away(proposal: PlannedProposal, step: HandoffStep) -> bool:
     """Return whether the run has to deliver a handoff without reading its source."""
-    return step.managed and step.crossing is None and step.cluster in proposal.command.away
+    return step.managed and step.crossing is None and step.cluster in proposal.attendance.away_clusters
 
 
-def find_stored_file(proposal: Proposal, step: HandoffStep) -> bytes | None:
+def find_stored_file(proposal: PlannedProposal, step: HandoffStep) -> bytes | None:
     """Return the chart file that a handoff would deliver, or None if no release in the connected clusters has it.
 
     A frozen file is only taken from its own receiver, because each receiver has the version from when it joined.
@@ -45,7 +47,7 @@ def _has_same_material(step: HandoffStep, other: HandoffStep) -> bool:
     return redirected == step
 
 
-def _read_received_file(proposal: Proposal, handoff: HandoffStep) -> bytes | None:
+def _read_received_file(proposal: PlannedProposal, handoff: HandoffStep) -> bytes | None:
     running = proposal.running
     target = proposal.plan.step(handoff.target_step) if handoff.target_step else None
     if not isinstance(target, ReleaseStep) or not running.is_own(target):

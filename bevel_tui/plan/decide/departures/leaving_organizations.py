@@ -10,7 +10,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bevel_tui.network.model import Organization
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.decide.removals.decide_removals import list_for_deployment
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform
@@ -21,7 +23,7 @@ from bevel_tui.records.steps import Step
 ORGANIZATION_LEAVES = "organization-leaves"
 
 
-def list_unconfirmed_departures(proposal: Proposal, removed: Sequence[Step]) -> list[Effect]:
+def list_unconfirmed_departures(proposal: PlannedProposal, removed: Sequence[Step]) -> list[Effect]:
     """Return a risk for each leaving organization whose removal no other rule asks about."""
     facts = proposal.former_state
     if facts is None or any(effect.kind == "found" for effect in proposal.effects):
@@ -31,7 +33,7 @@ def list_unconfirmed_departures(proposal: Proposal, removed: Sequence[Step]) -> 
     if not leaving:
         return []
     asked = {effect.name for effect in list_for_deployment(proposal, removed) if effect.action == "delete-data"}
-    forgotten = proposal.command.forgotten
+    forgotten = proposal.attendance.lost_clusters
     return [_describe_departure(one) for one in leaving if one.name not in asked and one.cluster not in forgotten]
 
 

@@ -11,7 +11,9 @@ from dataclasses import replace
 
 from bevel_tui.network.membership import LOST_QUORUM
 from bevel_tui.network.model import Organization
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.platforms.common.organizations import domain_of, founder
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import Effect
@@ -21,7 +23,7 @@ from bevel_tui.text.enumerations import join_names
 CLUSTER_LOST = "cluster-lost"
 
 
-def advise_without_lost_nodes(proposal: Proposal) -> tuple[Effect, ...]:
+def advise_without_lost_nodes(proposal: PlannedProposal) -> tuple[Effect, ...]:
     """Return the proposal's effects, with other advice in the refusals that concern a lost cluster."""
     facts = proposal.former_state
     if facts is None or not any(effect.is_guarded for effect in proposal.effects):
@@ -32,21 +34,23 @@ def advise_without_lost_nodes(proposal: Proposal) -> tuple[Effect, ...]:
     return tuple(dict.fromkeys(_advise(proposal, facts, lost, effect) for effect in proposal.effects))
 
 
-def _is_lost(proposal: Proposal, cluster: str) -> bool:
+def _is_lost(proposal: PlannedProposal, cluster: str) -> bool:
     running = proposal.running
     recorded_uid = running.placement.uids.get(cluster)
     is_replaced = recorded_uid is not None and running.identities.get(cluster, recorded_uid) != recorded_uid
-    return is_replaced or cluster in proposal.command.forgotten
+    return is_replaced or cluster in proposal.attendance.lost_clusters
 
 
-def _advise(proposal: Proposal, facts: PermanentFacts, lost: Mapping[str, Organization], effect: Effect) -> Effect:
+def _advise(
+    proposal: PlannedProposal, facts: PermanentFacts, lost: Mapping[str, Organization], effect: Effect
+) -> Effect:
     first = founder(facts.founding).name
     if effect.path == "organizations[0].name" and first in lost and not facts.applied.platform.joins_chain:
         return replace(effect, reason=_advise_on_founder(lost[first]))
     moved = [lost[name] for name in _list_moved(proposal, effect) if name in lost and name != first]
     if effect.kind == "never" and moved:
         return replace(effect, code=CLUSTER_LOST, reason=_advise_on_move(facts, moved))
-    forgotten = [name for name, one in lost.items() if one.cluster in proposal.command.forgotten]
+    forgotten = [name for name, one in lost.items() if one.cluster in proposal.attendance.lost_clusters]
     if forgotten and LOST_QUORUM in effect.words:
         advice = (
             f"keep {join_names(forgotten)} in the preset, and restore enough of them from backups into new clusters "
@@ -56,7 +60,7 @@ def _advise(proposal: Proposal, facts: PermanentFacts, lost: Mapping[str, Organi
     return effect
 
 
-def _list_moved(proposal: Proposal, effect: Effect) -> list[str]:
+def _list_moved(proposal: PlannedProposal, effect: Effect) -> list[str]:
     """Return the organizations whose location is set by the field that causes the effect."""
     network = proposal.network
     clusters = {f"clusters[{index}].domain": cluster.name for index, cluster in enumerate(network.clusters)}

@@ -7,7 +7,9 @@ so only the user can correct it.
 from __future__ import annotations
 
 from bevel_tui.network.ownership import managed_organizations
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.observed import operators
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.events import Notice
@@ -19,7 +21,7 @@ OWNER_CHANGES = "owner-changes"
 OWNER_UNCERTAIN = "owner-uncertain"
 
 
-def list_owner_changes(proposal: Proposal) -> list[Effect]:
+def list_owner_changes(proposal: PlannedProposal) -> list[Effect]:
     """Return a warning if the deployment replaces the stored operator of any organization."""
     if not proposal.command.sets_owner:
         return []
@@ -35,7 +37,7 @@ def list_owner_changes(proposal: Proposal) -> list[Effect]:
     return [make_effect(OWNER_CHANGES, ", ".join(selected), sentence, "warning")]
 
 
-def offer_owner_change(proposal: Proposal) -> list[Notice]:
+def offer_owner_change(proposal: PlannedProposal) -> list[Notice]:
     """Return a notice if the run acts for several operators, or if an earlier version has recorded other ones."""
     facts = proposal.former_state
     if facts is None or proposal.command.sets_owner:
@@ -58,5 +60,5 @@ def offer_owner_change(proposal: Proposal) -> list[Notice]:
     return [Notice(text=text, code=OWNER_UNCERTAIN)]
 
 
-def _read_operators(proposal: Proposal) -> operators.Operators:
+def _read_operators(proposal: PlannedProposal) -> operators.Operators:
     return operators.read_operators(proposal.running.network, proposal.running.records.values())

@@ -16,7 +16,9 @@ from bevel_tui.plan.decide.decision import Decision, may_change, pair_releases, 
 from bevel_tui.plan.decide.effects.access_rules import ACCESS_KINDS
 from bevel_tui.plan.decide.effects.object_change import ObjectChange, replaces_pods
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+)
 from bevel_tui.plan.decide.steps.manual_changes import (
     find_object,
     is_compared,
@@ -44,7 +46,7 @@ _OPTIONAL_API = "monitoring.coreos.com/"
 _NEW_STAMP = "new"
 
 
-def list_applied_changes(proposal: Proposal) -> list[ObjectChange]:
+def list_applied_changes(proposal: DecidedProposal) -> list[ObjectChange]:
     """Return the object changes that the decided steps will make. Raise NoAnswer if a cluster does not respond."""
     rebuilt_ids = {step.id.removeprefix(PREFIX) for step in proposal.removals.early}
     rules: list[Callable[[], Iterable[ObjectChange]]] = []
@@ -76,7 +78,7 @@ def _mark_first_policy(running: ObservedState, change: ObjectChange) -> ObjectCh
     return replace(change, is_first_policy=not policies)
 
 
-def _list_upgrade_changes(proposal: Proposal, step: ReleaseStep, decision: Decision) -> list[ObjectChange]:
+def _list_upgrade_changes(proposal: DecidedProposal, step: ReleaseStep, decision: Decision) -> list[ObjectChange]:
     files = {**_read_installed_files(proposal.running, step, decision), **(decision.files or {})}
     changes = _compare_with_rendered(proposal, step, decision, files) if decision.changes else []
     pending = _list_pending_files(proposal, step)
@@ -109,7 +111,7 @@ def _read_installed_files(running: ObservedState, step: ReleaseStep, decision: D
     return {path: files[path] for path in step.files if path in files}
 
 
-def _list_pending_files(proposal: Proposal, step: ReleaseStep) -> list[str]:
+def _list_pending_files(proposal: DecidedProposal, step: ReleaseStep) -> list[str]:
     """Return the release's handoff files whose content is not known yet.
 
     These are the files with policy ``follow`` whose source is missing or will be changed by an earlier step of the run.
@@ -126,7 +128,7 @@ def _list_pending_files(proposal: Proposal, step: ReleaseStep) -> list[str]:
 
 
 def _compare_with_rendered(
-    proposal: Proposal, step: ReleaseStep, decision: Decision, files: Mapping[str, bytes]
+    proposal: DecidedProposal, step: ReleaseStep, decision: Decision, files: Mapping[str, bytes]
 ) -> list[ObjectChange]:
     installed = read_manifest(ObservedClusterView(proposal.running, step.cluster), decision.records[-1])
     rendered = _render_upgrade(proposal, step, decision, files)
@@ -148,7 +150,7 @@ def _compare_with_rendered(
 
 
 def _render_upgrade(
-    proposal: Proposal, step: ReleaseStep, decision: Decision, files: Mapping[str, bytes]
+    proposal: DecidedProposal, step: ReleaseStep, decision: Decision, files: Mapping[str, bytes]
 ) -> Sequence[Object] | None:
     applied = decision.form or decision.uncorrected or step
     if step.env_secret is not None and decision.form is None:
@@ -211,7 +213,7 @@ def _list_claim_sizes(obj: Object) -> list[float | None]:
     return [number(get_size(template.json)) for template in Workload(obj).claim_templates]
 
 
-def _list_new_access(proposal: Proposal, steps: Sequence[ReleaseStep]) -> Iterator[ObjectChange]:
+def _list_new_access(proposal: DecidedProposal, steps: Sequence[ReleaseStep]) -> Iterator[ObjectChange]:
     """Yield the changes to the Services, routes and policies of releases that aren't installed yet.
 
     The planned objects are compared with those of the last deployment's plan. This reveals a restriction that was
@@ -232,7 +234,7 @@ def _list_new_access(proposal: Proposal, steps: Sequence[ReleaseStep]) -> Iterat
             yield replace(change, installed=before) if is_missing else replace(change, before=before)
 
 
-def _is_missing_beside_nodes(proposal: Proposal, step: ReleaseStep) -> bool:
+def _is_missing_beside_nodes(proposal: DecidedProposal, step: ReleaseStep) -> bool:
     """Return whether a release is missing although its organization has installed nodes, and so is not stopped."""
     if step.organization is None or proposal.decisions[step.id].records:
         return False
@@ -250,7 +252,7 @@ def _plan_access_objects(steps: Iterable[ReleaseStep]) -> dict[tuple[str, Object
     }
 
 
-def _list_secret_changes(proposal: Proposal, step: Step, ref: ObjectRef) -> Iterator[ObjectChange]:
+def _list_secret_changes(proposal: DecidedProposal, step: Step, ref: ObjectRef) -> Iterator[ObjectChange]:
     """Yield changes for the Secret that a step overwrites, and for the workload that is restarted to pick it up."""
     running = proposal.running
     cluster = cluster_of(step)
@@ -272,7 +274,7 @@ def _list_secret_changes(proposal: Proposal, step: Step, ref: ObjectRef) -> Iter
                 yield _describe_pod_deletion(running, release, workload)
 
 
-def _list_leader_resets(proposal: Proposal) -> list[ObjectChange]:
+def _list_leader_resets(proposal: DecidedProposal) -> list[ObjectChange]:
     """Return the restarts of the other Raft nodes, which are needed before a node that lost its blocks rejoins."""
     nodes = proposal.returning.forgetful
     others = [node for node in nodes.others if proposal.running.is_own(node)] if nodes else []

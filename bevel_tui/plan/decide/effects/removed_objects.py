@@ -11,7 +11,9 @@ from bevel_tui.plan.decide.effects.applied_objects import is_uninstalled, read_r
 from bevel_tui.plan.decide.effects.object_change import ObjectChange, order_by_cluster
 from bevel_tui.plan.decide.effects.object_effects import list_object_effects
 from bevel_tui.plan.decide.gate import loss_gate
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    ReviewedProposal,
+)
 from bevel_tui.plan.decide.removals.decide_removals import find_managing_tool
 from bevel_tui.plan.decide.steps.manual_changes import locate_object, read_manifest
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView
@@ -28,7 +30,7 @@ from bevel_tui.records.steps import NamespaceStep, ObjectRef, ReleaseStep, Step
 _SECRET_DELETION = re.compile(r"delete ?secrets? (.*?)(?:\\n|$)", re.IGNORECASE | re.MULTILINE)
 
 
-def add_removal_effects(proposal: Proposal) -> Proposal:
+def add_removal_effects(proposal: ReviewedProposal) -> ReviewedProposal:
     """Add effects for the objects that `destroy` deletes and for the manual changes that are lost with them.
 
     Raise NoAnswer if a cluster does not respond.
@@ -40,15 +42,15 @@ def add_removal_effects(proposal: Proposal) -> Proposal:
     changes = order_by_cluster(changes, proposal.network)
     # the pods are deleted too, so deleting their policy does not widen access
     effects = [effect for effect in list_object_effects(changes) if effect.code != "access-widens"]
-    return replace(proposal, effects=(*proposal.effects, *effects))
+    return proposal.add_effects(effects)
 
 
-def list_removed_changes(proposal: Proposal) -> list[ObjectChange]:
+def list_removed_changes(proposal: ReviewedProposal) -> list[ObjectChange]:
     """Return the objects that a deployment's removal steps delete. Raise NoAnswer if a cluster does not respond."""
     return _list_changes(proposal, proposal.removed, purge=True)
 
 
-def _list_changes(proposal: Proposal, steps: Sequence[Step], *, purge: bool) -> list[ObjectChange]:
+def _list_changes(proposal: ReviewedProposal, steps: Sequence[Step], *, purge: bool) -> list[ObjectChange]:
     staying = select_each(partial(_is_managed_externally, proposal), select_releases(steps))
     staying_places = {(step.cluster, step.namespace) for step in staying}
 
@@ -66,7 +68,7 @@ def _list_changes(proposal: Proposal, steps: Sequence[Step], *, purge: bool) -> 
     return collect_each(list_own_changes, steps)
 
 
-def _is_managed_externally(proposal: Proposal, step: ReleaseStep) -> bool:
+def _is_managed_externally(proposal: ReviewedProposal, step: ReleaseStep) -> bool:
     """Return whether another tool installed or manages the release, so that it is not removed."""
     records = proposal.running.revisions(step)
     is_foreign = bool(records) and step not in proposal.removed
@@ -77,7 +79,7 @@ def _describe_deletion(step: Step, ref: ObjectRef, *, is_data: bool) -> ObjectCh
     return ObjectChange(step_id=step.id, cluster=cluster_of(step), ref=ref, before={}, is_data=is_data)
 
 
-def _list_release_changes(proposal: Proposal, step: ReleaseStep, *, purge: bool) -> list[ObjectChange]:
+def _list_release_changes(proposal: ReviewedProposal, step: ReleaseStep, *, purge: bool) -> list[ObjectChange]:
     running = proposal.running
     records = running.revisions(step)
     manifest = read_manifest(ObservedClusterView(running, step.cluster), records[-1]) if records else ()
@@ -112,7 +114,7 @@ def _list_hook_arguments(running: ObservedState, step: ReleaseStep) -> set[str]:
     return {word for command in commands for word in re.findall(r"[\w.-]+", command)}
 
 
-def _list_namespace_changes(proposal: Proposal, step: NamespaceStep) -> list[ObjectChange]:
+def _list_namespace_changes(proposal: ReviewedProposal, step: NamespaceStep) -> list[ObjectChange]:
     """Return the deletion of a namespace.
 
     A namespace that bevel-tui did not create is kept, and only loses the account that signs transactions.

@@ -18,7 +18,9 @@ from bevel_tui.plan.decide.effects.permanence.way_back import announce_permanent
 from bevel_tui.plan.decide.effects.removed_objects import list_removed_changes
 from bevel_tui.plan.decide.keys.reissued_certificates import announce_reissues
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+)
 from bevel_tui.plan.decide.steps.manual_changes import list_changes
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView
 from bevel_tui.plan.observed.node_roles import plan_stop_lanes
@@ -34,8 +36,11 @@ from bevel_tui.records.snapshot import ChangedObject
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
 
-def add_step_effects(proposal: Proposal) -> Proposal:
-    """Add the effects of the decided steps, any refusals, and a notice for each manual change that is kept."""
+def add_step_effects(proposal: DecidedProposal) -> tuple[DecidedProposal, tuple[NodeChange, ...]]:
+    """Add the effects of the decided steps, any refusals, and a notice for each manual change that is kept.
+
+    Also return the nodes that the steps start, change or remove.
+    """
     manual_changes = _find_manual_changes(proposal)
     changes = collect_each(lambda rule: rule(proposal), (list_applied_changes, list_removed_changes))
     changes = order_by_cluster(changes, proposal.network)
@@ -45,11 +50,11 @@ def add_step_effects(proposal: Proposal) -> Proposal:
         effects += announce_reissues(proposal, step)
     effects += announce_grown_volumes(proposal.running, _list_releases_with_kept_data(proposal))
     notices = _describe_retained_changes(manual_changes, changes)
-    proposal = replace(proposal, effects=(*proposal.effects, *effects), nodes=tuple(nodes))
-    return announce_permanent_changes(proposal.add_notices(notices).evaluate(effects))
+    proposal = proposal.add_effects(effects).add_notices(notices).evaluate(effects)
+    return announce_permanent_changes(proposal), tuple(nodes)
 
 
-def _list_releases_with_kept_data(proposal: Proposal) -> list[ReleaseStep]:
+def _list_releases_with_kept_data(proposal: DecidedProposal) -> list[ReleaseStep]:
     """Return the changed releases that may already have volumes, in the form in which they are applied."""
     if proposal.former_state is None:
         return []
@@ -58,7 +63,7 @@ def _list_releases_with_kept_data(proposal: Proposal) -> list[ReleaseStep]:
     return [proposal.decisions[step.id].form or step for step in steps]
 
 
-def _find_manual_changes(proposal: Proposal) -> list[tuple[ReleaseStep, list[ChangedObject]]]:
+def _find_manual_changes(proposal: DecidedProposal) -> list[tuple[ReleaseStep, list[ChangedObject]]]:
     """Return each release with the manual changes made since its latest revision.
 
     If that revision failed, objects may be missing even though nobody deleted them, so only changes with a known author
@@ -92,7 +97,9 @@ def _describe_retained_changes(
                 yield Notice(level="warning", cluster=step.cluster, text=text, code="manual-change-stays")
 
 
-def list_step_effects(proposal: Proposal, changes: Sequence[ObjectChange], nodes: Sequence[NodeChange]) -> list[Effect]:
+def list_step_effects(
+    proposal: DecidedProposal, changes: Sequence[ObjectChange], nodes: Sequence[NodeChange]
+) -> list[Effect]:
     """Return the effects of the changes on nodes and other objects, including any ledger pauses that they cause."""
     recorded_state = proposal.former_state
     restarting = {node.step for node in nodes if node.action in ("restart", "may-restart")}
@@ -115,7 +122,7 @@ def list_step_effects(proposal: Proposal, changes: Sequence[ObjectChange], nodes
     ]
 
 
-def list_changed_nodes(proposal: Proposal, changes: Sequence[ObjectChange]) -> list[NodeChange]:
+def list_changed_nodes(proposal: DecidedProposal, changes: Sequence[ObjectChange]) -> list[NodeChange]:
     """Return the nodes whose releases are installed, changed or removed, plus any whose pods start or restart."""
     recorded_state = proposal.former_state
     roles = {**(find_roles(recorded_state.applied) if recorded_state else {}), **find_roles(proposal.network)}
@@ -166,7 +173,7 @@ def _classify_pod_action(changes: Sequence[ObjectChange], *, has_run: bool) -> N
     return "keep"
 
 
-def _list_timer_resets(proposal: Proposal, nodes: Sequence[NodeChange]) -> list[Effect]:
+def _list_timer_resets(proposal: DecidedProposal, nodes: Sequence[NodeChange]) -> list[Effect]:
     """Return an effect if all validators may have to restart together to reset their round timers.
 
     This happens if validators that have been waiting for a quorum are not in the same round as the returning ones.
@@ -187,14 +194,14 @@ def _list_timer_resets(proposal: Proposal, nodes: Sequence[NodeChange]) -> list[
     return [replace(make_effect("nodes-restart", "validator", sentence, result=result), objects=workloads)]
 
 
-def _list_lanes(proposal: Proposal) -> list[set[str]]:
+def _list_lanes(proposal: DecidedProposal) -> list[set[str]]:
     """Return the step IDs of the nodes, grouped into lanes whose nodes are stopped one at a time."""
     releases = {step.id: step for step in select_releases(proposal.plan.steps) if step.id in proposal.decisions}
     nodes = [node for node in list_stoppable_nodes(proposal.network) if node.managed and node.id in releases]
     return [{node.id for node in lane} for lane in plan_stop_lanes(list_services(proposal.network), nodes, releases)]
 
 
-def list_changed_releases(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[ReleaseStep]:
+def list_changed_releases(proposal: DecidedProposal, decisions: Mapping[str, Decision]) -> list[ReleaseStep]:
     """Return the releases whose chart or values change. Repairs are excluded, as they reapply what is installed."""
     changed = []
     for step, decision in pair_releases(proposal.plan.steps, decisions):
@@ -231,12 +238,12 @@ def _collect_images(
     return planned, opened, Images().union(*(mark.possible for mark in marks)) - opened
 
 
-def _is_gateway(proposal: Proposal, step: ReleaseStep) -> bool:
+def _is_gateway(proposal: DecidedProposal, step: ReleaseStep) -> bool:
     gateway = find_gateway(proposal.plan.steps, step.cluster)
     return step.origin == "gateways" and gateway is not None and gateway.service in list_rendered(step)
 
 
-def _list_corrections(proposal: Proposal) -> list[Effect]:
+def _list_corrections(proposal: DecidedProposal) -> list[Effect]:
     names = {
         correction.name: None
         for decision in proposal.decisions.values()

@@ -15,7 +15,9 @@ from typing import NoReturn
 from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import set_undecided_domains, use_recorded_domains
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+)
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.gateway_service import find_gateway_service
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
@@ -148,7 +150,7 @@ def select_gateway_steps(steps: tuple[Step, ...], clusters: tuple[str, ...]) -> 
     return tuple(step for step in steps if step.id in needed_ids)
 
 
-def check_missing_addresses(proposal: Proposal) -> Proposal:
+def check_missing_addresses(proposal: DecidedProposal) -> DecidedProposal:
     """Reject the proposal if it needs the address of a gateway that another operator installs."""
     gateways = _list_gateways(proposal.plan.steps, find_undecided(proposal.plan))
     foreign = [step.cluster for step in gateways if not step.managed]

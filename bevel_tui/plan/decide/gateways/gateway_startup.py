@@ -11,13 +11,15 @@ from dataclasses import replace
 from bevel_tui.gateways.haproxy import DAEMON_SET, SERVICE, START_WITHOUT_ADDRESS
 from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.plan.corrections import list_revisions, require_correction, revert_missing_corrections
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each
 from bevel_tui.records.objects import Workload
 from bevel_tui.records.steps import ReleaseStep, Step
 
 
-def correct_stuck_gateways(proposal: Proposal) -> Proposal:
+def correct_stuck_gateways(proposal: PlannedProposal) -> PlannedProposal:
     """Return the proposal with an upgrade for each stuck gateway, and without the correction for each working one."""
     steps = apply_to_each(lambda step: _choose_form(proposal.running, step), proposal.plan.steps)
     if tuple(steps) == proposal.plan.steps:

@@ -10,7 +10,9 @@ from collections.abc import Collection, Iterable, Sequence
 
 from bevel_tui.kubernetes_objects.kinds import find_kind
 from bevel_tui.network.model import Network
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, UnknownKind, apply_to_each, collect_each
 from bevel_tui.plan.observed.recorded_state_loader import list_other_recorded_states
 from bevel_tui.plan.observed.release_records import release_of
@@ -27,7 +29,7 @@ _CRD = "CustomResourceDefinition"
 
 
 def list_gateway_removals(
-    proposal: Proposal, steps: Sequence[Step], removed: Sequence[Step], *, keeps_ledger: bool
+    proposal: PlannedProposal, steps: Sequence[Step], removed: Sequence[Step], *, keeps_ledger: bool
 ) -> list[Effect]:
     """Return an effect for each cluster whose gateway is being removed.
 
@@ -51,7 +53,7 @@ def _select_gateway_releases(steps: Iterable[Step], leaving: Iterable[Step]) -> 
 
 
 def _describe_removal(
-    proposal: Proposal,
+    proposal: PlannedProposal,
     gateway: Sequence[ReleaseStep],
     steps: Sequence[Step],
     leaving: Sequence[Step],
@@ -84,7 +86,7 @@ def describe_reinstallation(running: ObservedState, step: ReleaseStep, steps: Se
     return Effect(action="reinstall", subject=f"release {step.release}", steps=(step.id,), users=users)
 
 
-def _find_dependent_ledger(proposal: Proposal, cluster: str, namespaces: Collection[str | None]) -> str:
+def _find_dependent_ledger(proposal: PlannedProposal, cluster: str, namespaces: Collection[str | None]) -> str:
     """Return the name of another network whose ledger contains this gateway's address, or "" if there is none."""
     if proposal.command.plan is not None:
         return ""

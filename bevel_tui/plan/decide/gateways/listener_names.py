@@ -5,14 +5,16 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bevel_tui.plan import route_chart
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.observed.observed_state import Forbidden, UnknownKind, apply_to_each
 from bevel_tui.records.gateways.facts import GATEWAY_API
 from bevel_tui.records.gateways.listeners import find_matching_listener
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
 
-def name_listeners(proposal: Proposal) -> Proposal:
+def name_listeners(proposal: PlannedProposal) -> PlannedProposal:
     """Add the name of the matching Gateway listener to each route.
 
     If the Gateway cannot be read, the route refers to the listener by port only.

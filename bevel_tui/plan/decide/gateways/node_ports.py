@@ -7,7 +7,9 @@ from dataclasses import replace
 
 from bevel_tui.plan.decide.gateways.shared_gateways import find_source_ranges
 from bevel_tui.plan.decide.neighbour_networks import Neighbour, OtherNetworks
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+)
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.effects import make_effect
 from bevel_tui.records.errors import BevelError, Code
@@ -20,13 +22,13 @@ from bevel_tui.text import address_names
 from bevel_tui.text.name_syntax import is_ip
 
 
-def check_gateway_node_ports(proposal: Proposal) -> Proposal:
+def check_gateway_node_ports(proposal: DecidedProposal) -> DecidedProposal:
     """Add a warning for each gateway with new node ports, since traffic has to be forwarded to them.
 
     Raise BevelError(GATEWAY_SHARED) if a node port is already in use.
     """
     effects = []
-    for step in _select_gateways(proposal.installed_steps):
+    for step in _select_gateways(proposal.plan.steps):
         if not step.node_ports or step.cluster not in proposal.running.clusters:
             continue
         services = proposal.running.list_if_allowed(step.cluster, "v1", "Service")
@@ -39,7 +41,7 @@ def check_gateway_node_ports(proposal: Proposal) -> Proposal:
             pods = proposal.running.list_if_allowed(step.cluster, "v1", "Pod", step.service.namespace)
             text = describe_forwarding(replace(step, node_ports=added), list_machines(step, gateway, nodes, pods))
             effects.append(make_effect("forward-ports", step.cluster, text, "warning"))
-    return replace(proposal, effects=(*proposal.effects, *effects))
+    return proposal.add_effects(effects)
 
 
 def refuse_taken_node_ports(step: AddressStep, services: Iterable[Object]) -> None:

@@ -7,8 +7,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from bevel_tui.network.gateway_moves import is_gateway_move
 from bevel_tui.network.model import Network
 from bevel_tui.network.permanent_facts import predict_facts
+from bevel_tui.plan.decide.command import Planner
 from bevel_tui.plan.decide.neighbour_networks import EDGE, Neighbour, OtherNetworks
-from bevel_tui.plan.decide.proposal import Planner
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
 from bevel_tui.plan.observed.release_records import release_of

@@ -18,7 +18,10 @@ from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.plan.decide.keys import single_losses
 from bevel_tui.plan.decide.keys.reissued_certificates import describe_reissue
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DraftProposal,
+    PlannedProposal,
+)
 from bevel_tui.plan.observed import cluster_identities, fingerprints, stored_records
 from bevel_tui.plan.observed.installed_values import has_values
 from bevel_tui.plan.observed.key_evidence import collect_key_evidence
@@ -59,7 +62,7 @@ _REPLACEABLE = frozenset({"member", "peer"})
 _EVERYTHING = "its releases and keys are"
 
 
-def find_losses(proposal: Proposal, recorded_state: PermanentFacts, steps: Iterable[Step]) -> tuple[Effect, ...]:
+def find_losses(proposal: DraftProposal, recorded_state: PermanentFacts, steps: Iterable[Step]) -> tuple[Effect, ...]:
     """Return an effect for each loss of keys in this operator's organizations.
 
     `steps` are the steps of the recorded plan. Organizations that the preset moves to a different location are skipped.
@@ -99,7 +102,7 @@ def find_losses(proposal: Proposal, recorded_state: PermanentFacts, steps: Itera
     return tuple(loss.with_facts({Fact.PRESUMED: is_presumed}) for loss in losses)
 
 
-def find_bound_by_genesis(proposal: Proposal, recorded_state: PermanentFacts) -> frozenset[str]:
+def find_bound_by_genesis(proposal: DraftProposal, recorded_state: PermanentFacts) -> frozenset[str]:
     """Return the organizations whose keys are in the genesis of an incomplete first deployment.
 
     A run only records which organizations have keys when it finishes. If it is killed, the genesis can contain keys
@@ -130,7 +133,7 @@ def _is_bound(recorded_state: PermanentFacts, name: str) -> bool:
     )
 
 
-def _list_steps_with_keys(proposal: Proposal, steps: tuple[Step, ...]) -> tuple[Step, ...]:
+def _list_steps_with_keys(proposal: DraftProposal, steps: tuple[Step, ...]) -> tuple[Step, ...]:
     """Return the steps whose keys must exist, given the `steps` of the last deployment."""
     backup_times = [stored.inventory_backup for stored in proposal.running.records.values() if stored.inventory]
     if backup_times and all(backup_times):  # some nodes may have been added after the backup
@@ -139,12 +142,12 @@ def _list_steps_with_keys(proposal: Proposal, steps: tuple[Step, ...]) -> tuple[
     return tuple(step for step in steps if not _may_be_missing_passwords(proposal, step))
 
 
-def _may_be_missing_passwords(proposal: Proposal, step: Step) -> bool:
+def _may_be_missing_passwords(proposal: DraftProposal, step: Step) -> bool:
     # An interrupted `close` may have recorded organizations as closed before creating their passwords.
     return isinstance(step, PasswordsStep) and (proposal.command.close or not step.protects_keys)
 
 
-def _find_known_to_others(proposal: Proposal, steps: Sequence[Step]) -> set[str]:
+def _find_known_to_others(proposal: DraftProposal, steps: Sequence[Step]) -> set[str]:
     """Return this operator's organizations whose certificates are on the ledger, according to imported bundles.
 
     For an operator who has lost their cluster, the bundles are the only evidence of this.
@@ -221,7 +224,7 @@ def _find_listed_nodes(network: Network) -> set[tuple[str, str]]:
 
 
 def _examine_organization(
-    proposal: Proposal, recorded_state: PermanentFacts, organization: Organization, steps: Sequence[Step]
+    proposal: DraftProposal, recorded_state: PermanentFacts, organization: Organization, steps: Sequence[Step]
 ) -> list[Effect]:
     if not has_keys(proposal.namespace_of(organization), organization.name, steps):
         return [_describe_total_loss(proposal, recorded_state, organization)]
@@ -241,7 +244,7 @@ def _examine_organization(
 
 
 def _list_replaced_authority(
-    proposal: Proposal, recorded_state: PermanentFacts, organization: Organization, steps: Sequence[Step]
+    proposal: DraftProposal, recorded_state: PermanentFacts, organization: Organization, steps: Sequence[Step]
 ) -> list[Effect]:
     """Return a loss if the organization's CA has created a new key since the last deployment."""
     secret = single_losses.find_foreign_authority(proposal, organization, steps)
@@ -259,7 +262,7 @@ def _list_replaced_authority(
 
 
 def _list_lost_genesis_files(
-    proposal: Proposal, recorded_state: PermanentFacts, organization: Organization, steps: Sequence[Step]
+    proposal: DraftProposal, recorded_state: PermanentFacts, organization: Organization, steps: Sequence[Step]
 ) -> list[Effect]:
     """Return a loss for each ConfigMap of a finished genesis release that a deployment cannot bring back."""
     running = proposal.running
@@ -287,12 +290,12 @@ def _offer_to_continue(lost: Effect, code: str, name: str) -> Effect:
 
 
 def _describe_missing(
-    proposal: Proposal, recorded_state: PermanentFacts, organization: Organization, title: str
+    proposal: DraftProposal, recorded_state: PermanentFacts, organization: Organization, title: str
 ) -> Effect:
     return _describe_loss(proposal, recorded_state, organization, f"{title} is", f"is missing {title}")
 
 
-def _describe_total_loss(proposal: Proposal, recorded_state: PermanentFacts, organization: Organization) -> Effect:
+def _describe_total_loss(proposal: DraftProposal, recorded_state: PermanentFacts, organization: Organization) -> Effect:
     name = organization.name
     lost = _describe_loss(
         proposal, recorded_state, organization, _EVERYTHING, f"contains nothing that belongs to {name}"
@@ -310,7 +313,7 @@ def _describe_total_loss(proposal: Proposal, recorded_state: PermanentFacts, org
 
 
 def _describe_loss(
-    proposal: Proposal, recorded_state: PermanentFacts, organization: Organization, subject: str, lack: str
+    proposal: DraftProposal, recorded_state: PermanentFacts, organization: Organization, subject: str, lack: str
 ) -> Effect:
     record = platform(proposal.network.platform.type)
     cluster = proposal.running.clusters[organization.cluster]
@@ -347,7 +350,7 @@ def _describe_loss(
 
 
 def _list_lost_secrets(
-    proposal: Proposal, recorded_state: PermanentFacts, organization: Organization, steps: Sequence[Step]
+    proposal: DraftProposal, recorded_state: PermanentFacts, organization: Organization, steps: Sequence[Step]
 ) -> list[Effect]:
     """Return a loss for each missing key of an organization, or a single loss if all its keys would be recreated."""
     namespace = proposal.namespace_of(organization)
@@ -378,7 +381,7 @@ def _list_lost_secrets(
     return losses
 
 
-def _add_release_consent(proposal: Proposal, organization: Organization, key: _MissingKey, loss: Effect) -> Effect:
+def _add_release_consent(proposal: DraftProposal, organization: Organization, key: _MissingKey, loss: Effect) -> Effect:
     """Let the release's name allow the loss if the run removes that release or installs it again."""
     if key.is_installed and any(each.name == key.release for each in releases(proposal.network, organization)):
         return loss
@@ -386,7 +389,7 @@ def _add_release_consent(proposal: Proposal, organization: Organization, key: _M
 
 
 def _offer_smaller_ways(
-    proposal: Proposal,
+    proposal: DraftProposal,
     recorded_state: PermanentFacts,
     organization: Organization,
     loss: Effect,
@@ -429,7 +432,7 @@ def _may_recreate_keys(lost: Effect, allowed: Collection[str]) -> bool:
 
 
 def _is_replaceable(
-    proposal: Proposal, recorded_state: PermanentFacts, organization: Organization, key: _MissingKey
+    proposal: DraftProposal, recorded_state: PermanentFacts, organization: Organization, key: _MissingKey
 ) -> bool:
     """Return whether the node can get a new key without affecting the rest of its organization."""
     if not key.is_installed:
@@ -495,7 +498,7 @@ def _can_be_removed(recorded_state: PermanentFacts, name: str) -> bool:
     return rules.bound(predict_facts(recorded_state, without), name) is None
 
 
-def _list_known_secrets(proposal: Proposal, organization: Organization) -> set[str]:
+def _list_known_secrets(proposal: DraftProposal, organization: Organization) -> set[str]:
     """Return the planned Secrets that are known to have existed, based on the organization's fingerprint."""
     running = proposal.running
     steps = [step for step in proposal.plan.steps if step.organization == organization.name]
@@ -540,7 +543,7 @@ class _MissingKey(NamedTuple):
     is_installed: bool
 
 
-def _find_missing_keys(proposal: Proposal, organization: Organization, steps: Sequence[Step]) -> list[_MissingKey]:
+def _find_missing_keys(proposal: DraftProposal, organization: Organization, steps: Sequence[Step]) -> list[_MissingKey]:
     """Return the missing Secrets of each node that had keys, skipping Secrets that can be derived from others.
 
     A deployment cannot bring such a Secret back. If the node's release is installed, its Jobs have completed and will
@@ -578,7 +581,7 @@ def _find_missing_keys(proposal: Proposal, organization: Organization, steps: Se
 
 
 def _select_existed(
-    proposal: Proposal, step: ReleaseStep, secrets: Sequence[Produced], revisions: Sequence[Record]
+    proposal: DraftProposal, step: ReleaseStep, secrets: Sequence[Produced], revisions: Sequence[Record]
 ) -> Sequence[Produced]:
     """Return the Secrets that the records list, or that the installed revision of their release has created."""
     running = proposal.running
@@ -626,7 +629,7 @@ def has_unfinished_jobs(running: ObservedState, step: ReleaseStep, *, with_hooks
     return any(job is not None and evaluate_readiness("Job", job).state != "ready" for job in jobs)
 
 
-def is_failed_genesis(proposal: Proposal, step: ReleaseStep) -> bool:
+def is_failed_genesis(proposal: PlannedProposal, step: ReleaseStep) -> bool:
     """Return whether `step` is a new network's genesis release that was deployed but did not create a genesis."""
     network = proposal.network
     first = founder(proposal.network)
@@ -643,7 +646,7 @@ def is_deployed(running: ObservedState, steps: Iterable[Step]) -> bool:
     return bool(histories) and all(map(_is_deployed, histories))
 
 
-def find_unrecorded(proposal: Proposal) -> frozenset[str]:
+def find_unrecorded(proposal: DraftProposal) -> frozenset[str]:
     """Return the organizations that may have lost keys, in a network that has no recorded state.
 
     The only evidence that such a network was deployed is its data: volumes with its fingerprint, or releases that
@@ -663,7 +666,9 @@ def find_unrecorded(proposal: Proposal) -> frozenset[str]:
     return _select_previously_deployed(proposal, absent, marked)
 
 
-def _select_previously_deployed(proposal: Proposal, absent: set[str], marked: Sequence[Organization]) -> frozenset[str]:
+def _select_previously_deployed(
+    proposal: DraftProposal, absent: set[str], marked: Sequence[Organization]
+) -> frozenset[str]:
     """Return the `absent` organizations that once existed. The `marked` ones have volumes with a fingerprint."""
     former = {org.name for org in marked} | _find_known_to_others(proposal, proposal.plan.steps)
     if marked:  # volumes only get a fingerprint once a genesis exists
@@ -685,12 +690,12 @@ def has_unrecorded_bevel_defaults(network: Network, running: ObservedState) -> b
     return bool(newest) and not any(revision.has_current_defaults for revision in newest)
 
 
-def _is_missing_marked_keys(proposal: Proposal, organization: Organization) -> bool:
+def _is_missing_marked_keys(proposal: DraftProposal, organization: Organization) -> bool:
     """Return whether any Secret listed in the fingerprints on the organization's volumes is missing."""
     return not proposal.namespace_of(organization).secret_names.issuperset(_list_known_secrets(proposal, organization))
 
 
-def _list_claim_marks(proposal: Proposal, organization: Organization) -> list[fingerprints.Fingerprint]:
+def _list_claim_marks(proposal: DraftProposal, organization: Organization) -> list[fingerprints.Fingerprint]:
     """Return this network's fingerprints from an organization's volumes."""
     claims = map(KubeObject, proposal.namespace_of(organization).claims)
     steps = select_releases(proposal.plan.steps, organization.name)
@@ -699,7 +704,7 @@ def _list_claim_marks(proposal: Proposal, organization: Organization) -> list[fi
     return [keys for network, keys in marks if network == proposal.network.name]
 
 
-def _has_deployed_dependents(proposal: Proposal, organization: str) -> bool:
+def _has_deployed_dependents(proposal: DraftProposal, organization: str) -> bool:
     """Return whether another organization has a deployed release that depends on this organization's steps."""
     running = proposal.running
     steps = proposal.plan.steps

@@ -9,7 +9,9 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.records.effects import Effect, Fact, locate_in_cluster
 from bevel_tui.records.steps import ObjectRef, Produced, ReleaseStep
 
@@ -33,19 +35,19 @@ def describe_reissue(lost: Effect, secret: Produced) -> Effect:
     )
 
 
-def list_reissued(proposal: Proposal, step: ReleaseStep) -> list[ObjectRef]:
+def list_reissued(proposal: PlannedProposal, step: ReleaseStep) -> list[ObjectRef]:
     """Return the lost Secrets of a release that the run replaces."""
     places: set[str] = set()
-    for loss in proposal.losses:
+    for loss in proposal.last.losses:
         is_allowed = not loss.is_guarded or not loss.consents.isdisjoint(proposal.command.allowed)
-        if loss.code == REISSUED and is_allowed and loss.organization not in proposal.command.left_alone:
+        if loss.code == REISSUED and is_allowed and not proposal.attendance.is_absent(loss.organization):
             places.update(loss.objects)
     if not places or any(removed.id.removeprefix(PREFIX) == step.id for removed in proposal.removals.early):
         return []
     return [product.ref for product in step.produces if locate_in_cluster(step.cluster, product.ref) in places]
 
 
-def announce_reissues(proposal: Proposal, step: ReleaseStep) -> list[Effect]:
+def announce_reissues(proposal: PlannedProposal, step: ReleaseStep) -> list[Effect]:
     """Return a warning for each lost Secret of a release that the run replaces."""
     return [
         Effect(

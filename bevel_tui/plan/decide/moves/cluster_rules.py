@@ -13,7 +13,10 @@ from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.decide.keys.lost_keys import has_keys
 from bevel_tui.plan.decide.moves.placement_rules import list_misplacements
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DraftProposal,
+    PlannedProposal,
+)
 from bevel_tui.plan.observed import cluster_identities, fingerprints, stored_records
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
 from bevel_tui.plan.observed.questions import FormerCluster
@@ -30,7 +33,7 @@ from bevel_tui.text.shell import quoted
 _LEDGER_SETTINGS = ("type", "consensus", "chain_id", "network_id", "chain")
 
 
-def list_wrong_clusters(proposal: Proposal) -> list[Effect]:
+def list_wrong_clusters(proposal: PlannedProposal) -> list[Effect]:
     """Return an effect for each connected cluster that is not the recorded one.
 
     A replacement for a lost cluster is accepted if it is empty, or holds restored records or the recorded keys.
@@ -52,7 +55,7 @@ def list_wrong_clusters(proposal: Proposal) -> list[Effect]:
     return [*list_misplacements(proposal), *effects]
 
 
-def list_other_ledger(proposal: Proposal) -> list[Effect]:
+def list_other_ledger(proposal: PlannedProposal) -> list[Effect]:
     """Return an effect for each difference between the preset's ledger and the deployed one.
 
     With a single cluster, this is the only way to detect a different network with the same name.
@@ -81,7 +84,7 @@ def _identify_ledger(network: Network) -> dict[str, object]:
     return {name: value for name, value in marks.items() if value is not None}
 
 
-def _has_unverified_data(proposal: Proposal, cluster: str) -> bool:
+def _has_unverified_data(proposal: PlannedProposal, cluster: str) -> bool:
     """Return whether a cluster with an unexpected UID holds keys that cannot be verified as this network's."""
     running = proposal.running
     recorded_state = proposal.former_state
@@ -96,7 +99,7 @@ def _has_unverified_data(proposal: Proposal, cluster: str) -> bool:
     )
 
 
-def _is_unverified(proposal: Proposal, applied: Network, organization: Organization) -> bool:
+def _is_unverified(proposal: PlannedProposal, applied: Network, organization: Organization) -> bool:
     name = organization.name
     cluster = organization.cluster
     keys = stored_records.load_recorded_fingerprints(proposal.running.records).get(name, {})
@@ -144,10 +147,10 @@ def _has_restored_keys(network: Network, org: Organization, steps: Sequence[Step
     return not is_moving and has_keys(running.namespace(org.cluster, namespace_of(network, org)), org.name, steps)
 
 
-def require_former_clusters(proposal: Proposal, recorded_state: PermanentFacts, removals: RemovalSteps) -> None:
+def require_former_clusters(proposal: DraftProposal, recorded_state: PermanentFacts, removals: RemovalSteps) -> None:
     """Raise BevelError if a cluster that the preset has dropped is unreachable but still has steps to remove."""
     running = proposal.running
-    names = {cluster_of(step) for step in removals.steps} - running.clusters.keys() - set(proposal.command.forgotten)
+    names = {cluster_of(step) for step in removals.steps} - running.clusters.keys() - proposal.attendance.lost_clusters
 
     def find_failure(name: str) -> BevelError | None:
         try:
@@ -167,13 +170,13 @@ def require_former_clusters(proposal: Proposal, recorded_state: PermanentFacts, 
         )
 
 
-def list_forgotten_clusters(proposal: Proposal) -> dict[str, tuple[str, ...]]:
+def list_forgotten_clusters(proposal: PlannedProposal) -> dict[str, tuple[str, ...]]:
     """Map each cluster passed to ``--forget-cluster`` to the names of its organizations."""
     applied = proposal.former_state.applied if proposal.former_state is not None else proposal.network
     return {
         cluster.name: tuple(each.name for each in applied.organizations if each.cluster == cluster.name)
         for cluster in applied.clusters
-        if cluster.name in proposal.command.forgotten
+        if cluster.name in proposal.attendance.lost_clusters
     }
 
 

@@ -12,13 +12,17 @@ from dataclasses import dataclass, replace
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_ledger_nodes
 from bevel_tui.network.stop_rule import make_sentence
+from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.gateways.other_networks import find_other_networks
 from bevel_tui.plan.decide.moves.cleanup_data import CleanupData, LastCopy
 from bevel_tui.plan.decide.moves.old_nodes import list_unstopped_nodes
 from bevel_tui.plan.decide.moves.placement_rules import format_backup_command
 from bevel_tui.plan.decide.moves.replaced_clusters import select_other_sites
-from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.decide.proposal import (
+    Proposal,
+    propose_plan,
+)
 from bevel_tui.plan.decide.removals import decide_removals
 from bevel_tui.plan.decide.removals.lost_redundancy import describe_stopped_voters
 from bevel_tui.plan.graph import Plan
@@ -71,9 +75,8 @@ def decide_cleanup(network: Network, command: Command, running: ObservedState) -
     data = CleanupData(running, network, plan.steps, site, others)
     steps = tuple(step for step in plan.steps if cluster_of(step) == cluster and not isinstance(step, DnsStep))
     shared = find_other_networks(running, command.planner)
-    proposal = Proposal(
-        command=command, running=running, network=network, plan=replace(plan, steps=steps), shared=shared
-    )
+    planned = propose_plan(command, running, network, replace(plan, steps=steps))
+    proposal = replace(planned, shared=shared).conclude()
     proposal = _protect_snapshots(_add_owned_namespaces(proposal, data), cluster)
     deleted_namespaces = _list_deleted_namespaces(proposal)
     last_copies = data.list_last_copies(deleted_namespaces)

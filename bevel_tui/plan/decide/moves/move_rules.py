@@ -21,7 +21,9 @@ from bevel_tui.plan.decide.moves.old_nodes import (
 )
 from bevel_tui.plan.decide.moves.placement_rules import describe_cluster_problem, format_backup_command
 from bevel_tui.plan.decide.moves.replaced_clusters import Move, find_moves
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.decide.recovery.second_ledger import OLDER_VOLUME
 from bevel_tui.plan.observed import data_origins
 from bevel_tui.plan.observed.observed_state import ObservedState, collect_each, find_named
@@ -44,7 +46,7 @@ class _OlderVolume:
     reason: str
 
 
-def check_moves(proposal: Proposal) -> Proposal:
+def check_moves(proposal: PlannedProposal) -> PlannedProposal:
     """Add the refusals and warnings for the clusters that replace other clusters."""
     moves = find_moves(proposal)
     proposal = proposal.evaluate(collect_each(partial(_check_old_nodes, proposal), moves))
@@ -61,7 +63,7 @@ def check_moves(proposal: Proposal) -> Proposal:
     return replace(proposal, current_copies=current_copies, effects=(*proposal.effects, *warnings)).evaluate(effects)
 
 
-def _check_old_nodes(proposal: Proposal, move: Move) -> Iterator[Effect]:
+def _check_old_nodes(proposal: PlannedProposal, move: Move) -> Iterator[Effect]:
     for old in move.old_clusters:
         if move.is_in_progress and not old.site.history.is_cleaned_up:
             yield from check_old_cluster(proposal.running, old)
@@ -70,14 +72,14 @@ def _check_old_nodes(proposal: Proposal, move: Move) -> Iterator[Effect]:
                 yield from _list_known_duplicates(proposal, old)
 
 
-def _list_known_duplicates(proposal: Proposal, old: OldCluster) -> list[Effect]:
+def _list_known_duplicates(proposal: PlannedProposal, old: OldCluster) -> list[Effect]:
     contents = old.observe(proposal.running)
     nodes = {ref for step in select_releases(proposal.all_steps) for ref in list_rendered(step, "StatefulSet")}
     workloads = collect_each(lambda name: contents.namespace(old.name, name).stateful_sets, old.namespaces)
     return list_scaled_up(old.name, old.site, [workload for workload in workloads if workload.ref in nodes])
 
 
-def _list_older_volumes(proposal: Proposal, move: Move) -> Iterator[_OlderVolume]:
+def _list_older_volumes(proposal: PlannedProposal, move: Move) -> Iterator[_OlderVolume]:
     for old in _select_data_holders(move):
         for step in move.arriving:
             if step.namespace not in old.namespaces:  # a new organization
@@ -90,7 +92,7 @@ def _list_older_volumes(proposal: Proposal, move: Move) -> Iterator[_OlderVolume
                 yield _OlderVolume(step, old, unique_data.describe_contents(proposal.network, step, claim), reason)
 
 
-def _list_current_copies(proposal: Proposal, move: Move) -> Iterator[str]:
+def _list_current_copies(proposal: PlannedProposal, move: Move) -> Iterator[str]:
     """Yield the IDs of the arriving nodes that have a current copy of each of their volumes in the old cluster."""
     for old, step in product(move.old_clusters[:1], move.arriving):
         if step.namespace not in old.namespaces:
@@ -150,7 +152,7 @@ def _explain_older_copy(copy: KubeObject) -> str:
     return f"the node may have run there after the backup of {backup_time}"
 
 
-def _select_unique(proposal: Proposal, volumes: Sequence[_OlderVolume]) -> list[_OlderVolume]:
+def _select_unique(proposal: PlannedProposal, volumes: Sequence[_OlderVolume]) -> list[_OlderVolume]:
     """Return the volumes whose missing data no other node can supply."""
     observed = proposal.running
     behind = {volume.step.id for volume in volumes if volume.contents == unique_data.BLOCKS}

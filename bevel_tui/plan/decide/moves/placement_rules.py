@@ -10,7 +10,9 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from bevel_tui.plan.decide.gate import loss_gate
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.placement import NetworkSite, SiteStanding, Standing
 from bevel_tui.records.commands import kubectl
@@ -159,7 +161,7 @@ def list_outsider_uses(running: ObservedState, accepted: Iterable[Standing] = ()
     return [replace(describe_outsider(placement.standings[name]), cluster=name) for name in names]
 
 
-def list_misplacements(proposal: Proposal) -> list[Effect]:
+def list_misplacements(proposal: PlannedProposal) -> list[Effect]:
     """Return an effect for each copy or former member that the command is not allowed to adopt."""
     command = proposal.command
     running = proposal.running

@@ -12,7 +12,9 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from bevel_tui.plan.decide.moves.old_nodes import OldCluster
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.observed import data_origins
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each, collect_each, select_each
 from bevel_tui.plan.observed.placement import NetworkSite, SiteStanding, Standing, find_standing
@@ -63,7 +65,7 @@ class Move:
         return self.is_adoption or bool(self.arriving)
 
 
-def find_moves(proposal: Proposal) -> list[Move]:
+def find_moves(proposal: PlannedProposal) -> list[Move]:
     """Return a move for each connected cluster that replaces another one. Other contexts are read only in that case."""
     names = proposal.running.placement.select(Standing.MEMBER, *_ADOPTED)
     moves = apply_to_each(lambda name: _find_move(proposal, name), names)
@@ -90,7 +92,7 @@ def _find_server(results: Iterable[SearchedSite], own: NetworkSite) -> str:
     return next((each.site.server for each in results if (each.site.context, each.site.kubeconfig) == place), "")
 
 
-def _find_move(proposal: Proposal, name: str) -> Move | None:
+def _find_move(proposal: PlannedProposal, name: str) -> Move | None:
     observed = proposal.running
     standing = observed.placement.standings[name]
     own = standing.site
@@ -132,7 +134,7 @@ def _count_moves(site: NetworkSite) -> int:
     return home.moves if home else 0
 
 
-def _list_sources(proposal: Proposal, name: str, standing: SiteStanding) -> tuple[SourceCluster, ...]:
+def _list_sources(proposal: PlannedProposal, name: str, standing: SiteStanding) -> tuple[SourceCluster, ...]:
     """Return the other clusters that a cluster's records or keys came from, or that are recorded in its place."""
     own = standing.site
     sources = []
@@ -167,7 +169,7 @@ def _is_replaced_by(site: NetworkSite, own: NetworkSite, sources: Iterable[Sourc
     return is_same_cluster and (not own.is_deployed or _count_moves(site) < _count_moves(own))
 
 
-def _list_arriving(proposal: Proposal, name: str, *, is_adoption: bool) -> list[ReleaseStep]:
+def _list_arriving(proposal: PlannedProposal, name: str, *, is_adoption: bool) -> list[ReleaseStep]:
     if not proposal.command.goal.runs_preset:
         return []
     other_names = proposal.other_names

@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bevel_tui.network.change_rules import is_in_genesis
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DraftProposal,
+)
 from bevel_tui.plan.observed.observed_state import select_each
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.organizations import domain_of
@@ -14,7 +16,7 @@ from bevel_tui.records.steps import Step
 
 
 def find_unstarted_organizations(
-    proposal: Proposal, facts: PermanentFacts, former_steps: Sequence[Step]
+    proposal: DraftProposal, facts: PermanentFacts, former_steps: Sequence[Step]
 ) -> frozenset[str]:
     """Return those organizations with a changed domain that have never had keys, and have no release or data."""
     if facts.is_complete or facts.completed is None:

@@ -11,7 +11,9 @@ from dataclasses import replace
 
 from bevel_tui.network.model import ExternalDns
 from bevel_tui.plan.decide.neighbour_networks import Neighbour, is_dns_controller, serves_domain
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.observed.questions import ReleaseValues
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.errors import BevelError, Code
@@ -23,7 +25,7 @@ from bevel_tui.text.enumerations import join_names
 _OWNER_ID = "txtOwnerId"
 
 
-def compare_settings(proposal: Proposal) -> Iterator[Notice]:
+def compare_settings(proposal: PlannedProposal) -> Iterator[Notice]:
     """Yield a warning for each network whose external-dns settings differ from this network's.
 
     Raise BevelError(GATEWAY_SHARED) if the providers differ, or if this run adds settings that would be ignored. The
@@ -61,7 +63,7 @@ def _list_differences(wanted: ExternalDns, installed: ExternalDns) -> dict[str, 
     return differences
 
 
-def _is_new_setting(proposal: Proposal, step: ReleaseStep, names: Iterable[str]) -> bool:
+def _is_new_setting(proposal: PlannedProposal, step: ReleaseStep, names: Iterable[str]) -> bool:
     """Return whether this run starts to use the cluster's external-dns, or changes one of the named settings."""
     former_state = proposal.former_state
     if former_state is None or all(former.id != step.id for former in proposal.former_steps):
@@ -71,7 +73,9 @@ def _is_new_setting(proposal: Proposal, step: ReleaseStep, names: Iterable[str])
     return any(getattr(former_settings, name, None) != getattr(settings, name) for name in names)
 
 
-def _check_as_guest(proposal: Proposal, step: ReleaseStep, owner: str, differences: dict[str, str]) -> Iterator[Notice]:
+def _check_as_guest(
+    proposal: PlannedProposal, step: ReleaseStep, owner: str, differences: dict[str, str]
+) -> Iterator[Notice]:
     if not differences:
         return
     names = join_names([f"`{name}`" for name in differences])
@@ -84,7 +88,7 @@ def _check_as_guest(proposal: Proposal, step: ReleaseStep, owner: str, differenc
 
 
 def _check_as_owner(
-    proposal: Proposal, step: ReleaseStep, neighbour: Neighbour, differences: dict[str, str]
+    proposal: PlannedProposal, step: ReleaseStep, neighbour: Neighbour, differences: dict[str, str]
 ) -> Iterator[Notice]:
     if "provider" in differences and _is_new_setting(proposal, step, ["provider"]):
         raise BevelError(
@@ -102,7 +106,7 @@ def _check_as_owner(
         yield Notice(level="warning", cluster=step.cluster, text=text, code="external-dns-differs")
 
 
-def _refuse_unserved_domains(proposal: Proposal) -> None:
+def _refuse_unserved_domains(proposal: PlannedProposal) -> None:
     """Raise BevelError(GATEWAY_SHARED) if a new domain relies on another network's external-dns, which ignores it."""
     if proposal.network.dns.external_dns is not None:
         return
@@ -130,13 +134,13 @@ def _select_announced(steps: Iterable[Step]) -> list[DnsStep]:
     return [step for step in steps if isinstance(step, DnsStep) and step.mode == "external-dns" and step.domain]
 
 
-def _count_controllers(proposal: Proposal, cluster: str) -> int:
+def _count_controllers(proposal: PlannedProposal, cluster: str) -> int:
     from bevel_tui.reachability.dns.external_dns import find_controllers  # `status` needs no DNS library
 
     return len(find_controllers(proposal.running.list_if_allowed(cluster, "apps/v1", "Deployment")))
 
 
-def keep_owner_ids(proposal: Proposal, steps: tuple[Step, ...]) -> tuple[Step, ...]:
+def keep_owner_ids(proposal: PlannedProposal, steps: tuple[Step, ...]) -> tuple[Step, ...]:
     """Return the steps with the owner ID that each external-dns already has, unless its owner's preset sets one.
 
     The default ID contains the name of the network that installed external-dns. It must outlive that network, because
@@ -154,7 +158,7 @@ def keep_owner_ids(proposal: Proposal, steps: tuple[Step, ...]) -> tuple[Step, .
     return tuple(kept.get(step.id, step) for step in steps)
 
 
-def _read_owner_id(proposal: Proposal, step: ReleaseStep) -> str:
+def _read_owner_id(proposal: PlannedProposal, step: ReleaseStep) -> str:
     """Return the owner ID of the release that bevel-tui installed, or "" if there is none."""
     running = proposal.running
     revisions = running.revisions(step) if step.cluster in running.clusters else ()

@@ -11,7 +11,9 @@ from collections.abc import Iterator
 from bevel_tui.gateways import external_dns
 from bevel_tui.network.model import Cluster
 from bevel_tui.plan.decide.neighbour_networks import is_dns_controller, serves_domain
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.site_search import SiteSearch
 from bevel_tui.records.errors import BevelError, Code
@@ -20,7 +22,7 @@ from bevel_tui.records.steps import ReleaseStep
 _SEARCH_SECONDS = 5.0
 
 
-def refuse_taken_owner_ids(proposal: Proposal) -> None:
+def refuse_taken_owner_ids(proposal: PlannedProposal) -> None:
     """Raise BevelError(GATEWAY_SHARED) if a new zone or owner ID would let external-dns delete another's records."""
     network = proposal.network
     settings = network.dns.external_dns
@@ -40,7 +42,7 @@ def refuse_taken_owner_ids(proposal: Proposal) -> None:
                 )
 
 
-def _list_new_controllers(proposal: Proposal) -> Iterator[ReleaseStep]:
+def _list_new_controllers(proposal: PlannedProposal) -> Iterator[ReleaseStep]:
     """Yield the controllers that this run installs, or gives another zone or owner."""
     former_state = proposal.former_state
     former = former_state.deployed.dns.external_dns if former_state else None

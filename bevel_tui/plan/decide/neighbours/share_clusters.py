@@ -10,7 +10,9 @@ from bevel_tui.plan.decide.gateways.node_ports import compare_shared_gateways
 from bevel_tui.plan.decide.moves import cluster_rules
 from bevel_tui.plan.decide.neighbour_networks import OtherNetworks
 from bevel_tui.plan.decide.neighbours import dns_controller, dns_owners
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.step_queries import locate_release, select_releases
 from bevel_tui.platforms.common.step_ids import gateway_ready_id
 from bevel_tui.platforms.names_and_ports import p2p_range
@@ -19,7 +21,7 @@ from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import AddressStep, Step
 
 
-def share_clusters(proposal: Proposal) -> Proposal:
+def share_clusters(proposal: PlannedProposal) -> PlannedProposal:
     """Configure the shared releases for all networks in their cluster, or set the proposal's `conflict`."""
     steps = proposal.plan.steps
     command = proposal.command
@@ -35,7 +37,7 @@ def share_clusters(proposal: Proposal) -> Proposal:
         # other commands don't change anything that the networks share, and backups must remain possible
         return replace(proposal, conflict=conflict) if command.goal.changes_releases else proposal
     if command.goal.changes_releases:
-        joined = cluster_rules.exclude_clusters(joined, command.forgotten)
+        joined = cluster_rules.exclude_clusters(joined, proposal.attendance.lost_clusters)
     joined = dns_controller.keep_owner_ids(proposal, joined)
     return proposal if joined == steps else replace(proposal, plan=replace(proposal.plan, steps=joined))
 
@@ -44,7 +46,7 @@ def _list_releases(steps: Iterable[Step]) -> set[tuple[str, str, str]]:
     return set(map(locate_release, select_releases(steps)))
 
 
-def _refuse_shared_namespaces(proposal: Proposal) -> None:
+def _refuse_shared_namespaces(proposal: PlannedProposal) -> None:
     """Raise BevelError(GATEWAY_SHARED) if an organization would move in with another network's organization.
 
     A namespace has one NetworkPolicy and one set of disruption budgets, which select the nodes of both networks.
@@ -69,7 +71,7 @@ def _list_namespaces(steps: Iterable[Step]) -> set[tuple[str, str]]:
     return {(step.cluster, str(step.namespace)) for step in select_releases(steps) if step.origin == "ledger"}
 
 
-def _check_gateways(proposal: Proposal, shared: OtherNetworks) -> Proposal:
+def _check_gateways(proposal: PlannedProposal, shared: OtherNetworks) -> PlannedProposal:
     """Warn about settings that a shared gateway ignores. Raise BevelError if it cannot serve this network."""
     steps = proposal.installed_steps
     name = proposal.network.name
@@ -83,7 +85,7 @@ def _check_gateways(proposal: Proposal, shared: OtherNetworks) -> Proposal:
     return proposal.add_notices([*_report_ignored_values(proposal), *_report_full_port_ranges(proposal, shared)])
 
 
-def _report_full_port_ranges(proposal: Proposal, shared: OtherNetworks) -> Iterator[Notice]:
+def _report_full_port_ranges(proposal: PlannedProposal, shared: OtherNetworks) -> Iterator[Notice]:
     """Warn if other networks have pushed a node's port beyond the range, which is all that a firewall may allow."""
     port_range = p2p_range(proposal.network)
     taken_ports = shared.list_used_ports()
@@ -99,7 +101,7 @@ def _report_full_port_ranges(proposal: Proposal, shared: OtherNetworks) -> Itera
             yield Notice(level="warning", cluster=step.cluster, text=text, code="gateway-ports-full")
 
 
-def _report_ignored_values(proposal: Proposal) -> Iterator[Notice]:
+def _report_ignored_values(proposal: PlannedProposal) -> Iterator[Notice]:
     """Warn if the preset has Helm values for a gateway that runs with the values of another network."""
     network = proposal.network
     for step in select_releases(proposal.installed_steps):

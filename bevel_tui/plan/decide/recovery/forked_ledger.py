@@ -14,7 +14,9 @@ from bevel_tui.network.ledger_forks import find_divergences
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_ledger_nodes
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.decide.recovery.ledger_copies import list_ledger_claims
 from bevel_tui.plan.decide.recovery.node_participation import is_taking_part
 from bevel_tui.plan.observed import fingerprints
@@ -32,7 +34,7 @@ from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.text.enumerations import join_names
 
 
-def list_additions_to_forks(proposal: Proposal) -> list[Effect]:
+def list_additions_to_forks(proposal: PlannedProposal) -> list[Effect]:
     """Return an effect for each forked channel that a node would start to download. Nodes are only queried if one would."""
     facts = proposal.former_state
     if facts is None or proposal.command.scope == "plan" or starts_new_ledger(proposal.effects):
@@ -51,7 +53,7 @@ def list_additions_to_forks(proposal: Proposal) -> list[Effect]:
     hashes = running.answer(ComparedBlocks(tuple(ready), facts.applied, former_plan)) if len(ready) > 1 else {}
     planned_ids = {step.id for step in proposal.plan.steps}
     stopped = [node for node in nodes if node not in ready and node.id in planned_ids]
-    stopped = [node for node in stopped if node.organization not in proposal.command.left_alone]
+    stopped = [node for node in stopped if not proposal.attendance.is_absent(node.organization)]
     question = NewestBlocks(tuple(node.id for node in ready), facts.applied, former_plan)
     effects = []
     for channel, candidates in downloads.items():
@@ -85,12 +87,12 @@ def _find_diverged_volume(
     return None
 
 
-def _list_downloads(proposal: Proposal, applied: Network, roles: Collection[str]) -> dict[str, list[LedgerNode]]:
+def _list_downloads(proposal: PlannedProposal, applied: Network, roles: Collection[str]) -> dict[str, list[LedgerNode]]:
     """Return the nodes that this run may make download an existing channel, by channel."""
     running = proposal.running
     steps = {step.id: step for step in select_releases(proposal.plan.steps) if running.is_own(step)}
     nodes = [node for node in list_ledger_nodes(proposal.network) if node.role in roles and node.id in steps]
-    nodes = [node for node in nodes if node.organization not in proposal.command.left_alone]
+    nodes = [node for node in nodes if not proposal.attendance.is_absent(node.organization)]
     former = {node.id: _list_channels(applied, node) for node in list_ledger_nodes(applied)}
     existing = {channel for channels in former.values() for channel in channels}
     has_channels = any(existing)
@@ -126,7 +128,7 @@ def _needs_blocks(running: ObservedState, step: ReleaseStep, *, has_channels: bo
     return not any(map(fingerprints.is_marked, claims)) and any(map(fingerprints.is_marked, namespace.secrets))
 
 
-def _describe_addition(proposal: Proposal, nodes: list[LedgerNode], fork: str) -> Effect:
+def _describe_addition(proposal: PlannedProposal, nodes: list[LedgerNode], fork: str) -> Effect:
     first = nodes[0]
     cluster = proposal.running.clusters[first.cluster]
     access = CommandAccess(cluster.context, shared_kubeconfig=cluster.kubeconfig)
@@ -143,7 +145,7 @@ def _describe_addition(proposal: Proposal, nodes: list[LedgerNode], fork: str) -
 
 
 def _describe_resumption(
-    proposal: Proposal, nodes: list[LedgerNode], diverged: LedgerNode, step: ReleaseStep
+    proposal: PlannedProposal, nodes: list[LedgerNode], diverged: LedgerNode, step: ReleaseStep
 ) -> Effect:
     fork = (
         f"this run would also start {diverged}, whose volume is on another branch than the running nodes. If you are "

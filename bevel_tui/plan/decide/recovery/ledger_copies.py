@@ -11,7 +11,9 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from bevel_tui.network.membership import list_memberships
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.decide.recovery.node_participation import is_block_overdue, is_stopped, is_taking_part
 from bevel_tui.plan.decide.start_rules.bft_rule import check_bft_start, count_fewest_validators
 from bevel_tui.plan.decide.start_rules.equal_copies import ChainTransfer, plan_transfers, predict_positions
@@ -69,7 +71,7 @@ class VoterStarts:
     transfers: tuple[ChainTransfer, ...] = ()
 
 
-def check_voter_starts(proposal: Proposal, *, may_await_block: bool = True) -> VoterStarts:
+def check_voter_starts(proposal: PlannedProposal, *, may_await_block: bool = True) -> VoterStarts:
     """Apply the ledger's rule to the observed state. The result is empty if no node starts on data that could fork.
 
     See `check_bft_start` for `may_await_block`.
@@ -135,7 +137,7 @@ def list_join_steps(steps: Sequence[Step], orderer: ReleaseStep) -> list[Release
     return [step for step in select_releases(steps) if step.cluster == orderer.cluster and sets & set(step.stores_in)]
 
 
-def _find_ledger_steps(proposal: Proposal, facts: PermanentFacts) -> dict[LedgerNode, ReleaseStep]:
+def _find_ledger_steps(proposal: PlannedProposal, facts: PermanentFacts) -> dict[LedgerNode, ReleaseStep]:
     """Return the last deployment's nodes that store blocks, in installation order."""
     roles = {(owner.name, node.name): node.role for owner, node in names_and_ports.nodes(facts.applied)}
     steps = {}
@@ -148,7 +150,7 @@ def _find_ledger_steps(proposal: Proposal, facts: PermanentFacts) -> dict[Ledger
     return steps
 
 
-def _classify_volume(proposal: Proposal, step: ReleaseStep) -> VolumeState:
+def _classify_volume(proposal: PlannedProposal, step: ReleaseStep) -> VolumeState:
     """Tell from its claims whether a node has lost data. `VolumeState` explains the results.
 
     Other operators are trusted to keep their volumes. For our own nodes, the first evidence that applies decides.
@@ -179,7 +181,7 @@ def _is_blank(claim: KubeObject) -> bool:
     return claim.phase == "Pending" and not {"dataSource", "dataSourceRef", "volumeName"} & claim.spec.keys()
 
 
-def _list_joins(proposal: Proposal, step: ReleaseStep) -> list[ReleaseStep]:
+def _list_joins(proposal: PlannedProposal, step: ReleaseStep) -> list[ReleaseStep]:
     return list_join_steps(proposal.former_steps, step)
 
 
@@ -197,7 +199,7 @@ def read_completion_times(running: ObservedState, step: ReleaseStep) -> dict[str
     return {name: time for name, time in times if time}
 
 
-def _describe_copy(proposal: Proposal, facts: PermanentFacts, node: LedgerNode, step: ReleaseStep) -> LedgerCopy:
+def _describe_copy(proposal: PlannedProposal, facts: PermanentFacts, node: LedgerNode, step: ReleaseStep) -> LedgerCopy:
     """Describe a node without its height, which differs between channels."""
     if not node.managed:
         return LedgerCopy(node)
@@ -208,7 +210,7 @@ def _describe_copy(proposal: Proposal, facts: PermanentFacts, node: LedgerNode, 
     may_need_join = volume == "replaced" and bool(_list_joins(proposal, step))
     if volume != "empty" and not may_need_join and not is_stopped(proposal.running, step):
         state = "running"
-    elif node.organization in proposal.command.left_alone or all(step.id != one.id for one in proposal.plan.steps):
+    elif proposal.attendance.is_absent(node.organization) or all(step.id != one.id for one in proposal.plan.steps):
         state = "stopped"
     backup = max(map(read_backup_time, list_ledger_claims(proposal.running, step)), default="")
     is_sole_founder = list_nodes(facts.founding, "validator") == [(node.organization, node.release)]
@@ -216,7 +218,7 @@ def _describe_copy(proposal: Proposal, facts: PermanentFacts, node: LedgerNode, 
     return LedgerCopy(node, volume, state, backup=backup, is_sole_founder=is_sole_founder, dependents=dependents)
 
 
-def _list_dependents(proposal: Proposal, facts: PermanentFacts, step: ReleaseStep) -> frozenset[str]:
+def _list_dependents(proposal: PlannedProposal, facts: PermanentFacts, step: ReleaseStep) -> frozenset[str]:
     """Return the steps that need the scripts and certificates that an organization's first orderer has yet to install."""
     orderers = [name for owner, name in list_nodes(facts.applied, "orderer") if owner == step.organization]
     if orderers[:1] != [step.release] or proposal.running.revisions(step):
@@ -238,7 +240,7 @@ def _is_resuming(running: ObservedState, copy: LedgerCopy, step: ReleaseStep) ->
     return True
 
 
-def _has_ledger_run(proposal: Proposal, facts: PermanentFacts, steps: Mapping[LedgerNode, ReleaseStep]) -> bool:
+def _has_ledger_run(proposal: PlannedProposal, facts: PermanentFacts, steps: Mapping[LedgerNode, ReleaseStep]) -> bool:
     """Return whether the records or the claims show more than an unfinished first deployment."""
     running = proposal.running
     if facts.is_complete or facts.completed or any(each.founding_backup for each in running.records.values()):
@@ -247,7 +249,7 @@ def _has_ledger_run(proposal: Proposal, facts: PermanentFacts, steps: Mapping[Le
     return any(fingerprints.is_marked(claim) or read_backup_time(claim) for claim in claims)
 
 
-def _read_heights(proposal: Proposal, copies: Sequence[LedgerCopy]) -> NodeReadings:
+def _read_heights(proposal: PlannedProposal, copies: Sequence[LedgerCopy]) -> NodeReadings:
     """Query the running nodes. The orderers come last, so that a peer on a live channel never appears to be ahead."""
     running = proposal.running
     steps = {step.id: step for step in select_releases(proposal.former_steps)}
@@ -270,7 +272,9 @@ def _read_heights(proposal: Proposal, copies: Sequence[LedgerCopy]) -> NodeReadi
     return readings
 
 
-def _mark_unreachable(proposal: Proposal, copy: LedgerCopy, step: ReleaseStep, readings: NodeReadings) -> LedgerCopy:
+def _mark_unreachable(
+    proposal: PlannedProposal, copy: LedgerCopy, step: ReleaseStep, readings: NodeReadings
+) -> LedgerCopy:
     """Mark a silent node as down if its pod is not ready, or if it is another operator's and anyone may query it."""
     recovery = platform(proposal.network.platform.type).checks().recovery
     if recovery is None or copy.state != "running" or step.id in readings:
@@ -282,7 +286,7 @@ def _mark_unreachable(proposal: Proposal, copy: LedgerCopy, step: ReleaseStep, r
 
 
 def _list_channel_voters(
-    proposal: Proposal, facts: PermanentFacts, copies: Sequence[LedgerCopy], *, can_query: bool
+    proposal: PlannedProposal, facts: PermanentFacts, copies: Sequence[LedgerCopy], *, can_query: bool
 ) -> list[_ChannelVoters]:
     """Return each channel's voters as the ledger lists them, or as they were last recorded if it does not respond."""
     if can_query:
@@ -322,7 +326,7 @@ def _build_quorum(
 
 
 def _plan_transfers(
-    proposal: Proposal,
+    proposal: PlannedProposal,
     services: Sequence[Service],
     copies: Sequence[LedgerCopy],
     steps: Mapping[LedgerNode, ReleaseStep],
@@ -346,7 +350,7 @@ def _is_on_channel(facts: PermanentFacts, service: Service, node: LedgerNode) ->
 
 
 def _add_block(
-    proposal: Proposal,
+    proposal: PlannedProposal,
     voters: _ChannelVoters,
     readings: NodeReadings,
     transfers: Sequence[ChainTransfer],
@@ -383,14 +387,16 @@ def _add_block(
     return copy
 
 
-def _mark_genesis_join(proposal: Proposal, channel: str, copy: LedgerCopy, step: ReleaseStep) -> LedgerCopy:
+def _mark_genesis_join(proposal: PlannedProposal, channel: str, copy: LedgerCopy, step: ReleaseStep) -> LedgerCopy:
     """Mark an empty orderer as outdated if its Job belongs to an adopted release, which always joins with block 0."""
     joins = _list_joins(proposal, step) if copy.needs_join else []
     is_adopted = any(join.release == channel and join.decided is not None for join in joins)
     return replace(copy, is_outdated=True) if is_adopted else copy
 
 
-def _add_figures(proposal: Proposal, voters: _ChannelVoters, figures: LedgerMetrics, copy: LedgerCopy) -> LedgerCopy:
+def _add_figures(
+    proposal: PlannedProposal, voters: _ChannelVoters, figures: LedgerMetrics, copy: LedgerCopy
+) -> LedgerCopy:
     """Add what a running node reports. Only an orderer tells how many voters it follows."""
     metrics = platform(proposal.network.platform.type).checks().node_metrics(proposal.network)
     is_outdated = None
@@ -420,7 +426,7 @@ def _has_former_consenters(voters: _ChannelVoters, position: ChainPosition) -> b
 
 
 def _is_copied_after_change(
-    proposal: Proposal, voters: _ChannelVoters, transfers: Sequence[ChainTransfer], copy: LedgerCopy
+    proposal: PlannedProposal, voters: _ChannelVoters, transfers: Sequence[ChainTransfer], copy: LedgerCopy
 ) -> bool:
     """Return whether the records show that a validator's copy has today's validators, which its files do not tell."""
     facts = proposal.former_state

@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.decide.recovery.ledger_copies import PARTNER, VoterStarts, check_voter_starts
 from bevel_tui.plan.decide.start_rules.start_verdict import Danger, LedgerCopy, StartVerdict
 from bevel_tui.plan.observed.node_roles import list_ledger_sets
@@ -30,7 +32,7 @@ _CONSENTS: Mapping[Danger | None, str] = {
 _MAX_HOLDERS = 4
 
 
-def find_voter_starts(proposal: Proposal) -> VoterStarts:
+def find_voter_starts(proposal: PlannedProposal) -> VoterStarts:
     """Return the verdicts that apply to a command. There are none if the user has asked for a new ledger."""
     if starts_new_ledger(proposal.effects):
         return VoterStarts()
@@ -40,19 +42,19 @@ def find_voter_starts(proposal: Proposal) -> VoterStarts:
     return VoterStarts() if GENESIS in proposal.command.allowed and not has_channels else starts
 
 
-def list_new_ledgers(proposal: Proposal) -> list[Effect]:
+def list_new_ledgers(proposal: PlannedProposal) -> list[Effect]:
     """Return an effect for each channel on which the starting voters could begin a second ledger."""
     verdicts = find_voter_starts(proposal).verdicts
     return [_describe_danger(proposal, verdict) for verdict in verdicts if verdict.danger]
 
 
-def list_lost_channels(proposal: Proposal) -> list[Effect]:
+def list_lost_channels(proposal: PlannedProposal) -> list[Effect]:
     """Return an effect for each channel that only peers still hold, and that would restart at its first block."""
     verdicts = [verdict for verdict in check_voter_starts(proposal).verdicts if verdict.danger == "empty-quorum"]
     return [_describe_danger(proposal, verdict) for verdict in verdicts if verdict.is_raft]
 
 
-def needs_deployment(node_id: str, proposal: Proposal) -> bool:
+def needs_deployment(node_id: str, proposal: PlannedProposal) -> bool:
     """Return whether starting a node on its own would bypass a refusal, or a step that its return needs."""
     starts = check_voter_starts(proposal)
     for verdict in starts.verdicts:
@@ -64,7 +66,7 @@ def needs_deployment(node_id: str, proposal: Proposal) -> bool:
     return False
 
 
-def announce_starts(proposal: Proposal, starts: VoterStarts) -> list[Effect]:
+def announce_starts(proposal: PlannedProposal, starts: VoterStarts) -> list[Effect]:
     """Return the effects that show the copying between volumes, what is undone, and the accepted dangers."""
     effects = []
     for transfer in starts.transfers:
@@ -82,7 +84,7 @@ def announce_starts(proposal: Proposal, starts: VoterStarts) -> list[Effect]:
     return effects
 
 
-def _describe_rewind(proposal: Proposal, verdict: StartVerdict) -> str:
+def _describe_rewind(proposal: PlannedProposal, verdict: StartVerdict) -> str:
     """Name what a channel loses, by comparing the preset with the one that was restored along with the orderers."""
     network = proposal.network
     recovery = platform(network.platform.type).checks().recovery
@@ -93,7 +95,7 @@ def _describe_rewind(proposal: Proposal, verdict: StartVerdict) -> str:
     return f"{verdict.service.name} continues from the backup of {verdict.rewinds_to}, without {losses}"
 
 
-def _describe_danger(proposal: Proposal, verdict: StartVerdict) -> Effect:
+def _describe_danger(proposal: PlannedProposal, verdict: StartVerdict) -> Effect:
     node = (verdict.returning or verdict.holders)[0].node
     cluster = proposal.running.clusters[node.cluster]
     consent = _CONSENTS.get(verdict.danger, "")
@@ -166,7 +168,7 @@ def _describe_holder(holder: LedgerCopy) -> str:
     return f"{name} may be ahead ({'its height cannot be read' if holder.state == 'running' else 'it is not running'})"
 
 
-def _advise_on_holders(proposal: Proposal, verdict: StartVerdict) -> str:
+def _advise_on_holders(proposal: PlannedProposal, verdict: StartVerdict) -> str:
     """Return the advice that depends on who holds the newer blocks."""
     steps = {step.id: step for step in select_releases(proposal.former_steps)}
     own = [holder for holder in verdict.holders if holder.node.managed and not _is_unread_backup(holder)]
@@ -249,14 +251,14 @@ def _is_unread_backup(copy: LedgerCopy) -> bool:
     return copy.is_returning and copy.volume == "restored" and copy.block is None
 
 
-def _format_deletion(proposal: Proposal, step: ReleaseStep) -> str:
+def _format_deletion(proposal: PlannedProposal, step: ReleaseStep) -> str:
     cluster = proposal.running.clusters[step.cluster]
     claims = " ".join(ref.name for ref in proposal.running.claims_of(step))
     command = kubectl(step.namespace, f"delete pvc {claims}").for_context(cluster.context, cluster.kubeconfig)
     return f"\n  {command.render()}"
 
 
-def _format_save_commands(proposal: Proposal, step: ReleaseStep) -> str:
+def _format_save_commands(proposal: PlannedProposal, step: ReleaseStep) -> str:
     """Return the commands that stop a node and save its volumes, each on a new line."""
     running = proposal.running
     cluster = running.clusters[step.cluster]

@@ -20,7 +20,9 @@ from bevel_tui.plan.decide.gate.destructive_changes import (
     starts_new_ledger,
 )
 from bevel_tui.plan.decide.gateways import gateway_users
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.decide.steps.gitops_releases import ManagingTool, applied_by, describe_gitops_releases
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, apply_to_each, pair_each, select_each
 from bevel_tui.plan.observed.questions import HasDnsRecords
@@ -42,7 +44,7 @@ def records_id(cluster: str) -> str:
     return f"{cluster}/records"
 
 
-def list_home_clusters(proposal: Proposal) -> set[str]:
+def list_home_clusters(proposal: PlannedProposal) -> set[str]:
     """Return the clusters that hold the network's records after a complete run.
 
     A cluster that is leaving the network is excluded, even if it still has a step.
@@ -50,12 +52,12 @@ def list_home_clusters(proposal: Proposal) -> set[str]:
     return {cluster_of(step) for step in proposal.plan.steps} & {cluster.name for cluster in proposal.network.clusters}
 
 
-def select_present(proposal: Proposal, steps: Sequence[Step], *, purge: bool) -> tuple[Step, ...]:
+def select_present(proposal: PlannedProposal, steps: Sequence[Step], *, purge: bool) -> tuple[Step, ...]:
     """Return the steps whose objects exist and can be removed."""
     return tuple(select_each(lambda step: _is_present(proposal, step, purge=purge), steps))
 
 
-def _is_present(proposal: Proposal, step: Step, *, purge: bool) -> bool:
+def _is_present(proposal: PlannedProposal, step: Step, *, purge: bool) -> bool:
     running = proposal.running
     cluster = cluster_of(step)
     if cluster not in running.clusters:
@@ -72,7 +74,7 @@ def _is_present(proposal: Proposal, step: Step, *, purge: bool) -> bool:
     return obj is not None and is_ours(obj, running.network)
 
 
-def is_removable(proposal: Proposal, step: ReleaseStep, revisions: Sequence[Record]) -> bool:
+def is_removable(proposal: PlannedProposal, step: ReleaseStep, revisions: Sequence[Record]) -> bool:
     """Return whether bevel-tui may remove the release, because it either installed or adopted it."""
     place = locate_release(step)
     previous = [other for other in select_releases(proposal.former_steps) if locate_release(other) == place]
@@ -85,7 +87,7 @@ def is_removable(proposal: Proposal, step: ReleaseStep, revisions: Sequence[Reco
     return is_installed_here and newest.network is not None and (newest.network == owner or bool(previous))
 
 
-def list_for_deployment(proposal: Proposal, removed: Sequence[Step]) -> list[Effect]:
+def list_for_deployment(proposal: PlannedProposal, removed: Sequence[Step]) -> list[Effect]:
     """Return the irreversible effects of a deployment's removals.
 
     `removed` holds the steps of the previous plan whose objects still exist.
@@ -103,7 +105,7 @@ def list_for_deployment(proposal: Proposal, removed: Sequence[Step]) -> list[Eff
     return [*effects, _describe_records(proposal.running.clusters.keys() - list_home_clusters(proposal))]
 
 
-def list_for_destroy(proposal: Proposal, present: Sequence[Step]) -> list[Effect]:
+def list_for_destroy(proposal: PlannedProposal, present: Sequence[Step]) -> list[Effect]:
     """Return the irreversible effects of `destroy`. `present` holds the steps whose objects exist."""
     steps = proposal.all_steps
     clusters = proposal.running.clusters
@@ -124,7 +126,7 @@ def list_for_destroy(proposal: Proposal, present: Sequence[Step]) -> list[Effect
     return [*effects, _describe_records(clusters if purge else ())]
 
 
-def warn_about_unlisted_organizations(proposal: Proposal, present: Sequence[Step]) -> list[Effect]:
+def warn_about_unlisted_organizations(proposal: PlannedProposal, present: Sequence[Step]) -> list[Effect]:
     """Return a warning for each organization that `destroy` removes even though it is not in the preset."""
     named = {None, *(organization.name for organization in proposal.network.organizations)}
     outcome = "deleted with its data" if proposal.command.purge else "stopped"
@@ -141,7 +143,7 @@ def warn_about_unlisted_organizations(proposal: Proposal, present: Sequence[Step
 
 
 def list_for_rollback(
-    proposal: Proposal, created: Sequence[Step], inherited: Collection[str], founded: Container[str]
+    proposal: PlannedProposal, created: Sequence[Step], inherited: Collection[str], founded: Container[str]
 ) -> list[Effect]:
     """Return the effects of rolling back a run by removing the steps that it `created`.
 
@@ -153,7 +155,7 @@ def list_for_rollback(
 
 
 def _list_removals(
-    proposal: Proposal,
+    proposal: PlannedProposal,
     steps: Sequence[Step],
     removed: Sequence[Step],
     present: Sequence[Step],
@@ -185,7 +187,7 @@ def _describe_records(clusters: Iterable[str]) -> Effect:
 
 
 def _list_retained_data(
-    proposal: Proposal, namespace: NamespaceStep, removed: Collection[Step], staying: Collection[str]
+    proposal: PlannedProposal, namespace: NamespaceStep, removed: Collection[Step], staying: Collection[str]
 ) -> list[Effect]:
     """Return effects for the data that is deleted along with an organization's namespace.
 
@@ -205,7 +207,7 @@ def _list_retained_data(
     return [replace(each, steps=(namespace.id,)) for each in describe_deletions(holders, staying)]
 
 
-def _describe_shared_parts(proposal: Proposal, cluster: str, steps: Sequence[Step]) -> Effect | None:
+def _describe_shared_parts(proposal: PlannedProposal, cluster: str, steps: Sequence[Step]) -> Effect | None:
     """Return the effect of removing the releases and records that a cluster's organizations share.
 
     Return None if no organization remains in the cluster.
@@ -219,7 +221,7 @@ def _describe_shared_parts(proposal: Proposal, cluster: str, steps: Sequence[Ste
     return Effect(action="remove-shared", subject=subject, steps=(*shared_ids, records_id(cluster)), users=users)
 
 
-def _is_staying(proposal: Proposal, steps: Sequence[Step], organization: Organization) -> bool:
+def _is_staying(proposal: PlannedProposal, steps: Sequence[Step], organization: Organization) -> bool:
     """Return whether another operator's organization remains in the cluster after the removal.
 
     It does if it has installed releases. For a purge, it also does if it only has data, because the purge would delete
@@ -240,7 +242,7 @@ def list_installed_releases(running: ObservedState, steps: Iterable[Step]) -> In
     return {locate_release(step): records for step, records in pair_each(running.revisions, releases)}
 
 
-def describe_staying_releases(proposal: Proposal, steps: Sequence[Step]) -> tuple[str, ...]:
+def describe_staying_releases(proposal: PlannedProposal, steps: Sequence[Step]) -> tuple[str, ...]:
     """Return messages about the releases among `steps` that are kept because another tool installed or manages them."""
     running = proposal.running
     planned = [step for step in select_releases(steps) if step.cluster in running.clusters]

@@ -8,7 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DraftProposal,
+    PlannedProposal,
+)
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each, select_each
 from bevel_tui.plan.step_queries import list_rendered, locate_release, select_releases
 from bevel_tui.platforms.common.membership import list_nodes, list_nodes_with_keys
@@ -19,7 +22,7 @@ from bevel_tui.text.enumerations import join_names
 
 
 def find_uninstalled_nodes(
-    proposal: Proposal, recorded_state: PermanentFacts, former_steps: Sequence[Step]
+    proposal: DraftProposal, recorded_state: PermanentFacts, former_steps: Sequence[Step]
 ) -> frozenset[tuple[str, str]]:
     """Return the (organization, release) pairs that this operator's remaining organizations drop while uninstalled."""
     running = proposal.running
@@ -33,7 +36,7 @@ def find_uninstalled_nodes(
     return frozenset((str(step.organization), step.release) for step in uninstalled)
 
 
-def warn_about_dropped_nodes(proposal: Proposal, removed: Sequence[Step]) -> list[Effect]:
+def warn_about_dropped_nodes(proposal: PlannedProposal, removed: Sequence[Step]) -> list[Effect]:
     """Return a warning for each dropped node whose volumes remain. `removed` holds the steps that the run removes."""
     running = proposal.running
     handled = set(map(locate_release, select_releases((*proposal.plan.steps, *removed))))

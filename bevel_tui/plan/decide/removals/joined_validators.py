@@ -7,7 +7,9 @@ from dataclasses import replace
 
 from bevel_tui.network.membership import list_memberships
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.decide.removals.unknown_voters import list_possible_voters, list_unread_lists
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists
 from bevel_tui.plan.observed.observed_state import NoAnswer
@@ -17,7 +19,7 @@ from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.text.enumerations import join_names
 
 
-def list_replaced_validators(proposal: Proposal) -> list[Effect]:
+def list_replaced_validators(proposal: PlannedProposal) -> list[Effect]:
     """Return the risks of a deployment that replaces all keys, or that moves all nodes to another chain."""
     recorded_state = proposal.former_state
     is_leaving = starts_new_ledger(proposal.effects) or any(effect.code == OTHER_CHAIN for effect in proposal.effects)
@@ -26,7 +28,7 @@ def list_replaced_validators(proposal: Proposal) -> list[Effect]:
     return list_lost_validators(proposal, recorded_state)
 
 
-def list_lost_validators(proposal: Proposal, recorded_state: PermanentFacts) -> list[Effect]:
+def list_lost_validators(proposal: PlannedProposal, recorded_state: PermanentFacts) -> list[Effect]:
     """Return an effect if the partners have voted our nodes in, or if keys are deleted and that is unknown."""
     with suppress(NoAnswer):
         listed = find_ledger_lists(

@@ -8,7 +8,9 @@ from dataclasses import replace
 from bevel_tui.network.fatal_losses import find_critical_clusters, list_critical_clusters
 from bevel_tui.network.membership import list_absent_members, list_memberships
 from bevel_tui.network.services import list_ledger_nodes, list_services
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.effects import Effect, make_effect
@@ -19,10 +21,10 @@ from bevel_tui.text.enumerations import join_names
 VOTERS_AFTERWARDS = "voters-afterwards"
 
 
-def warn_about_critical_clusters(proposal: Proposal) -> list[Effect]:
+def warn_about_critical_clusters(proposal: PlannedProposal) -> list[Effect]:
     """Return one effect on what the network survives after a deployment, if that may have changed."""
     facts = proposal.former_state
-    if facts is None or facts.deployed == proposal.network:
+    if facts is None or not proposal.changes.edits:
         return []
     if any(effect.kind in {"found", "never"} for effect in proposal.effects):
         return []

@@ -16,7 +16,9 @@ from bevel_tui.network.membership import list_memberships, needs_ledger_lists
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.plan.decide.keys.lost_keys import has_keys
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.decide.removals.joined_validators import list_lost_validators
 from bevel_tui.plan.decide.removals.lost_redundancy import describe_stopped_voters
 from bevel_tui.plan.decide.removals.unknown_voters import list_possible_voters, list_unread_lists
@@ -45,26 +47,26 @@ class Presence(NamedTuple):
     releases: Collection[str] | None
 
 
-def list_partial_changes(proposal: Proposal) -> list[Effect]:
+def list_partial_changes(proposal: PlannedProposal) -> list[Effect]:
     """Return effects if the run makes a change that needs all organizations, but includes only some."""
     others = proposal.other_names
     if not others or any(effect.kind in {"found", "never"} for effect in proposal.effects):
         return []
     change = "" if proposal.new_record is None else proposal.new_record.describe_joint_change()
-    if change and proposal.command.away:
+    if change and proposal.attendance.away_clusters:
         reason = f"all organizations must make {change} together, and a node that misses it leaves the chain"
-        return [make_need(name, reason) for name in proposal.command.left_alone]
+        return [make_need(name, reason) for name in proposal.attendance.absent_names]
     words = {"network": proposal.network.name, "others": join_names(others)}
     return [Effect(action="change-part", subject=change, words=words)] if change else []
 
 
-def warn_about_stopped_services(proposal: Proposal) -> list[Effect]:
+def warn_about_stopped_services(proposal: PlannedProposal) -> list[Effect]:
     """Return a warning if a ledger service will still be down after the deployment.
 
     This happens if the service needs stopped nodes of other organizations, which this run does not start.
     """
     recorded_state = proposal.former_state
-    if recorded_state is None or (proposal.was_deployed and not proposal.command.left_alone):
+    if recorded_state is None or (proposal.last.is_installed and not proposal.attendance.absent_names):
         return []
     nodes = set(list_ledger_nodes(recorded_state.applied))
     running = _select_running(
@@ -79,7 +81,7 @@ def warn_about_stopped_services(proposal: Proposal) -> list[Effect]:
     return [make_effect(LEDGER_STOPS, stopped, sentence, "warning", result=result)]
 
 
-def list_departure_effects(proposal: Proposal) -> list[Effect]:
+def list_departure_effects(proposal: PlannedProposal) -> list[Effect]:
     """Return the effects on other organizations and on partners when this operator's are stopped or purged."""
     network = proposal.former_state.applied if proposal.former_state else proposal.network
     effects = _list_effects_on_organizations(proposal)
@@ -89,13 +91,13 @@ def list_departure_effects(proposal: Proposal) -> list[Effect]:
     return effects
 
 
-def _is_consensus_stopped(proposal: Proposal, network: Network) -> bool:
+def _is_consensus_stopped(proposal: PlannedProposal, network: Network) -> bool:
     leaving = {step.organization for step in select_releases(proposal.all_steps) if step.managed}
     staying = {node for node in list_ledger_nodes(network) if node.organization not in leaving}
     return any(one.kind == "consensus" and not one.quorum.is_met(staying) for one in list_services(network))
 
 
-def _list_effects_on_organizations(proposal: Proposal) -> list[Effect]:
+def _list_effects_on_organizations(proposal: PlannedProposal) -> list[Effect]:
     recorded_state = proposal.former_state or proposal.new_state  # without records, the preset is all that is known
     if recorded_state is None:
         return []
@@ -138,7 +140,9 @@ def _warn_about_stopping_services(
     return [make_effect(LEDGER_STOPS, own, sentence, "warning", result=result)]
 
 
-def _find_presences(proposal: Proposal, recorded_state: PermanentFacts, names: Collection[str]) -> dict[str, Presence]:
+def _find_presences(
+    proposal: PlannedProposal, recorded_state: PermanentFacts, names: Collection[str]
+) -> dict[str, Presence]:
     organizations = [org for org in recorded_state.applied.organizations if org.name in names]
     return {
         org.name: presence
@@ -146,8 +150,8 @@ def _find_presences(proposal: Proposal, recorded_state: PermanentFacts, names: C
     }
 
 
-def _find_presence(proposal: Proposal, recorded_state: PermanentFacts, organization: Organization) -> Presence:
-    if organization.cluster in proposal.command.forgotten:
+def _find_presence(proposal: PlannedProposal, recorded_state: PermanentFacts, organization: Organization) -> Presence:
+    if organization.cluster in proposal.attendance.lost_clusters:
         return Presence(has_keys=False, releases=())
     name = namespace_of(recorded_state.applied, organization)
     try:
@@ -161,7 +165,7 @@ def _find_presence(proposal: Proposal, recorded_state: PermanentFacts, organizat
     return Presence(has_keys=True, releases=None)
 
 
-def _observe_cluster(proposal: Proposal, recorded_state: PermanentFacts, cluster: str) -> ObservedState | None:
+def _observe_cluster(proposal: PlannedProposal, recorded_state: PermanentFacts, cluster: str) -> ObservedState | None:
     """Return an observed state that includes the cluster.
 
     For a cluster that the run does not change, return None unless it has the recorded UID.
@@ -169,7 +173,7 @@ def _observe_cluster(proposal: Proposal, recorded_state: PermanentFacts, cluster
     running = proposal.running
     if cluster in running.clusters:
         return running
-    if cluster in proposal.command.away:
+    if cluster in proposal.attendance.away_clusters:
         return None
     is_listed = any(each.name == cluster for each in proposal.network.clusters)
     namespaces = tuple(
@@ -199,7 +203,7 @@ def _list_stopping_services(
 
 
 def _list_lost_quorums(
-    proposal: Proposal, recorded_state: PermanentFacts, gone: Collection[str], purged: set[str]
+    proposal: PlannedProposal, recorded_state: PermanentFacts, gone: Collection[str], purged: set[str]
 ) -> list[Effect]:
     """Return an effect for each group of members that would no longer have a quorum after the purge.
 

@@ -7,7 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    ReviewedProposal,
+)
 from bevel_tui.plan.removal_order import cluster_of
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.step_ids import external_dns_id
@@ -16,7 +18,7 @@ from bevel_tui.records.steps import DnsStep, NamespaceStep, Step
 from bevel_tui.text.enumerations import join_names
 
 
-def list_removals(proposal: Proposal) -> list[Notice]:
+def list_removals(proposal: ReviewedProposal) -> list[Notice]:
     """Return a notice for each connected cluster that lists what will be deleted there."""
     return [
         describe_removal(name, cluster.context, "; ".join(_list_parts(proposal, name)) or "nothing")
@@ -30,7 +32,7 @@ def describe_removal(cluster: str, context: str, parts: str) -> Notice:
     return Notice(cluster=cluster, code=REMOVAL_LISTED, text=f"To delete in {place}: {parts}.")
 
 
-def _list_parts(proposal: Proposal, cluster: str) -> Iterator[str]:
+def _list_parts(proposal: ReviewedProposal, cluster: str) -> Iterator[str]:
     permit = proposal.permit
     steps = [step for step in proposal.removed if cluster_of(step) == cluster and permit.allows("uninstall", step.id)]
     releases = select_releases(steps)
@@ -50,7 +52,7 @@ def _list_parts(proposal: Proposal, cluster: str) -> Iterator[str]:
         yield f"namespace {deleted[0]}" if len(deleted) == 1 else f"namespaces {join_names(sorted(map(str, deleted)))}"
 
 
-def _list_data_owners(proposal: Proposal, cluster: str, removed: Sequence[Step]) -> list[str]:
+def _list_data_owners(proposal: ReviewedProposal, cluster: str, removed: Sequence[Step]) -> list[str]:
     """Return the organizations whose data in the cluster is purged.
 
     An organization counts as having data if its namespace exists, because a stopped network has no releases to check.

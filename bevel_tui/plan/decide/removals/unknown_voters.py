@@ -11,7 +11,9 @@ from dataclasses import replace
 
 from bevel_tui.network.membership import list_memberships
 from bevel_tui.network.model import Organization
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists
 from bevel_tui.plan.observed.observed_state import NoAnswer
 from bevel_tui.plan.observed.other_clusters import observe_other_cluster
@@ -30,7 +32,7 @@ from bevel_tui.text.enumerations import join_names
 UNKNOWN_VOTERS = "unknown-voters"
 
 
-def list_unverified_removals(proposal: Proposal, removed: Iterable[Step]) -> list[Effect]:
+def list_unverified_removals(proposal: PlannedProposal, removed: Iterable[Step]) -> list[Effect]:
     """Return a risk for each unread member list that may need a node that the deployment removes."""
     recorded_state = proposal.former_state
     if recorded_state is None or any(effect.kind in {"found", "never"} for effect in proposal.effects):
@@ -58,7 +60,10 @@ def list_possible_voters(recorded_state: PermanentFacts, steps: Iterable[Step]) 
 
 
 def list_unread_lists(
-    proposal: Proposal, recorded_state: PermanentFacts, voters: Collection[Member], memberships: Iterable[Membership]
+    proposal: PlannedProposal,
+    recorded_state: PermanentFacts,
+    voters: Collection[Member],
+    memberships: Iterable[Membership],
 ) -> list[Effect]:
     """Return a risk for each list in which a failed read keeps bevel-tui from looking up `voters`."""
     if not voters:
@@ -84,17 +89,19 @@ def list_unread_lists(
     return effects
 
 
-def _list_readers(proposal: Proposal, recorded_state: PermanentFacts, membership: Membership) -> list[Organization]:
+def _list_readers(
+    proposal: PlannedProposal, recorded_state: PermanentFacts, membership: Membership
+) -> list[Organization]:
     """Return the organizations whose nodes this run can query for a list."""
     organizations = [
-        one for one in recorded_state.applied.organizations if one.cluster not in proposal.command.forgotten
+        one for one in recorded_state.applied.organizations if one.cluster not in proposal.attendance.lost_clusters
     ]
     if membership.readers is None:
         return organizations
     return [one for one in organizations if one.name in membership.readers and one.cluster in proposal.running.clusters]
 
 
-def _may_have_nodes(proposal: Proposal, recorded_state: PermanentFacts, organization: Organization) -> bool:
+def _may_have_nodes(proposal: PlannedProposal, recorded_state: PermanentFacts, organization: Organization) -> bool:
     """Return False only if the organization is known to have no unfinished pods, or no releases."""
     cluster = organization.cluster
     namespace = namespace_of(recorded_state.applied, organization)

@@ -12,7 +12,9 @@ from dataclasses import replace
 
 from bevel_tui.network.membership import list_memberships
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.observed import fingerprints
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists
 from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer, pair_each
@@ -26,7 +28,7 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.text.enumerations import join_names
 
 
-def list_forgotten_nodes(proposal: Proposal) -> list[Effect]:
+def list_forgotten_nodes(proposal: PlannedProposal) -> list[Effect]:
     """Return effects for the nodes that are missing from the preset but that the ledger may need."""
     if proposal.running.has_records or proposal.new_state is None or starts_new_ledger(proposal.effects):
         return []
@@ -46,7 +48,7 @@ def list_forgotten_nodes(proposal: Proposal) -> list[Effect]:
     ]
 
 
-def _list_marked_claims(proposal: Proposal, cluster: str) -> list[KubeObject]:
+def _list_marked_claims(proposal: PlannedProposal, cluster: str) -> list[KubeObject]:
     running = proposal.running
     kind = "PersistentVolumeClaim"
     try:
@@ -58,13 +60,13 @@ def _list_marked_claims(proposal: Proposal, cluster: str) -> list[KubeObject]:
     return [claim for claim in marked if not claim.is_being_deleted]
 
 
-def _is_planned(proposal: Proposal, cluster: str, claim: KubeObject) -> bool:
+def _is_planned(proposal: PlannedProposal, cluster: str, claim: KubeObject) -> bool:
     steps = [s for s in select_releases(proposal.plan.steps) if (s.cluster, s.namespace) == (cluster, claim.namespace)]
     names = (ref.name for step in steps for ref in list_rendered(step))
     return any(name == claim.name or is_claim_of(claim.name, name) for name in names)
 
 
-def _describe_unknown_members(proposal: Proposal, recorded_state: PermanentFacts) -> list[str]:
+def _describe_unknown_members(proposal: PlannedProposal, recorded_state: PermanentFacts) -> list[str]:
     """Describe each member list whose quorum depends on members that are not in the preset.
 
     Return an empty list if the nodes do not respond, because the member lists are then unknown.

@@ -9,7 +9,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 from bevel_tui.plan.decide.obstacle import format_obstacle
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+)
 from bevel_tui.plan.observed.observed_state import Question
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
@@ -21,11 +23,11 @@ class AdmissionTrial(Question[Sequence[Problem]]):
     """Query for the objects that the clusters would reject in a dry run of the rendered charts."""
 
     is_large = True
-    proposal: Proposal = field(compare=False, repr=False)
+    proposal: DecidedProposal = field(compare=False, repr=False)
 
 
-def check_admission(proposal: Proposal) -> Proposal:
-    """Add the problems that admission would cause to the proposal.
+def check_admission(proposal: DecidedProposal) -> tuple[DecidedProposal, tuple[Problem, ...]]:
+    """Return the updated proposal, and the problems that admission would cause.
 
     The proposal is rejected if any problem is certain. Uncertain problems become warnings.
     """
@@ -34,25 +36,24 @@ def check_admission(proposal: Proposal) -> Proposal:
     except BevelError as error:
         if proposal.command.scope != "execution":
             raise
-        return replace(
-            proposal, rejection=error
-        )  # Helm's error may quote a password, which can only be masked using the decisions
+        # Helm's error may quote a password, which can only be masked using the decisions
+        return replace(proposal, rejection=error), ()
     warnings = [
         Notice(level="warning", cluster=each.cluster, text=format_obstacle(each), code=each.code)
         for each in obstacles
         if not each.is_certain
     ]
-    proposal = replace(proposal, obstacles=tuple(obstacles)).add_notices(warnings)
+    proposal = proposal.add_notices(warnings)
     certain = [obstacle for obstacle in obstacles if obstacle.is_certain]
     if not certain:
-        return proposal
+        return proposal, tuple(obstacles)
     rejection = BevelError(
         Code.NOT_ADMITTED,
         "The clusters would reject part of this deployment.",
         details=tuple(_describe_obstacles(certain)),
         remedy="\n".join(dict.fromkeys(each.remedy for each in certain)),
     )
-    return replace(proposal, rejection=rejection)
+    return replace(proposal, rejection=rejection), tuple(obstacles)
 
 
 def _describe_obstacles(obstacles: Sequence[Problem]) -> Iterator[str]:

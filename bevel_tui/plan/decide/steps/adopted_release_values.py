@@ -13,7 +13,9 @@ from dataclasses import dataclass, field, replace
 from bevel_tui.kubernetes_objects.argocd import MANAGER
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.decision import Decision
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    ReviewedProposal,
+)
 from bevel_tui.plan.decide.repair_table import TABLE, Repair, find_situation, hooks_of
 from bevel_tui.plan.decide.steps.gitops_releases import applied_by, running_tags
 from bevel_tui.plan.masked_json import is_secret_key
@@ -60,7 +62,7 @@ def keeps_values(step: ReleaseStep, records: tuple[Record, ...]) -> bool:
 
 
 def decide_adopted_release(
-    proposal: Proposal,
+    proposal: ReviewedProposal,
     observed: ObservedClusterView,
     step: ReleaseStep,
     records: tuple[Record, ...],
@@ -165,7 +167,7 @@ def with_values(step: ReleaseStep, installed: RevisionValues) -> ReleaseStep:
     return replace(form, expects=expected_objects(manifests(form)))
 
 
-def _with_common_values(proposal: Proposal, observed: ObservedClusterView, step: ReleaseStep) -> ReleaseStep:
+def _with_common_values(proposal: ReviewedProposal, observed: ObservedClusterView, step: ReleaseStep) -> ReleaseStep:
     """Return the step for a new release, with the shared values copied from other releases in its namespace."""
     installed_values = _read_sibling_values(proposal, observed, step)
     rules = platform(proposal.network.platform.type).existing_releases
@@ -177,7 +179,9 @@ def _with_common_values(proposal: Proposal, observed: ObservedClusterView, step:
     return replace(step, values=values)
 
 
-def _read_sibling_values(proposal: Proposal, observed: ObservedClusterView, step: ReleaseStep) -> Mapping[str, object]:
+def _read_sibling_values(
+    proposal: ReviewedProposal, observed: ObservedClusterView, step: ReleaseStep
+) -> Mapping[str, object]:
     """Return the values of a running release in the same namespace, preferably one with the same chart."""
     namespace = str(step.namespace)
     others = [s for s in select_releases(proposal.plan.steps) if (s.cluster, s.namespace) == (step.cluster, namespace)]
@@ -204,7 +208,7 @@ def _read_argocd_values(
 
 
 def _read_running_values(
-    proposal: Proposal, observed: ObservedClusterView, step: ReleaseStep, record: Record
+    proposal: ReviewedProposal, observed: ObservedClusterView, step: ReleaseStep, record: Record
 ) -> RevisionValues:
     try:
         return observed.unpack(step, record, running)

@@ -14,7 +14,9 @@ from typing import Literal
 from bevel_tui.network.private_gaps import AT_STAKE
 from bevel_tui.network.services import list_ledger_nodes, list_private_stores
 from bevel_tui.network.stop_rule import list_pauses
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+)
 from bevel_tui.plan.decide.recovery.node_participation import is_stopped, is_taking_part
 from bevel_tui.plan.observed import fingerprints
 from bevel_tui.plan.observed.catch_up_records import CatchUp, CatchUpRecord, read_record
@@ -51,20 +53,20 @@ class _Peer:
     heights: Mapping[str, int] = field(default_factory=dict)
 
 
-def plan_catch_ups(proposal: Proposal) -> Proposal:
-    """Add the peers that start behind the others or have yet to finish catching up, and the effects of that."""
+def plan_catch_ups(proposal: DecidedProposal) -> tuple[DecidedProposal, dict[str, CatchUp]]:
+    """Find the peers that start behind the others or have yet to finish catching up, and add the effects of that."""
     facts = proposal.former_state
     if facts is None:
-        return proposal
+        return proposal, {}
     stores = list_private_stores(proposal.network)
     reader = platform(proposal.network.platform.type).private_data_reader() if stores else None
     if reader is None:
-        return proposal
+        return proposal, {}
     former_stores = list_private_stores(facts.deployed)
     former_titles = {store.title for store in former_stores if not store.is_implicit}
     members = {node for store in stores if store.title in former_titles for node in store.holders}
     if not members:
-        return proposal
+        return proposal, {}
     peers = _describe_peers(proposal, stores)
     has_run = facts.is_complete or facts.completed is not None or any(peer.backup for peer in peers.values())
     candidates = [peer for node, peer in peers.items() if has_run and node in members and _is_managed(proposal, peer)]
@@ -77,23 +79,23 @@ def plan_catch_ups(proposal: Proposal) -> Proposal:
     losers = {peer.node: peer for peer in behind if peer.volume != "kept"}
     effects = [*_announce_restarts(proposal, catch_ups), *_announce_stakes(former_stores, peers, losers)]
     new_effects = [effect for effect in effects if effect not in proposal.effects]
-    return replace(proposal, catch_ups=catch_ups, decisions=decisions, effects=(*proposal.effects, *new_effects))
+    return replace(proposal, decisions=decisions).add_effects(new_effects), catch_ups
 
 
-def list_catch_up_repairs(proposal: Proposal) -> dict[str, str]:
+def list_catch_up_repairs(proposal: DecidedProposal, catch_ups: Mapping[str, CatchUp]) -> dict[str, str]:
     """Return why the run has work to do on peers whose releases are unchanged, by step ID."""
-    unchanged_ids = [step_id for step_id in proposal.catch_ups if not proposal.decisions[step_id].changes]
+    unchanged_ids = [step_id for step_id in catch_ups if not proposal.decisions[step_id].changes]
     return dict.fromkeys(unchanged_ids, "it has not finished catching up on a channel with private data")
 
 
-def _describe_peers(proposal: Proposal, stores: Sequence[PrivateStore]) -> dict[LedgerNode, _Peer]:
+def _describe_peers(proposal: DecidedProposal, stores: Sequence[PrivateStore]) -> dict[LedgerNode, _Peer]:
     steps = {step.id: step for step in select_releases(proposal.plan.steps) if proposal.running.is_own(step)}
     nodes = dict.fromkeys(node for store in stores for node in store.holders if node.id in steps)
     peers = apply_to_each(lambda node: _describe_peer(proposal, node, steps[node.id]), nodes)
     return {peer.node: peer for peer in peers}
 
 
-def _describe_peer(proposal: Proposal, node: LedgerNode, step: ReleaseStep) -> _Peer:
+def _describe_peer(proposal: DecidedProposal, node: LedgerNode, step: ReleaseStep) -> _Peer:
     running = proposal.running
     claims = [KubeObject(running.find(step.cluster, ref)) for ref in running.claims_of(step)]
     if not claims:
@@ -110,7 +112,7 @@ def _describe_peer(proposal: Proposal, node: LedgerNode, step: ReleaseStep) -> _
     return _Peer(node, step, "restored" if is_older else "kept", backup, heights)
 
 
-def _is_managed(proposal: Proposal, peer: _Peer) -> bool:
+def _is_managed(proposal: DecidedProposal, peer: _Peer) -> bool:
     """Return whether this run may change the peer's settings. Those of an adopted release are up to its owner."""
     decision = proposal.decisions.get(peer.step.id)
     is_adopted = peer.step.decided is not None
@@ -119,7 +121,7 @@ def _is_managed(proposal: Proposal, peer: _Peer) -> bool:
 
 
 def _is_behind(
-    proposal: Proposal, peer: _Peer, peers: Mapping[LedgerNode, _Peer], stores: Sequence[PrivateStore]
+    proposal: DecidedProposal, peer: _Peer, peers: Mapping[LedgerNode, _Peer], stores: Sequence[PrivateStore]
 ) -> bool:
     running = proposal.running
     own_stores = [store for store in stores if peer.node in store.holders]
@@ -134,7 +136,7 @@ def _is_behind(
     return is_active or any(store.partners for store in own_stores)
 
 
-def _reports_lag(proposal: Proposal, peer: _Peer, channels: set[str]) -> bool:
+def _reports_lag(proposal: DecidedProposal, peer: _Peer, channels: set[str]) -> bool:
     """Return whether a running peer says that it is missing a channel or has far fewer blocks than another node."""
     node_ids = tuple(node.id for node in list_ledger_nodes(proposal.network) if node.managed)
     readings = proposal.running.answer(NewestBlocks(node_ids, proposal.network, proposal.plan))
@@ -148,7 +150,9 @@ def _reports_lag(proposal: Proposal, peer: _Peer, channels: set[str]) -> bool:
     return False
 
 
-def _plan_catch_up(proposal: Proposal, reader: PrivateDataReader, peer: _Peer, *, is_behind: bool) -> CatchUp | None:
+def _plan_catch_up(
+    proposal: DecidedProposal, reader: PrivateDataReader, peer: _Peer, *, is_behind: bool
+) -> CatchUp | None:
     step = peer.step
     config_map = ObjectRef("v1", "ConfigMap", reader.SETTINGS_MAP.format(release=step.release), step.namespace)
     record = read_record(KubeObject(proposal.running.find(step.cluster, config_map)))
@@ -165,7 +169,7 @@ def _plan_catch_up(proposal: Proposal, reader: PrivateDataReader, peer: _Peer, *
     return CatchUp(peer.node, step, config_map, record, {} if reader.WAIT_VARIABLE in stated else variables)
 
 
-def _announce_restarts(proposal: Proposal, catch_ups: Mapping[str, CatchUp]) -> Iterator[Effect]:
+def _announce_restarts(proposal: DecidedProposal, catch_ups: Mapping[str, CatchUp]) -> Iterator[Effect]:
     restarting = {step_id: catch_up for step_id, catch_up in catch_ups.items() if catch_up.variables}
     for catch_up in restarting.values():
         sentence = (

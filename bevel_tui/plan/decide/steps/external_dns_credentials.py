@@ -10,7 +10,9 @@ from dataclasses import dataclass, replace
 
 from bevel_tui.gateways import external_dns
 from bevel_tui.plan.decide.decision import pair_releases
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+)
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.platforms.common.step_ids import external_dns_id
 from bevel_tui.reachability.dns.external_dns import find_controllers
@@ -33,7 +35,7 @@ class MissingCredentials:
     command: str
 
 
-def find(proposal: Proposal) -> list[MissingCredentials]:
+def find(proposal: DecidedProposal) -> list[MissingCredentials]:
     """Return the missing credentials of each external-dns instance that needs to start."""
     missing = []
     for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
@@ -68,7 +70,7 @@ def advise(missing: list[MissingCredentials]) -> str:
     return f"Write the credentials to a file named {missing[0].key}. Run this command, then deploy again: {commands}"
 
 
-def check_dns_credentials(proposal: Proposal) -> Proposal:
+def check_dns_credentials(proposal: DecidedProposal) -> DecidedProposal:
     """Reject the proposal if an external-dns instance cannot start because its credentials are missing."""
     missing = find(proposal)
     if not missing:

@@ -14,7 +14,10 @@ from functools import partial
 from bevel_tui.gateways.detect_running import RunningGateway, running_gateways
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.decision import pair_releases
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+    ReviewedProposal,
+)
 from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, Repair, find_situation, hooks_of
 from bevel_tui.plan.decide.steps.gitops_releases import WORKLOADS, find_gitops_tool_of
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView
@@ -42,7 +45,7 @@ def full_name(step: ReleaseStep) -> str:
     return "/".join(locate_release(step))
 
 
-def choose_action(proposal: Proposal, step: ReleaseStep) -> Repair | None:
+def choose_action(proposal: ReviewedProposal, step: ReleaseStep) -> Repair | None:
     """Return the action for a release that bevel-tui did not install.
 
     Return None if bevel-tui did install it, or if nothing conflicts with it. Raise BevelError if the cluster does not
@@ -69,7 +72,7 @@ def choose_action(proposal: Proposal, step: ReleaseStep) -> Repair | None:
     return _choose_for_foreign(proposal, step, newest, is_adopted=is_adopted)
 
 
-def _choose_for_foreign(proposal: Proposal, step: ReleaseStep, newest: Record, *, is_adopted: bool) -> Repair:
+def _choose_for_foreign(proposal: ReviewedProposal, step: ReleaseStep, newest: Record, *, is_adopted: bool) -> Repair:
     """Take over a release from another tool or network if that is allowed and possible, and refuse otherwise."""
     program = _find_gitops_tool(_find_existing_objects(proposal.running, step))
     replaceable = not program and not newest.status.startswith("pending-")
@@ -80,7 +83,7 @@ def _choose_for_foreign(proposal: Proposal, step: ReleaseStep, newest: Record, *
     return Repair("refuse", f"{installer} installed it with Helm. {advice}", replaceable=replaceable)
 
 
-def _choose_for_unrecorded(proposal: Proposal, step: ReleaseStep) -> Repair | None:
+def _choose_for_unrecorded(proposal: ReviewedProposal, step: ReleaseStep) -> Repair | None:
     """Return the action for a release that has no Helm record in its namespace, but whose objects may still exist."""
     existing = _find_existing_objects(proposal.running, step)
     # a moving organization leaves behind cluster-scoped objects from its previous releases, which this run removes
@@ -105,7 +108,7 @@ def _is_complete_crd_release(objects: Sequence[KubeObject], step: ReleaseStep) -
     return is_complete and any(obj.kind == "CustomResourceDefinition" for obj in objects)
 
 
-def _describe_unrecorded_workload(proposal: Proposal, step: ReleaseStep, existing: Sequence[KubeObject]) -> str:
+def _describe_unrecorded_workload(proposal: ReviewedProposal, step: ReleaseStep, existing: Sequence[KubeObject]) -> str:
     if not any(obj.kind in WORKLOADS for obj in existing):
         return ""
     observed = ObservedClusterView(proposal.running, step.cluster)
@@ -121,7 +124,7 @@ def _describe_unrecorded_workload(proposal: Proposal, step: ReleaseStep, existin
     return ""
 
 
-def _describe_conflicting_gateway(proposal: Proposal, step: ReleaseStep) -> str:
+def _describe_conflicting_gateway(proposal: ReviewedProposal, step: ReleaseStep) -> str:
     if step.id == gateway_ready_id(step.cluster):
         for gateway in _find_running_gateways(proposal, step.cluster):
             if gateway.serves_default:
@@ -142,7 +145,7 @@ def defer_to_gitops(running: ObservedState, step: ReleaseStep, repair: Repair) -
     return Repair("refuse", f"{program} manages it: make this change in the Git repository that {program} syncs from")
 
 
-def check_foreign_releases(proposal: Proposal) -> Proposal:
+def check_foreign_releases(proposal: DecidedProposal) -> DecidedProposal:
     """Add a refusal for each release that the plan would change but that belongs to another tool."""
     effects = []
     for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
@@ -194,7 +197,7 @@ def _describe_creation(objects: Sequence[KubeObject]) -> str:
     return f"{owner} created {names}{more}"
 
 
-def _find_running_gateways(proposal: Proposal, cluster: str) -> Sequence[RunningGateway]:
+def _find_running_gateways(proposal: ReviewedProposal, cluster: str) -> Sequence[RunningGateway]:
     """Return the running gateways of the network's type in a cluster, regardless of who installed them."""
     observed = ObservedClusterView(proposal.running, cluster)
     workloads = [*observed.everywhere("apps/v1", "Deployment"), *observed.everywhere("apps/v1", "DaemonSet")]
@@ -204,7 +207,7 @@ def _find_running_gateways(proposal: Proposal, cluster: str) -> Sequence[Running
 # ---------------------------------------------------------------- remedies
 
 
-def _advise_reuse(proposal: Proposal, step: ReleaseStep) -> str:
+def _advise_reuse(proposal: ReviewedProposal, step: ReleaseStep) -> str:
     """Return advice on changing the preset to use the existing release, without a final full stop."""
     if step.id == external_dns_id(step.cluster):
         return "To use that external-dns instance, remove dns.external_dns from the preset"

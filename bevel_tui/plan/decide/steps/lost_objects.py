@@ -11,7 +11,10 @@ from dataclasses import dataclass
 
 from bevel_tui.plan.decide.decision import Decision, LostResults, pair_releases
 from bevel_tui.plan.decide.keys.reissued_certificates import list_reissued
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+    ReviewedProposal,
+)
 from bevel_tui.plan.decide.recovery.ledger_copies import read_completion_times
 from bevel_tui.plan.observed.handoff_copies import find_handoff_copy
 from bevel_tui.plan.observed.mounted_objects import MountedObject, find_mounted, list_necessary_keys, read_secret_data
@@ -56,7 +59,7 @@ def find_derived_objects(running: ObservedState, platform_name: str, step: Relea
     return [derived for derived in candidates if derived]
 
 
-def find_copied_objects(proposal: Proposal, step: ReleaseStep) -> list[DerivedObject]:
+def find_copied_objects(proposal: ReviewedProposal, step: ReleaseStep) -> list[DerivedObject]:
     """Return those of a release's deleted ConfigMaps of which another organization has a copy."""
     copied = []
     for product in step.produces:
@@ -76,7 +79,7 @@ def find_deleted(running: ObservedState, step: ReleaseStep) -> tuple[MountedObje
     return tuple(copy for copy in copies if copy is not None)
 
 
-def find_lost_results(proposal: Proposal, decisions: Mapping[str, Decision]) -> LostResults:
+def find_lost_results(proposal: ReviewedProposal, decisions: Mapping[str, Decision]) -> LostResults:
     """Find the completed Jobs of unchanged releases whose results were lost because a volume was replaced."""
     steps = [step for step in _list_unchanged(proposal, decisions) if step.managed]
     lost_jobs = pair_each(lambda step: list_lost_jobs(proposal.running, step), steps)
@@ -95,7 +98,7 @@ def list_lost_jobs(running: ObservedState, step: ReleaseStep) -> tuple[str, ...]
     return ()
 
 
-def _list_unchanged(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[ReleaseStep]:
+def _list_unchanged(proposal: ReviewedProposal, decisions: Mapping[str, Decision]) -> list[ReleaseStep]:
     return [step for step, decision in pair_releases(proposal.plan.steps, decisions) if decision.action == "none"]
 
 
@@ -105,7 +108,7 @@ def _find_newest_claim(claims: Iterable[Object], stateful_set: ObjectRef) -> str
     return max((claim.meta.text("creationTimestamp") for claim in own_claims), default="")
 
 
-def list_repairs(proposal: Proposal) -> dict[str, str]:
+def list_repairs(proposal: DecidedProposal) -> dict[str, str]:
     """Return the reason why each otherwise unchanged release needs a repair, by step ID."""
     decisions = proposal.decisions
     lost = proposal.returning.lost
@@ -118,7 +121,7 @@ def list_repairs(proposal: Proposal) -> dict[str, str]:
     return repairs | {step.id: reason for step, reason in reasons if reason}
 
 
-def _describe_deleted(proposal: Proposal, step: ReleaseStep) -> str:
+def _describe_deleted(proposal: ReviewedProposal, step: ReleaseStep) -> str:
     for ref in list_reissued(proposal, step):
         return f"Secret {ref.name} was deleted, so the organization's CA issues a new certificate"
     for derived in find_derived_objects(proposal.running, proposal.network.platform.type, step):

@@ -9,7 +9,9 @@ from dataclasses import replace
 from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.plan.decide.absence.stored_handoffs import find_stored_file, is_sender_away
 from bevel_tui.plan.decide.decision import NOTHING, Decision, will_change
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    ReviewedProposal,
+)
 from bevel_tui.plan.observed.gateway_service import find_gateway_service, find_missing_names
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
 from bevel_tui.plan.observed.step_questions import ImportedSource, PresetSecrets, ZoneChange
@@ -51,7 +53,7 @@ def decide_object(running: ObservedState, step: Step) -> Decision | None:
     return None
 
 
-def decide_after_releases(proposal: Proposal, decisions: Mapping[str, Decision], step: Step) -> Decision | None:
+def decide_after_releases(proposal: ReviewedProposal, decisions: Mapping[str, Decision], step: Step) -> Decision | None:
     """Return the decision for a handoff or DNS step, or None for any other step.
 
     These steps depend on the `decisions` for the releases, so they are decided afterwards.
@@ -65,7 +67,7 @@ def decide_after_releases(proposal: Proposal, decisions: Mapping[str, Decision],
     return None
 
 
-def _decide_annotation(proposal: Proposal, step: DnsStep, decisions: Mapping[str, Decision]) -> Decision:
+def _decide_annotation(proposal: ReviewedProposal, step: DnsStep, decisions: Mapping[str, Decision]) -> Decision:
     """Decide whether the external-dns annotation on the gateway's Service must change."""
     gateway = get_gateway_of(proposal.plan.steps, step)
     service = find_gateway_service(proposal.running, gateway)
@@ -80,7 +82,7 @@ def _decide_annotation(proposal: Proposal, step: DnsStep, decisions: Mapping[str
     return NOTHING
 
 
-def _decide_records(proposal: Proposal, step: DnsStep) -> Decision:
+def _decide_records(proposal: ReviewedProposal, step: DnsStep) -> Decision:
     """Decide whether bevel-tui must change the records in the domain's zone."""
     gateway = get_gateway_of(proposal.plan.steps, step)
     gateway_addresses = balancer_addresses(find_gateway_service(proposal.running, gateway) or {})
@@ -98,7 +100,7 @@ def _decide_records(proposal: Proposal, step: DnsStep) -> Decision:
     return Decision("create" if outcome == "created" else "update", description, ready=False)
 
 
-def _list_handoffs_into(proposal: Proposal, release: ReleaseStep) -> list[HandoffStep]:
+def _list_handoffs_into(proposal: ReviewedProposal, release: ReleaseStep) -> list[HandoffStep]:
     return [step for step in proposal.plan.steps if isinstance(step, HandoffStep) and step.target_step == release.id]
 
 
@@ -115,7 +117,7 @@ def _compare_secret(running: ObservedState, step: SecretStep | KeysStep, secret:
     return Decision("update", "its content differs from the preset", ready=False)
 
 
-def read_followed_files(proposal: Proposal, step: ReleaseStep) -> dict[str, bytes] | None:
+def read_followed_files(proposal: ReviewedProposal, step: ReleaseStep) -> dict[str, bytes] | None:
     """Return the current contents of a release's ``follow`` handoff files, or None if a source is missing."""
     files = {}
     for handoff in _list_handoffs_into(proposal, step):
@@ -128,7 +130,7 @@ def read_followed_files(proposal: Proposal, step: ReleaseStep) -> dict[str, byte
     return files
 
 
-def _read_file(proposal: Proposal, handoff: HandoffStep) -> bytes | None:
+def _read_file(proposal: ReviewedProposal, handoff: HandoffStep) -> bytes | None:
     if is_sender_away(proposal, handoff):
         return find_stored_file(proposal, handoff)
     source = _read_source(proposal.running, handoff)
@@ -141,7 +143,7 @@ def _read_file(proposal: Proposal, handoff: HandoffStep) -> bytes | None:
 
 
 def defer_for_sources(
-    proposal: Proposal, step: ReleaseStep, decision: Decision, decisions: Mapping[str, Decision]
+    proposal: ReviewedProposal, step: ReleaseStep, decision: Decision, decisions: Mapping[str, Decision]
 ) -> Decision:
     """Return the release's decision, marked as not ready if one of its input files may change in this run.
 
@@ -163,7 +165,7 @@ def _read_source(running: ObservedState, step: HandoffStep) -> Object | None:
     return running.get_if_connected(step.cluster, step.source)
 
 
-def _is_handoff_unnecessary(proposal: Proposal, step: HandoffStep, decisions: Mapping[str, Decision]) -> bool:
+def _is_handoff_unnecessary(proposal: ReviewedProposal, step: HandoffStep, decisions: Mapping[str, Decision]) -> bool:
     """Return whether a handoff is unnecessary because only unchanged, adopted releases depend on it.
 
     Those releases were installed without the handoff's object.
@@ -179,7 +181,7 @@ def _is_handoff_unnecessary(proposal: Proposal, step: HandoffStep, decisions: Ma
 
 
 def _decide_handoff_object(
-    proposal: Proposal, step: HandoffStep, target: ObjectRef, decisions: Mapping[str, Decision]
+    proposal: ReviewedProposal, step: HandoffStep, target: ObjectRef, decisions: Mapping[str, Decision]
 ) -> Decision:
     if step.target_cluster not in proposal.running.clusters:
         return NOTHING
@@ -211,7 +213,7 @@ def is_deletion_blocked(namespace: Object) -> bool:
     return finalizers.is_true and not all(_BUILTIN_FINALIZER.match(name.strip()) for name in names)
 
 
-def list_terminating(proposal: Proposal) -> list[NamespaceStep]:
+def list_terminating(proposal: ReviewedProposal) -> list[NamespaceStep]:
     """Return the plan's terminating namespaces that the run should wait for.
 
     Any object created in such a namespace would be deleted along with it.

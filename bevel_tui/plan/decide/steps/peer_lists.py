@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import replace
 
 from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
 from bevel_tui.plan.decide.decision import pair_releases
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+    PlannedProposal,
+)
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.peer_lists import PeerListDrift
 from bevel_tui.platforms.registry import platform
@@ -18,7 +20,7 @@ from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.text.enumerations import join_names
 
 
-def find_peer_list_drift(proposal: Proposal, step: ReleaseStep) -> PeerListDrift:
+def find_peer_list_drift(proposal: PlannedProposal, step: ReleaseStep) -> PeerListDrift:
     """Return how a list of peers differs from what an unchanged release wrote, unless its Job is still running."""
     running = proposal.running
     module = platform(proposal.network.platform.type).peer_lists()
@@ -36,7 +38,7 @@ def find_peer_list_drift(proposal: Proposal, step: ReleaseStep) -> PeerListDrift
     return PeerListDrift() if is_running else drift
 
 
-def warn_about_unknown_peers(proposal: Proposal) -> Proposal:
+def warn_about_unknown_peers(proposal: DecidedProposal) -> DecidedProposal:
     """Warn about the allowlists' entries that a deployment keeps, because someone may have added them on purpose."""
     effects = []
     for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
@@ -51,4 +53,4 @@ def warn_about_unknown_peers(proposal: Proposal) -> Proposal:
             f"{join_names(drift.unknown, most=4)}. To remove them: {command}"
         )
         effects.append(make_effect(ALLOWLIST_DIFFERS, str(step.organization), text, "warning"))
-    return replace(proposal, effects=(*proposal.effects, *effects))
+    return proposal.add_effects(effects)

@@ -14,7 +14,9 @@ from bevel_tui.kubernetes_objects.kinds import known_resource
 from bevel_tui.network.model import Network
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.decision import Decision, will_change
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+)
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each
 from bevel_tui.plan.observed.rbac import (
     MissingPermissions,
@@ -112,7 +114,7 @@ def _permissions_on(ref: ObjectRef, verbs: Iterable[str]) -> Iterator[Permission
     yield from (Permission(namespace, group, plural, verb) for verb in verbs)
 
 
-def check_deploy_permissions(proposal: Proposal) -> Proposal:
+def check_deploy_permissions(proposal: DecidedProposal) -> DecidedProposal:
     """Reject the proposal if the user is missing permissions for its changes, listing every missing one.
 
     If the proposal is accepted, add a notice for each cluster where the final checks cannot start a pod. That is not a
@@ -166,7 +168,7 @@ def _list_alternatives(network: Network, name: str, denied: Iterable[Permission]
         yield "With clusters[].existing_gateway.address, the gateway's Service is not read."
 
 
-def _describe_skipped_checks(proposal: Proposal, clusters: Iterable[str]) -> list[Notice]:
+def _describe_skipped_checks(proposal: DecidedProposal, clusters: Iterable[str]) -> list[Notice]:
     network = proposal.network
     places = {name: find_probe_namespace(network, name) for name in clusters if network.probe.pods}
     needs = {name: list_job_permissions(namespace) for name, namespace in places.items() if namespace is not None}

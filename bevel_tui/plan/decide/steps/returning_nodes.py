@@ -8,18 +8,20 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Container, Sequence
-from dataclasses import replace
+from collections.abc import Container, Mapping, Sequence
 
 from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
 from bevel_tui.plan.decide.decision import (
+    Decision,
     LedgerWait,
     LostResults,
     OrderersWithLostBlocks,
     ReturningNodes,
     pair_releases,
 )
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    ReviewedProposal,
+)
 from bevel_tui.plan.decide.recovery import second_ledger
 from bevel_tui.plan.decide.recovery.ledger_copies import (
     CATCHING_UP,
@@ -40,17 +42,17 @@ from bevel_tui.plan.observed.observed_state import ObservedState, pair_each, sel
 from bevel_tui.plan.observed.step_questions import LastLogLines
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.effects import Effect
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ReleaseStep
 
 
-def plan_returns(proposal: Proposal) -> Proposal:
-    """Record in the proposal what must happen before nodes can start without their previous data."""
+def plan_returns(proposal: ReviewedProposal, decisions: Mapping[str, Decision]) -> tuple[ReturningNodes, list[Effect]]:
+    """Return what must happen before nodes can start without their previous data, and the effects of that."""
     starts = second_ledger.find_voter_starts(proposal)
     backup_time = _find_rewind_time(proposal, starts.verdicts)
-    undone_jobs = _find_undone_jobs(proposal, backup_time) if backup_time else {}
-    lost = LostResults({**undone_jobs, **find_lost_results(proposal, proposal.decisions).jobs})
-    decisions = {step_id: lost.mark_unready(step_id, decision) for step_id, decision in proposal.decisions.items()}
+    undone_jobs = _find_undone_jobs(proposal, decisions, backup_time) if backup_time else {}
+    lost = LostResults({**undone_jobs, **find_lost_results(proposal, decisions).jobs})
     returning_ids = {voter.node.id for verdict in starts.verdicts for voter in verdict.returning}
     waits: defaultdict[str, tuple[LedgerWait, ...]] = defaultdict(tuple)
     for verdict in starts.verdicts:
@@ -67,16 +69,17 @@ def plan_returns(proposal: Proposal) -> Proposal:
         forgetful=_plan_leader_reset(proposal, returning_ids),
         lost=lost,
     )
-    effects = (*proposal.effects, *second_ledger.announce_starts(proposal, starts))
-    return replace(proposal, decisions=decisions, returning=returning, effects=effects)
+    return returning, second_ledger.announce_starts(proposal, starts)
 
 
-def _find_undone_jobs(proposal: Proposal, backup_time: str) -> dict[str, tuple[str, ...]]:
+def _find_undone_jobs(
+    proposal: ReviewedProposal, decisions: Mapping[str, Decision], backup_time: str
+) -> dict[str, tuple[str, ...]]:
     """Return the Jobs of unchanged releases that wrote to the ledger after the backup, by step ID."""
     recovery = platform(proposal.network.platform.type).checks().recovery
     charts = recovery.transaction_charts if recovery else ()
     undone = {}
-    for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
+    for step, decision in pair_releases(proposal.plan.steps, decisions):
         if step.chart in charts and decision.action == "none" and step.organization not in proposal.other_names:
             completed = read_completion_times(proposal.running, step)
             if any(time >= backup_time for time in completed.values()):
@@ -84,14 +87,14 @@ def _find_undone_jobs(proposal: Proposal, backup_time: str) -> dict[str, tuple[s
     return undone
 
 
-def _find_starting_step(proposal: Proposal, verdict: StartVerdict, copy: LedgerCopy) -> ReleaseStep:
+def _find_starting_step(proposal: ReviewedProposal, verdict: StartVerdict, copy: LedgerCopy) -> ReleaseStep:
     """Return the step that lets a starting node take part in the verdict's channel."""
     release = next(step for step in select_releases(proposal.plan.steps) if step.id == copy.node.id)
     joins = list_join_steps(proposal.plan.steps, release) if copy.needs_join else []
     return next((join for join in joins if join.release == verdict.service.channel), release)
 
 
-def _plan_waits(proposal: Proposal, verdict: StartVerdict, stage: StartStage) -> dict[str, LedgerWait]:
+def _plan_waits(proposal: ReviewedProposal, verdict: StartVerdict, stage: StartStage) -> dict[str, LedgerWait]:
     """Return the wait of each step that starts some of a stage's voters, by step ID."""
     starting = [copy for copy in stage.awaited if copy.state == "starting"]
     starting_ids = {copy: _find_starting_step(proposal, verdict, copy).id for copy in starting}
@@ -105,7 +108,9 @@ def _plan_waits(proposal: Proposal, verdict: StartVerdict, stage: StartStage) ->
     return waits
 
 
-def _list_earlier_steps(proposal: Proposal, step_id: str, waits: Sequence[LedgerWait]) -> tuple[ReleaseStep, ...]:
+def _list_earlier_steps(
+    proposal: ReviewedProposal, step_id: str, waits: Sequence[LedgerWait]
+) -> tuple[ReleaseStep, ...]:
     """Return the other steps that start the nodes that a step waits for."""
     steps = {}
     for wait in waits:
@@ -116,21 +121,21 @@ def _list_earlier_steps(proposal: Proposal, step_id: str, waits: Sequence[Ledger
     return tuple(step for step in steps.values() if step.id != step_id)
 
 
-def _list_former_voters(proposal: Proposal) -> list[ReleaseStep]:
+def _list_former_voters(proposal: ReviewedProposal) -> list[ReleaseStep]:
     former_ids = {step.id for step in proposal.former_steps}
     return [
         step for step in select_releases(proposal.plan.steps) if step.id in former_ids and list_consensus_sets(step)
     ]
 
 
-def _pair_voter_claims(proposal: Proposal) -> list[tuple[ReleaseStep, list[KubeObject]]]:
+def _pair_voter_claims(proposal: ReviewedProposal) -> list[tuple[ReleaseStep, list[KubeObject]]]:
     """Return the voters that this run manages, each with its claims."""
     running = proposal.running
     own = [step for step in _list_former_voters(proposal) if step.organization not in proposal.other_names]
     return pair_each(lambda step: list_ledger_claims(running, step), filter(running.is_own, own))
 
 
-def _find_rewind_time(proposal: Proposal, verdicts: Sequence[StartVerdict]) -> str:
+def _find_rewind_time(proposal: ReviewedProposal, verdicts: Sequence[StartVerdict]) -> str:
     """Return the time of the backup that this run or an interrupted one takes a channel back to, or ""."""
     times = [verdict.rewinds_to for verdict in verdicts]
     for _, claims in _pair_voter_claims(proposal):
@@ -138,7 +143,7 @@ def _find_rewind_time(proposal: Proposal, verdicts: Sequence[StartVerdict]) -> s
     return min(filter(None, times), default="")
 
 
-def _list_catching_up(proposal: Proposal, starting_ids: Container[str]) -> tuple[ReleaseStep, ...]:
+def _list_catching_up(proposal: ReviewedProposal, starting_ids: Container[str]) -> tuple[ReleaseStep, ...]:
     """Return the voters in `starting_ids`, and those whose recovery an interrupted run has begun."""
     steps = []
     for step, claims in _pair_voter_claims(proposal):
@@ -148,7 +153,7 @@ def _list_catching_up(proposal: Proposal, starting_ids: Container[str]) -> tuple
     return tuple(steps)
 
 
-def _plan_leader_reset(proposal: Proposal, returning_ids: Container[str]) -> OrderersWithLostBlocks | None:
+def _plan_leader_reset(proposal: ReviewedProposal, returning_ids: Container[str]) -> OrderersWithLostBlocks | None:
     """Return the orderers whose leader has survived and expects blocks that they have lost, if there are any."""
     running = proposal.running
     orderers = [step for step in _list_former_voters(proposal) if is_raft_voter(step)]

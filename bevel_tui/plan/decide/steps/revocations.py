@@ -10,7 +10,9 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+)
 from bevel_tui.plan.observed import user_states
 from bevel_tui.plan.observed.observed_state import pair_each
 from bevel_tui.plan.observed.organization_certificates import OrganizationCertificates, list_own_organizations
@@ -20,16 +22,16 @@ from bevel_tui.records.effects import CERTIFICATE, IDENTITY, USER, USER_STAYS, E
 from bevel_tui.records.errors import BevelError, Code
 
 
-def plan_revocations(proposal: Proposal) -> Proposal:
+def plan_revocations(proposal: DecidedProposal) -> tuple[DecidedProposal, dict[str, str]]:
     """Add the revocations that the certificates in the Secrets call for to the proposal's effects.
 
-    Also record which organizations have certificates to revoke or revocation lists to publish. Raise BevelError if an
-    ``--allow-destructive`` value requests an invalid revocation.
+    Also return the cluster of each organization that has certificates to revoke or lists to publish. Raise BevelError
+    if an ``--allow-destructive`` value requests an invalid revocation.
     """
     running = proposal.running
     organizations = [] if proposal.former_state is None else list_own_organizations(proposal.network, running)
     organizations = [org for org in organizations if org.organization.state == "new"]
-    organizations = [org for org in organizations if not proposal.is_absent(org.organization.name)]
+    organizations = [org for org in organizations if not proposal.attendance.is_absent(org.organization.name)]
     records = pair_each(lambda org: user_states.find_record(org, running), organizations)
     _refuse_malformed_revocations(proposal, [org.organization.name for org in organizations])
     guarded_names = {effect.name for effect in proposal.effects if effect.is_guarded}
@@ -41,10 +43,10 @@ def plan_revocations(proposal: Proposal) -> Proposal:
         is_revoking = any(effect.code != USER_STAYS for effect in effects) or select_subjects(guarded_names, USER, org)
         if is_revoking or _may_be_missing_lists(proposal, org, record):
             revoking[org.organization.name] = org.organization.cluster
-    return replace(proposal, effects=tuple(all_effects), revoking=revoking)
+    return replace(proposal, effects=tuple(all_effects)), revoking
 
 
-def _refuse_malformed_revocations(proposal: Proposal, names: list[str]) -> None:
+def _refuse_malformed_revocations(proposal: DecidedProposal, names: list[str]) -> None:
     """Raise BevelError(USAGE) for a malformed certificate or identity in ``--allow-destructive``.
 
     These values don't just allow a revocation, they request it. If a typo were ignored, the run would succeed without
@@ -64,7 +66,9 @@ def _refuse_malformed_revocations(proposal: Proposal, names: list[str]) -> None:
             )
 
 
-def _list_effects(proposal: Proposal, org: OrganizationCertificates, record: RevocationRecord) -> Iterator[Effect]:
+def _list_effects(
+    proposal: DecidedProposal, org: OrganizationCertificates, record: RevocationRecord
+) -> Iterator[Effect]:
     name = org.organization.name
     unfinished = user_states.list_unfinished(org, record)
     for user in sorted(unfinished):
@@ -92,7 +96,7 @@ def _list_effects(proposal: Proposal, org: OrganizationCertificates, record: Rev
         )
 
 
-def _may_be_missing_lists(proposal: Proposal, org: OrganizationCertificates, record: RevocationRecord) -> bool:
+def _may_be_missing_lists(proposal: DecidedProposal, org: OrganizationCertificates, record: RevocationRecord) -> bool:
     """Return whether a channel may be missing some of the organization's revocation lists.
 
     The record is not trusted if the CA is being reinstalled, because the record or the ledger may then have been
@@ -118,7 +122,7 @@ def select_subjects(consents: Iterable[str], kind: str, org: OrganizationCertifi
 
 
 def list_requested_revocations(
-    proposal: Proposal, org: OrganizationCertificates, record: RevocationRecord
+    proposal: DecidedProposal, org: OrganizationCertificates, record: RevocationRecord
 ) -> tuple[list[str], list[int]]:
     """Return the identities and serial numbers that the user asked to revoke and that are not revoked yet."""
     consents = proposal.command.allowed

@@ -13,7 +13,9 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    ReviewedProposal,
+)
 from bevel_tui.plan.decide.steps.release_digests import LENGTH
 from bevel_tui.plan.observed.step_questions import PresetSecrets
 from bevel_tui.platforms.common.pod_policy import extend_policy, read_policy
@@ -32,7 +34,7 @@ def stamp_secret(secret: Object) -> str:
     return hashlib.sha256(text.encode()).hexdigest()[:LENGTH]
 
 
-def has_old_secrets(proposal: Proposal, step: ReleaseStep, installed: Record) -> bool:
+def has_old_secrets(proposal: ReviewedProposal, step: ReleaseStep, installed: Record) -> bool:
     """Return whether a release's secret variables have changed since it was installed, or will change in this run."""
     if step.env_secret is None:
         return False

@@ -11,7 +11,9 @@ from bevel_tui.charts.located_chart import LocatedChart
 from bevel_tui.kubernetes_objects.readiness import evaluate_readiness, has_readiness_rule, is_being_deleted, is_complete
 from bevel_tui.plan.decide.decision import NOTHING, Decision
 from bevel_tui.plan.decide.keys.lost_keys import is_failed_genesis
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    ReviewedProposal,
+)
 from bevel_tui.plan.decide.repair_table import RERUN_GENESIS, RERUN_JOB, TABLE, Situation, find_situation, hooks_of
 from bevel_tui.plan.decide.steps import foreign_releases
 from bevel_tui.plan.decide.steps.adopted_release_values import decide_adopted_release, keeps_values
@@ -43,40 +45,42 @@ class PlannedCharts(Question[Mapping[str, LocatedChart]]):
     """Query for the chart of each release, by step ID. This is the first query that needs Helm, charts and passwords."""
 
     is_large = True
-    proposal: Proposal = field(compare=False, repr=False)
+    proposal: ReviewedProposal = field(compare=False, repr=False)
     releases: tuple[ReleaseStep, ...] = field(compare=False, repr=False)
 
 
-def add_decisions(proposal: Proposal, only: str | None = None) -> Proposal:
+def choose_actions(
+    proposal: ReviewedProposal, earlier: Mapping[str, Decision], only: str | None = None
+) -> tuple[dict[str, Decision], frozenset[str]]:
     """Choose an action for each of this operator's steps that can change something.
 
-    If `only` is given, decide just that step and keep the other decisions. Raise BevelError if a step cannot be
-    decided.
+    Also return the IDs of the steps that would change something if their organizations were not left out. If `only` is
+    given, decide just that step and keep the other `earlier` decisions. Raise BevelError if a step cannot be decided.
     """
     wanted = [step for step in proposal.plan.steps if step.managed and only in (None, step.id)]
     steps = select_reachable(wanted, proposal.running.clusters)
-    kept = {name: decision for name, decision in proposal.decisions.items() if only not in (None, name)}
+    kept = {name: decision for name, decision in earlier.items() if only not in (None, name)}
     decisions = _decide_steps(proposal, steps, kept)
-    skipped = set(proposal.skipped)
+    skipped = set()
     for step in steps:
         if _has_accepted_loss(proposal, step) and decisions[step.id].action == "none":
             decisions[step.id] = replace(decisions[step.id], ready=True)  # waiting cannot bring the Secret back
-        if step.id in decisions:
-            decisions[step.id] = proposal.returning.lost.mark_unready(step.id, decisions[step.id])
-        if step.organization in proposal.command.left_alone and step.kind != "handoff" and step.id in decisions:
+        if proposal.attendance.is_absent(step.organization) and step.kind != "handoff" and step.id in decisions:
             if decisions[step.id].changes:
                 skipped.add(step.id)
             decisions[step.id] = NOTHING
-    return replace(proposal, decisions=decisions, skipped=frozenset(skipped))
+    return decisions, frozenset(skipped)
 
 
-def _has_accepted_loss(proposal: Proposal, step: Step) -> bool:
+def _has_accepted_loss(proposal: ReviewedProposal, step: Step) -> bool:
     """Return whether a step's release produces a Secret that the user accepts as lost."""
     products = step.produces if isinstance(step, ReleaseStep) else ()
     return any(product.ref.kind == "Secret" and product.ref.name in proposal.command.allowed for product in products)
 
 
-def _decide_steps(proposal: Proposal, steps: Sequence[Step], earlier: Mapping[str, Decision]) -> dict[str, Decision]:
+def _decide_steps(
+    proposal: ReviewedProposal, steps: Sequence[Step], earlier: Mapping[str, Decision]
+) -> dict[str, Decision]:
     """Return the `earlier` decisions together with new decisions for `steps`."""
     running = proposal.running
     decisions = dict(earlier)
@@ -98,7 +102,7 @@ def _decide_steps(proposal: Proposal, steps: Sequence[Step], earlier: Mapping[st
     return decisions
 
 
-def _decide_release(proposal: Proposal, step: ReleaseStep, located: LocatedChart) -> Decision:
+def _decide_release(proposal: ReviewedProposal, step: ReleaseStep, located: LocatedChart) -> Decision:
     cluster = ObservedClusterView(proposal.running, step.cluster)
     records = proposal.running.revisions(step)
     if keeps_values(step, records):
@@ -117,7 +121,7 @@ def _decide_release(proposal: Proposal, step: ReleaseStep, located: LocatedChart
 
 
 def _decide_own_release(
-    proposal: Proposal,
+    proposal: ReviewedProposal,
     cluster: ObservedClusterView,
     step: ReleaseStep,
     records: tuple[Record, ...],
@@ -150,7 +154,11 @@ def _decide_own_release(
 
 
 def _examine_unchanged(
-    proposal: Proposal, cluster: ObservedClusterView, step: ReleaseStep, records: Sequence[Record], compared: Comparison
+    proposal: ReviewedProposal,
+    cluster: ObservedClusterView,
+    step: ReleaseStep,
+    records: Sequence[Record],
+    compared: Comparison,
 ) -> tuple[Situation, str, bool]:
     """Check a release whose digest matches the plan for damage, changed secrets and requested corrections.
 
@@ -181,7 +189,7 @@ def _announce_corrections(decision: Decision) -> Decision:
 
 
 def _decide_adopted_release(
-    proposal: Proposal,
+    proposal: ReviewedProposal,
     observed: ObservedClusterView,
     step: ReleaseStep,
     records: tuple[Record, ...],

@@ -6,7 +6,9 @@ A peer that starts with a ledger keeps the orderers that it then reads, so a run
 
 from __future__ import annotations
 
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.membership import CONSENTER_JOINS
 from bevel_tui.records.effects import Effect, make_effect
@@ -15,7 +17,7 @@ from bevel_tui.text.enumerations import join_names
 _CODE = "peers-miss-orderers"
 
 
-def check_stopped_peers(proposal: Proposal) -> list[Effect]:
+def check_stopped_peers(proposal: PlannedProposal) -> list[Effect]:
     """Return a refusal if stopped peers would start before the new orderers are consenters.
 
     An interrupted change has no preset that leaves the orderers alone, so it continues with a warning.

@@ -8,7 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    PlannedProposal,
+)
 from bevel_tui.plan.pod_settings import has_restricted_pods
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError
@@ -19,7 +21,7 @@ from bevel_tui.records.objects import KubeObject
 _TYPES_WITHOUT_GROUP = ("hostPath", "nfs")
 
 
-def warn_about_root_owned_volumes(proposal: Proposal) -> Iterator[Notice]:
+def warn_about_root_owned_volumes(proposal: PlannedProposal) -> Iterator[Notice]:
     """Yield a notice for each cluster with volumes that a node cannot write to once it stops running as root."""
     former_state = proposal.former_state
     network = proposal.network
@@ -35,7 +37,7 @@ def warn_about_root_owned_volumes(proposal: Proposal) -> Iterator[Notice]:
             yield Notice(level="warning", cluster=name, text=text)
 
 
-def _list_folders(proposal: Proposal, cluster: str) -> list[str]:
+def _list_folders(proposal: PlannedProposal, cluster: str) -> list[str]:
     namespaces = {namespace_of(proposal.network, org) for org in proposal.own_organizations if org.cluster == cluster}
     try:
         volumes = map(KubeObject, proposal.running.list(cluster, "v1", "PersistentVolume"))

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 
 from bevel_tui.plan.decide.effects.step_effects import list_changed_releases
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+)
 from bevel_tui.plan.observed.node_volumes import list_volumes
 from bevel_tui.plan.observed.volume_formats import plan_format, read_format
 from bevel_tui.plan.step_queries import select_releases
@@ -21,7 +22,7 @@ from bevel_tui.text.enumerations import join_names
 _CONSENT = "storage-format"
 
 
-def check_storage_formats(proposal: Proposal) -> Proposal:
+def check_storage_formats(proposal: DecidedProposal) -> DecidedProposal:
     """Add the effects and refusals for changed nodes whose volumes have a different format than the planned one."""
     network = proposal.network
     if platform(network.platform.type).read_storage_format is None:
@@ -35,17 +36,17 @@ def check_storage_formats(proposal: Proposal) -> Proposal:
         if stored and planned and stored != planned.name:
             nodes.setdefault((stored, planned), []).append(f"{step.organization}/{step.release}")
     effects = [_describe_difference(*formats, names) for formats, names in nodes.items()]
-    return replace(proposal, effects=(*proposal.effects, *effects)).evaluate(effects)
+    return proposal.add_effects(effects).evaluate(effects)
 
 
-def index_completed_releases(proposal: Proposal) -> dict[str, ReleaseStep]:
+def index_completed_releases(proposal: DecidedProposal) -> dict[str, ReleaseStep]:
     """Return the releases of the last deployment by step ID, or nothing if that deployment did not succeed."""
     if proposal.former_state is None or not proposal.former_state.is_complete:
         return {}
     return {step.id: step for step in select_releases(proposal.former_steps)}
 
 
-def _list_reconfigured_releases(proposal: Proposal) -> list[ReleaseStep]:
+def _list_reconfigured_releases(proposal: DecidedProposal) -> list[ReleaseStep]:
     """Return the changed releases, except those that get new volumes and adopted ones that keep their settings."""
     rebuilt_ids = {step.id.removeprefix(PREFIX) for step in proposal.removals.early}
     steps = [step for step in list_changed_releases(proposal, proposal.decisions) if step.id not in rebuilt_ids]

@@ -13,7 +13,10 @@ from bevel_tui.network.change_rules import list_effects
 from bevel_tui.plan.decide.gate.destructive_changes import describe_deletions, is_harmless, starts_new_ledger
 from bevel_tui.plan.decide.obsolete_releases import find_removal_steps
 from bevel_tui.plan.decide.option_effects import add_option_effects
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
+    PlannedProposal,
+)
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.plan.unapplied_changes import list_unapplied_changes
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
@@ -37,7 +40,7 @@ _LASTING = {
 }
 
 
-def announce_permanent_changes(proposal: Proposal) -> Proposal:
+def announce_permanent_changes(proposal: DecidedProposal) -> DecidedProposal:
     """Mark the proposal's effects that last, and add a warning for each further obstacle on the way back."""
     former = proposal.former_state
     new = proposal.new_state
@@ -52,7 +55,7 @@ def announce_permanent_changes(proposal: Proposal) -> Proposal:
     closed = _list_closed(former, new)
     announcements = [_describe_closing(closed)] if closed else []
     has_run = former.is_complete or former.completed is not None
-    if has_run and proposal.network != former.deployed:
+    if has_run and proposal.changes.edits:
         way_back = _propose_way_back(proposal, former)
         announced = {name for each in effects if each.is_permanent for name in (each.path, each.subject) if name}
         announced |= {f"organizations.{name}.exposure" for name in closed}
@@ -72,22 +75,18 @@ def mark_lasting(effect: Effect, added_organizations: Container[str] = ()) -> Ef
     return replace(effect, kind=kind, reason=effect.reason + _LASTING[effect.code], is_one_way=True)
 
 
-def _propose_way_back(proposal: Proposal, former: PermanentFacts) -> Proposal:
+def _propose_way_back(proposal: DecidedProposal, former: PermanentFacts) -> PlannedProposal:
     """Return the effects and removals of deploying the previous preset once every step of `proposal` has succeeded."""
     new = proposal.new_record
     assert new is not None  # noqa: S101 - a deployment always has one
     releases = {step.id: Installed("done", step.values) for step in select_releases(proposal.plan.steps)}
     after_run = replace(new, created=frozenset(new.joined), leaving=()).settle(releases, "complete")
     effects = list_effects(after_run, former.deployed)
-    way_back = replace(
-        proposal,
-        network=former.deployed,
-        plan=replace(proposal.plan, steps=proposal.former_steps),
-        former_record=after_run,
-        former_steps=proposal.plan.steps,
-        removals=find_removal_steps(proposal.plan.steps, proposal.former_steps),
-        effects=(*effects, *list_unapplied_changes(after_run, former.deployed, effects, proposal.command.planner)),
-    )
+    effects += tuple(list_unapplied_changes(after_run, former.deployed, effects, proposal.command.planner))
+    last = replace(proposal.last, record=after_run, steps=proposal.plan.steps)
+    reverted = replace(proposal, network=former.deployed, plan=replace(proposal.plan, steps=proposal.former_steps))
+    removals = find_removal_steps(last.steps, reverted.plan.steps)
+    way_back = reverted.as_planned(last, reverted.compare_with(last), new, removals).add_effects(effects)
     return add_option_effects(way_back)
 
 
@@ -101,7 +100,7 @@ def _describe_closing(names: Sequence[str]) -> Effect:
     return _make_announcement(", ".join(names), f"{join_names(names)} cannot be reopened after being closed")
 
 
-def _announce_additions(way_back: Proposal, *, only_nodes: bool) -> Iterator[Effect]:
+def _announce_additions(way_back: PlannedProposal, *, only_nodes: bool) -> Iterator[Effect]:
     """Announce the new organizations and releases whose removal would need consent, because it deletes their data.
 
     `only_nodes` leaves out the releases without volumes, which serve a change that is already announced as permanent.
