@@ -119,6 +119,13 @@ class ClusterModel:
         command = Command(name, planner=plan_network, **options)
         return self.evaluate(lambda running: decide(network, running, command), network)
 
+    def propose_without(self, network, *silent, **options):
+        """Propose a deployment while the named clusters don't respond."""
+        away = dict.fromkeys(silent, BevelError(Code.CLUSTER_UNREACHABLE, "It does not respond."))
+        command = Command("deploy", planner=plan_network, away=away, silent=frozenset(silent), **options)
+        clusters = {one.name: ObservedCluster(one.context) for one in network.clusters if one.name not in silent}
+        return self.evaluate(lambda running: decide(network, running, command), network, clusters)
+
     def evaluate(self, rule, network, clusters=None):
         """The result of a rule, after it has got the answers that it asks for."""
         used = {each.cluster for each in network.organizations}

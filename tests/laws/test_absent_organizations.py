@@ -6,11 +6,17 @@ from dataclasses import replace
 
 import pytest
 
+from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import of_data, to_data
 from bevel_tui.plan.decide.absence.needed_organizations import can_change_records, map_step_needs
+from bevel_tui.plan.decide.steps.release_digests import release_digest
 from bevel_tui.plan.ownership import awaited_steps
+from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.errors import BevelError, Code
 from tests.laws import sample_networks
+from tests.laws.cases import BASES, CASES
+from tests.laws.cluster_model import ClusterModel
+from tests.network.documents import build_network
 from tests.operations.deploy.absence.outages import edit
 
 LABELS = ("pods", {"labels": {"team": "ledger"}})
@@ -70,3 +76,49 @@ def test_any_two_runs_that_may_change_the_records_share_a_cluster(members, away,
     assert (
         can_change_records(replace(proposal, attendance=replace(proposal.attendance, away_clusters=errors))) is expected
     )
+
+
+def list_needed_names(proposal):
+    return [one.effect.organization for one in proposal.refusals if one.effect.code == "organization-needed"]
+
+
+@pytest.mark.parametrize(
+    ("changes", "needed"),
+    [
+        ([("organizations.2.besu.members", 2)], ["alpha", "gamma"]),
+        ([("clusters.2.pods", {"labels": {"team": "ledger"}})], ["alpha", "gamma"]),
+        ([("probe", {"timeout": 9})], ["alpha", "gamma"]),
+        ([("clusters.2.context", "renamed")], []),
+        ([], []),
+    ],
+    ids=["absent-node", "absent-cluster", "no-step", "context", "repair"],
+)
+def test_a_minority_of_the_clusters_stores_no_edit(changes, needed):
+    wanted = edit(sample_networks.make_network("besu"), *changes)
+    proposal = sample_networks.deploy_in_turn(("besu",)).propose_without(wanted, "east", "south")
+    assert list_needed_names(proposal) == needed
+
+
+def test_an_edit_that_only_changes_patches_is_pending_and_needs_a_majority():
+    case = next(one for one in CASES["fabric"] if one.path == "vault.auth_delegator")
+    before, after = (resolve_defaults(build_network(one)) for one in case.make_documents(BASES["fabric"]))
+    first, second = after.organizations
+    model = ClusterModel()
+    model.deploy(before).enforce()
+
+    proposal = model.propose_without(after, second.cluster)
+
+    digests = {step.id: release_digest(step, "", {}) for step in select_releases(proposal.former_steps)}
+    releases = select_releases(proposal.plan.steps, second.name)
+    upgraded_ids = tuple(step.id for step in releases if release_digest(step, "", {}) != digests[step.id])
+    assert proposal.pending == {second.name: upgraded_ids}
+    assert list_needed_names(model.propose_without(after, first.cluster)) == [first.name]
+
+
+def test_a_shared_gateway_is_no_pending_change():
+    other = sample_networks.GatewayNeeds("haproxy", domain="other", ports="15210-15243")
+    neighbour = ("besu", other, "other", sample_networks.ORGANIZATIONS, sample_networks.SITES, "x")
+    model = sample_networks.deploy_in_turn(("besu",), neighbour)
+    network = sample_networks.make_network("besu")
+    assert model.propose(network, left_alone=("gamma",)).pending == {}
+    assert model.propose_without(network, "east", "south").error is None

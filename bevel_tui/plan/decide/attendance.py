@@ -13,7 +13,7 @@ from functools import cached_property
 
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.decide.command import Command
-from bevel_tui.records.errors import BevelError
+from bevel_tui.records.errors import BevelError, Code
 
 
 class OrganizationStanding(Enum):
@@ -94,6 +94,18 @@ class Attendance:
         """The clusters in which all of this operator's organizations are absent, so that no step runs there."""
         attended = {cluster for name, cluster in self.homes.items() if self.is_present(name)}
         return frozenset(self.homes.values()) - attended
+
+
+def refuse_forgotten_clusters(network: Network, command: Command) -> None:
+    """Raise BevelError if a deployment still uses a cluster that was passed to ``--forget-cluster``."""
+    used = [cluster.name for cluster in network.clusters if cluster.name in command.forgotten]
+    if used and command.goal.runs_preset:
+        raise BevelError(
+            Code.USAGE,
+            f"The preset still uses cluster {', '.join(used)}, which you passed to --forget-cluster.",
+            remedy="Remove the cluster and its organizations from the preset, and give any new cluster another `name`. "
+            "Then run the same command again.",
+        )
 
 
 def find_attendance(network: Network, applied: Network | None, command: Command) -> Attendance:

@@ -20,7 +20,7 @@ from bevel_tui.network.rpc_effects import list_rpc_effects
 from bevel_tui.plan.build import refuse_new_network, refuse_rejected_values
 from bevel_tui.plan.decide.absence.absent_steps import defer_removals, plan_present_steps
 from bevel_tui.plan.decide.absence.missed_changes import record_pending_steps
-from bevel_tui.plan.decide.attendance import find_attendance
+from bevel_tui.plan.decide.attendance import find_attendance, refuse_forgotten_clusters
 from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.gate.destructive_changes import list_moved, starts_new_ledger
 from bevel_tui.plan.decide.gateways import auto_domains
@@ -63,8 +63,7 @@ def plan_command(preset: Network, running: ObservedState, command: Command) -> P
 
     Raise BevelError if no plan can be built.
     """
-    if command.goal.runs_preset:
-        cluster_rules.refuse_forgotten_clusters(preset, command.forgotten)
+    refuse_forgotten_clusters(preset, command)
     recorded_state = load_recorded_state(
         preset, running, find_newer_records(preset, running) if command.goal.runs_preset else ()
     )

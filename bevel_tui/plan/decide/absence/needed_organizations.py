@@ -132,12 +132,15 @@ def can_change_records(proposal: PlannedProposal) -> bool:
 
 
 def _list_record_needs(proposal: PlannedProposal) -> Iterator[Effect]:
+    """Yield a need for each organization that is away, if a minority of the clusters would do more than a repair."""
     facts = proposal.former_state
     if facts is None or can_change_records(proposal):
         return
     attendance = proposal.attendance
     present = [step for step in proposal.changes.steps if step.managed and not is_absent_step(attendance, step)]
-    if present or proposal.removals.steps or proposal.removals.deferred:
+    # who manages an organization is stored apart from the preset
+    edits = [field for field in proposal.changes.unstored_edits if field.key != "organizations.managed"]
+    if edits or present or proposal.removals.steps or proposal.removals.deferred:
         reason = "too few of your clusters respond to rule out that another run has changed the network"
         yield from (make_need(name, reason) for name in attendance.away_names)
 

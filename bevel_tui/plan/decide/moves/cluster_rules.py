@@ -24,7 +24,7 @@ from bevel_tui.plan.removal_order import cluster_of
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import Effect
-from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import Step
 from bevel_tui.text.address_names import is_placeholder
 from bevel_tui.text.shell import quoted
@@ -191,15 +191,3 @@ def mark_gone(steps: Iterable[Step], clusters: Collection[str]) -> tuple[Step, .
     They are kept because the ledger still lists their nodes, so rules must be able to look them up.
     """
     return tuple(replace(step, managed=False, is_gone=True) if cluster_of(step) in clusters else step for step in steps)
-
-
-def refuse_forgotten_clusters(network: Network, forgotten: Collection[str]) -> None:
-    """Raise BevelError if the preset still uses a cluster that was passed to ``--forget-cluster``."""
-    used = [cluster.name for cluster in network.clusters if cluster.name in forgotten]
-    if used:
-        raise BevelError(
-            Code.USAGE,
-            f"The preset still uses cluster {', '.join(used)}, which you passed to --forget-cluster.",
-            remedy="Remove the cluster and its organizations from the preset, and give any new cluster another `name`. "
-            "Then run the same command again.",
-        )
