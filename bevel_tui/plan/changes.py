@@ -49,15 +49,19 @@ class PlannedChanges:
         return [field for field in list_edited_fields(former, self.network) if field.key not in _CONNECTION_FIELDS]
 
     @cached_property
-    def steps(self) -> list[Step]:
-        """The steps that create something new in a cluster or update it, in the plan's order."""
+    def step_ids(self) -> set[str]:
+        """The IDs of the steps that are new, or are planned differently than before."""
         former = {step.id: step for step in self.former_steps}
+        return {step.id for step in self.plan.steps if step.id not in former or has_changed(former[step.id], step)}
+
+    @cached_property
+    def steps(self) -> list[Step]:
+        """Those of `step_ids` that create something in a cluster or update it, in the plan's order."""
+        former_ids = {step.id for step in self.former_steps}
         changed = []
         for step in self.plan.steps:
-            if isinstance(step, AddressStep | CheckStep | HandoffStep):
-                continue
-            is_never_upgraded = isinstance(step, ReleaseStep) and step.once
-            if step.id not in former or (not is_never_upgraded and has_changed(former[step.id], step)):
+            is_final = isinstance(step, ReleaseStep) and step.once and step.id in former_ids
+            if step.id in self.step_ids and not (is_final or isinstance(step, AddressStep | CheckStep | HandoffStep)):
                 changed.append(step)
         return changed
 

@@ -211,12 +211,11 @@ def _list_catch_up_rows(work: PendingWork, explained_ids: Collection[str]) -> It
 
 def _list_step_rows(work: PendingWork, rows: Sequence[ChangeRow], covered_ids: Collection[str]) -> list[ChangeRow]:
     """Return rows for the steps that `rows` do not explain. Those in `covered_ids` need none in any case."""
-    changed_ids = {step.id for step in work.proposal.changes.steps}
     explained_ids = _collect_ids(rows)
     steps = [step for step in work.steps.values() if step.id not in covered_ids]
     notable = []
     for step in steps:
-        is_unexplained = step.id not in explained_ids and not _is_side_effect(work, step, changed_ids)
+        is_unexplained = step.id not in explained_ids and not _is_side_effect(work, step)
         if is_unexplained or _is_always_listed(work, step):
             notable.append(step)
     if not rows:
@@ -236,9 +235,10 @@ def _is_always_listed(work: PendingWork, step: Step) -> bool:
     return bool(work.select_nodes([step.id], "add", "resume", "remove") or _find_data_outcome(work, [step.id]))
 
 
-def _is_side_effect(work: PendingWork, step: Step, changed_ids: Collection[str]) -> bool:
+def _is_side_effect(work: PendingWork, step: Step) -> bool:
     """Return whether a step changes because the plan or another step does, and not because the cluster has drifted."""
-    if step.id in changed_ids or step.id.startswith(PREFIX) or step.kind in ("handoff", "address", "dns"):
+    is_planned = step.id in work.proposal.changes.step_ids or step.id.startswith(PREFIX)
+    if is_planned or step.kind in ("handoff", "address", "dns"):
         return True
     decision = work.proposal.decisions.get(step.id, NOTHING)
     return not decision.changes or (decision.action == "upgrade" and bool(decision.files))

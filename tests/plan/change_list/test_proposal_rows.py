@@ -80,7 +80,7 @@ def test_an_edit_that_makes_a_cluster_critical_gets_a_warning():
     proposal = propose_change(network, uneven)
     assert [effect.subject for effect in warn_about_critical_clusters(proposal)] == [last.cluster]
     assert [row.sign for row in list_change_rows(proposal)] == ["+", "+"]
-    assert warn_about_critical_clusters(replace(proposal, network=add_label(network))) == []
+    assert warn_about_critical_clusters(propose_change(network, add_label(network))) == []
 
 
 def test_an_organization_that_returns_is_not_called_added():
@@ -98,7 +98,7 @@ def test_a_begun_organization_includes_its_installed_releases():
     own_ids = [step.id for step in select_releases(first.plan.steps) if step.organization == "supplychain"]
     decisions = {**first.decisions, own_ids[0]: Decision("none", "", records=REVISIONS)}
     unfinished = replace(RecordedState.of(network), is_begun=True, is_complete=False)
-    rows = list_change_rows(replace(first, former_record=unfinished, decisions=decisions))
+    rows = list_change_rows(replace(first, last=replace(first.last, record=unfinished), decisions=decisions))
     (row,) = [row for row in rows if row.subject == "organization supplychain"]
     assert row.detail == "in east, begun by an earlier run"
     assert set(own_ids) <= set(row.steps)
