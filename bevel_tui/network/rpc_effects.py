@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from bevel_tui.platforms.common.absence import limit_to_present
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, make_effect
@@ -38,4 +39,17 @@ def list_rpc_effects(recorded_state: PermanentFacts | None, wanted: Network) -> 
         sentence = f"JSON-RPC access widens from {strictest} to {rpc}: {sentence}"
         yield make_effect("rpc-opens", wanted.name, sentence, "warning", result=result)
     elif not previous or previous[0] != rpc:
-        yield make_effect("rpc-clients", wanted.name, sentence)
+        yield make_effect("rpc-clients", wanted.name, limit_to_present(recorded_state, wanted, sentence))
+
+
+def describe_remaining_clients(received: Network, wanted: Network) -> str:
+    """Return who loses access with `wanted`, but keeps it at nodes that still run `received`. Empty if nobody does."""
+    before = received.exposure
+    after = wanted.exposure
+    if before.rpc == "public" and after.rpc != "public":
+        return "anyone who can reach its gateway"
+    if before.rpc == "token" and after.rpc == "none":
+        return "clients with the token"
+    if before.rpc == after.rpc == "token" and after.rpc_token not in (None, before.rpc_token):
+        return "clients with the previous token"
+    return ""

@@ -20,6 +20,7 @@ from bevel_tui.plan.decide.command import Planner
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.key_evidence import KeyEvidence, collect_key_evidence, list_products
 from bevel_tui.plan.observed.stored_records import read_facts
+from bevel_tui.plan.pending_restrictions import describe_open_access
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.errors import BevelError
@@ -57,7 +58,8 @@ def build_network_facts(
     except BevelError:
         return _describe_preset(network, document)
     facts = describe_network(network, document, plan, recorded_state)
-    facts = replace(facts, pending=recorded_state.pending if recorded_state else {})
+    if recorded_state is not None:
+        facts = replace(facts, pending=recorded_state.pending, open_access=describe_open_access(recorded_state))
     return _mark_unproven(facts, plan, collect_key_evidence(founding or {}, planner))
 
 

@@ -161,7 +161,7 @@ def _build_client_rule(
     ports = _list_client_ports(network, neighbours[0].cluster, endpoints)
     # node discovery uses the same port over UDP
     ports += _list_ports({_read_port(endpoint) for endpoint in endpoints if endpoint.id.endswith("/p2p")}, "UDP")
-    clients = _find_clients(network, neighbours[0].cluster)
+    clients = find_client_namespaces(network, neighbours[0].cluster)
     if clients is None and not any(endpoint.exposed for endpoint in endpoints):
         return {"from": [{"namespaceSelector": {}}], "ports": ports}
     namespaces = {*(namespace_of(network, other) for other in neighbours), *(clients or ())}
@@ -199,7 +199,7 @@ def build_gateway_rule(network: Network, gateway: AddressStep, endpoints: Sequen
     clients.
     """
     ports = _list_client_ports(network, gateway.cluster, endpoints)
-    if gateway.service.kind == "Gateway" and _find_clients(network, gateway.cluster) is None:
+    if gateway.service.kind == "Gateway" and find_client_namespaces(network, gateway.cluster) is None:
         return {"ports": ports}
     return {"from": [_select_namespaces([str(gateway.service.namespace)])], "ports": ports}
 
@@ -214,7 +214,8 @@ def build_network_policy(metadata: Object, rules: Sequence[Object]) -> Object:
     return {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": metadata, "spec": spec}
 
 
-def _find_clients(network: Network, cluster: str) -> Sequence[str] | None:
+def find_client_namespaces(network: Network, cluster: str) -> Sequence[str] | None:
+    """Return the `client_namespaces` that apply in a cluster, or None if the preset sets none."""
     stated_clients = network.cluster(cluster).pods.client_namespaces
     return network.pods.client_namespaces if stated_clients is None else stated_clients
 

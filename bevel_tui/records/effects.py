@@ -59,6 +59,8 @@ STANDING_EFFECTS = frozenset(
 SETTING_KEPT = "setting-kept"
 #: `Effect.code`: an absent organization has yet to receive some changes
 CHANGES_PENDING = "changes-pending"
+#: `Effect.code`: an absent organization still admits someone whom the preset excludes
+RESTRICTION_PENDING = "restriction-pending"
 #: `Notice.code`: a removal affected only some of the network's organizations
 OTHERS_STAY = "others-stay"
 

@@ -62,6 +62,10 @@ class PlatformSettings(Model):
         """Whether the nodes follow a chain that others created and run."""
         return False
 
+    def list_dropped_peers(self, network: Network, wanted: Network) -> list[str]:
+        """Name the peers that `wanted` drops from each organization's own configuration, rather than from the ledger."""
+        return []
+
     def list_external_nodes(self) -> list[tuple[str, str, int]]:
         """Return the name, host and p2p port of each node that a partner runs with other tools."""
         return []

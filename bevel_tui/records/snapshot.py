@@ -328,6 +328,8 @@ class NetworkFacts:
     voters: tuple[ListedVoters, ...] = ()
     #: the IDs of the steps that each organization has missed; `steps` has only what the organization has received
     pending: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    #: a sentence for each organization that stays open, because it has missed a restriction
+    open_access: Mapping[str, str] = field(default_factory=dict)
 
     def list_endpoints(self, organization: str, release: str) -> list[PlannedEndpoint]:
         """Return the endpoints of one node."""

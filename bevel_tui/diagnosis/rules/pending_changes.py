@@ -24,9 +24,12 @@ def report_pending_changes(snapshot: Snapshot) -> Iterator[FindingDraft]:
             if snapshot.cluster(cluster) is not None and namespaces:
                 shape = read_shape(network.document)
                 changes = name_pending_steps(shape.network, step_ids) if shape else step_ids
+                cause = f"Changes are pending for {name}, which was absent from a deployment: {join_names(changes, most=3)}."
+                if name in network.open_access:
+                    cause = f"{network.open_access[name]}. {cause}"
                 yield ClusterItem(cluster, "Namespace", "", str(namespaces[0])).report(
                     "CHANGES-PENDING",
-                    f"Changes are pending for {name}, which was absent from a deployment: {join_names(changes, most=3)}.",
+                    cause,
                     f"Deploy again while cluster {cluster} responds.",
                     command=bevel_tui_command(network.name),
                 )

@@ -56,6 +56,7 @@ from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.effects import (
     CHANGES_PENDING,
     GENESIS,
+    RESTRICTION_PENDING,
     SETTING_KEPT,
     STANDING_EFFECTS,
     Effect,
@@ -309,7 +310,7 @@ async def preview_deployment(
         for obstacle in proposal.obstacles
         if not obstacle.is_certain
     ]
-    standing = {*STANDING_EFFECTS, CHANGES_PENDING}
+    standing = {*STANDING_EFFECTS, CHANGES_PENDING, RESTRICTION_PENDING}
     effects = tuple(effect for effect in (*proposal.effects, *warnings) if changes or effect.code in standing)
     unready_nodes = tuple(_list_unready_nodes(proposal))
     rows = list_change_rows(proposal) if changes else ()

@@ -8,6 +8,7 @@ from functools import partial
 from typing import Any, Concatenate, ParamSpec, TypeVar, cast
 
 from bevel_tui.kubernetes_objects.permit import Permit
+from bevel_tui.plan.decide.absence.missed_changes import warn_about_old_secrets
 from bevel_tui.plan.decide.absence.missing_nodes import check_missing_nodes, list_upgrades_in_place
 from bevel_tui.plan.decide.absence.needed_organizations import require_step_needs, require_useful_run
 from bevel_tui.plan.decide.decision import ReturningNodes
@@ -92,6 +93,7 @@ def _apply_rules(reviewed: ReviewedProposal, rules: _RuleCache) -> Proposal:
 
     decided = reviewed.as_decided(decisions, skipped, returning)
     decided = _warn_about_skipped(rules.apply(require_step_needs, decided))
+    decided = decided.add_effects(warn_about_old_secrets(decided))
     decided = rules.apply(warn_about_unknown_peers, decided).add_effects(starts)
 
     nodes = NO_NODE_WORK

@@ -11,6 +11,8 @@ from collections.abc import Iterable
 
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import Effect
+from bevel_tui.records.network import Network
+from bevel_tui.text.enumerations import join_names
 
 #: the `Effect.code` of a change that needs an absent organization
 ORGANIZATION_NEEDED = "organization-needed"
@@ -33,3 +35,13 @@ def make_need(organization: str, reason: str) -> Effect:
         subject=organization,
         reason=f"{organization} is needed because {reason}",
     )
+
+
+def limit_to_present(facts: PermanentFacts | None, network: Network, sentence: str) -> str:
+    """Limit the announcement of a restriction to the organizations that receive it in this run."""
+    if facts is None:
+        return sentence
+    present = [one.name for one in network.organizations if one.managed and not facts.is_absent(one.name)]
+    if len(present) == len(network.organizations):
+        return sentence
+    return f"at {join_names(present)}, {sentence}"

@@ -14,14 +14,17 @@ from bevel_tui.network.pending_names import name_pending_steps
 from bevel_tui.network.permanent_facts import Facts
 from bevel_tui.plan.changes import PlannedChanges
 from bevel_tui.plan.decide.absence.absent_steps import find_holder, is_absent_step
+from bevel_tui.plan.decide.decision import NOTHING
 from bevel_tui.plan.decide.proposal import (
+    DecidedProposal,
     DraftProposal,
     PlannedProposal,
 )
 from bevel_tui.plan.graph import Plan
-from bevel_tui.records.effects import CHANGES_PENDING, Effect, make_effect
+from bevel_tui.plan.pending_restrictions import describe_open_access
+from bevel_tui.records.effects import CHANGES_PENDING, RESTRICTION_PENDING, Effect, make_effect
 from bevel_tui.records.events import CLUSTER_ABSENT, Notice
-from bevel_tui.records.steps import HandoffStep, ReleaseStep, Step
+from bevel_tui.records.steps import HandoffStep, ReleaseStep, SecretStep, SecretValue, Step
 from bevel_tui.text.enumerations import join_names
 
 
@@ -83,15 +86,37 @@ def record_pending_steps(
 
 
 def announce_absences(proposal: PlannedProposal) -> PlannedProposal:
-    """Say which clusters the run skips, and what stays pending for whom."""
+    """Say which clusters the run skips, who stays open, and what stays pending for whom."""
     attendance = proposal.attendance
     notices = []
     for name in sorted(attendance.skipped_clusters):
         reason = "it does not respond" if name in attendance.silent_clusters else "its organizations are not selected"
         text = f"This run skips cluster {name}, because {reason}."
         notices.append(Notice(cluster=name, text=text, code=CLUSTER_ABSENT))
-    pending = [_describe_pending(proposal, name, step_ids) for name, step_ids in proposal.pending.items()]
-    return replace(proposal, effects=(*pending, *proposal.effects)).add_notices(notices)
+    open_access = describe_open_access(proposal.new_state) if proposal.new_state else {}
+    effects = []
+    for name, step_ids in proposal.pending.items():
+        if name in open_access:
+            effects.append(make_effect(RESTRICTION_PENDING, name, open_access[name], "warning"))
+        effects.append(_describe_pending(proposal, name, step_ids))
+    return replace(proposal, effects=(*effects, *proposal.effects)).add_notices(notices)
+
+
+def warn_about_old_secrets(proposal: DecidedProposal) -> list[Effect]:
+    """Name the absent organizations that miss a new password or token. Plans only hold references, so none shows that."""
+    secrets = [step for step in proposal.changes.plan.steps if isinstance(step, SecretStep)]
+    updated: set[SecretValue] = set()
+    for step in secrets:
+        if proposal.decisions.get(step.id, NOTHING).action == "update":
+            updated.update(value for _, value in step.data if isinstance(value, SecretValue))
+    effects = []
+    for step in secrets:
+        name = str(step.organization)
+        is_unrecorded = proposal.attendance.is_absent(name) and step.id not in proposal.pending.get(name, ())
+        if is_unrecorded and any(value in updated for _, value in step.data):
+            sentence = f"{name} keeps its previous value of Secret {step.name} until a deployment includes it"
+            effects.append(make_effect(RESTRICTION_PENDING, name, sentence, "warning"))
+    return effects
 
 
 def _describe_pending(proposal: PlannedProposal, name: str, step_ids: Sequence[str]) -> Effect:

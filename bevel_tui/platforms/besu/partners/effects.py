@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from bevel_tui.platforms.besu.history import BesuHistory, plan_change, read_history
 from bevel_tui.platforms.besu.versions import read_settings
+from bevel_tui.platforms.common.absence import limit_to_present
 from bevel_tui.platforms.common.membership import OTHER_CHAIN
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.ethereum.genesis_file import GenesisFile, ScheduledRule
@@ -121,4 +122,5 @@ def _list_node_changes(recorded_state: PermanentFacts, wanted: Network) -> Itera
         sentence = f"the external node {old[key]} (key {key[:16]}) is disconnected, and keeps the blocks that it has"
         if not besu.node_allowlist:
             sentence += ". Without node_allowlist, it can connect again"
+        sentence = limit_to_present(recorded_state, wanted, sentence)
         yield make_effect("external-node-removed", old[key], sentence, "warning")
