@@ -1,6 +1,7 @@
 """Collect the facts for the rules in `start_rules`: who votes on each channel, and which blocks each node holds.
 
 The claims show whether a node has lost data. Nodes and the ledger are only queried if such a node is about to start.
+`start_rules.classify_nodes` decides what the evidence means.
 """
 
 from __future__ import annotations
@@ -16,10 +17,17 @@ from bevel_tui.plan.decide.proposal import (
 )
 from bevel_tui.plan.decide.recovery.node_participation import is_block_overdue, is_stopped, is_taking_part
 from bevel_tui.plan.decide.start_rules.bft_rule import check_bft_start, count_fewest_validators
+from bevel_tui.plan.decide.start_rules.classify_nodes import (
+    ClaimEvidence,
+    can_skip_rules,
+    classify_node,
+    classify_on_channel,
+    has_used_volumes,
+)
 from bevel_tui.plan.decide.start_rules.equal_copies import ChainTransfer, plan_transfers, predict_positions
 from bevel_tui.plan.decide.start_rules.known_ledger import KnownLedger
 from bevel_tui.plan.decide.start_rules.raft_rule import check_raft_start, follows_former_consenters
-from bevel_tui.plan.decide.start_rules.start_verdict import LedgerCopy, RunState, StartVerdict, VolumeState
+from bevel_tui.plan.decide.start_rules.start_verdict import LedgerCopy, StartVerdict
 from bevel_tui.plan.observed import fingerprints, volume_marks
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists
 from bevel_tui.plan.observed.node_roles import (
@@ -83,15 +91,12 @@ def check_voter_starts(proposal: PlannedProposal, *, may_await_block: bool = Tru
     if facts.applied.platform.type != proposal.network.platform.type:
         return VoterStarts()
     steps = _find_ledger_steps(proposal, facts)
-    if set(apply_to_each(partial(_classify_volume, proposal), steps.values())) <= {"kept"}:
+    nodes = {node: _ObservedNode(proposal, facts, node, step) for node, step in steps.items()}
+    evidence = list(nodes.values())
+    if can_skip_rules(evidence, has_one_validator=len(list_nodes(facts.deployed, "validator")) == 1):
         return VoterStarts()
-    copies = apply_to_each(lambda node: _describe_copy(proposal, facts, node, steps[node]), steps)
-    returning = [copy for copy in copies if copy.is_returning]
-    returning = [copy for copy in returning if copy.node.role in members.ROLES or copy.volume == "restored"]
-    could_catch_up = len(list_nodes(facts.deployed, "validator")) != 1
-    if all(could_catch_up and _is_resuming(proposal.running, copy, steps[copy.node]) for copy in returning):
-        return VoterStarts()
-    has_run = _has_ledger_run(proposal, facts, steps)
+    copies = apply_to_each(partial(_describe_copy, proposal, facts), evidence)
+    has_run = _has_recorded_run(proposal.running, facts) or has_used_volumes(evidence)
     readings = _read_heights(proposal, [copy for copy in copies if has_run or copy.node.managed])
     has_blocks = any(figures.height for channels in readings.values() for figures in channels.values())
     if not has_run and not has_blocks:
@@ -107,7 +112,7 @@ def check_voter_starts(proposal: PlannedProposal, *, may_await_block: bool = Tru
     for voters in channels:
         service = voters.service
         add_block = partial(_add_block, proposal, voters, readings, transfers)
-        holders = [add_block(copy, steps[copy.node]) for copy in copies if _is_on_channel(facts, service, copy.node)]
+        holders = [add_block(copy, nodes[copy.node]) for copy in copies if _is_on_channel(facts, service, copy.node)]
         holders = [_mark_genesis_join(proposal, service.channel, copy, steps[copy.node]) for copy in holders]
         holders += _list_outsiders(facts, service)
         if not has_run:  # the other nodes may not exist yet
@@ -150,35 +155,59 @@ def _find_ledger_steps(proposal: PlannedProposal, facts: PermanentFacts) -> dict
     return steps
 
 
-def _classify_volume(proposal: PlannedProposal, step: ReleaseStep) -> VolumeState:
-    """Tell from its claims whether a node has lost data. `VolumeState` explains the results.
+class _ObservedNode:
+    """The `NodeEvidence` in the observed state."""
 
-    Other operators are trusted to keep their volumes. For our own nodes, the first evidence that applies decides.
-    """
-    running = proposal.running
-    if not running.is_own(step) or step.id in proposal.current_copies:
-        return "kept"
-    claims = [claim for claim in list_ledger_claims(running, step) if claim.phase != "Lost"]
-    if not claims:
-        return "empty"
-    if any(map(read_backup_time, claims)):
-        return "restored"
-    if any(CATCHING_UP in claim.annotations for claim in claims):  # an earlier run found that the volume is new
-        return "replaced"
-    if any(map(fingerprints.is_marked, claims)):
-        return "kept"
-    # A complete deployment marks keys and claims together. If only the keys are marked, the claims were created later.
-    secrets = map(KubeObject, running.namespace(step.cluster, step.namespace).secrets)
-    if any(map(fingerprints.is_marked, secrets)):
-        return "empty" if all(map(_is_blank, claims)) else "replaced"
-    # Nothing is marked, so the only evidence of a loss is a claim that is newer than the Job that joined the node.
-    is_join_lost = any(_is_join_lost(running, join, step) for join in _list_joins(proposal, step))
-    return "replaced" if is_join_lost else "kept"
+    def __init__(self, proposal: PlannedProposal, facts: PermanentFacts, node: LedgerNode, step: ReleaseStep) -> None:
+        members = platform(proposal.network.platform.type).members()
+        self._proposal = proposal
+        self._facts = facts
+        self._name = (node.organization, node.release)
+        self.step = step
+        self.node = node
+        self.can_affect_voters = members is not None and node.role in members.ROLES
+        self.is_orderer = is_raft_voter(step)
+        self.is_current_copy = step.id in proposal.current_copies
+
+    def is_sole_founder(self) -> bool:
+        return list_nodes(self._facts.founding, "validator") == [self._name]
+
+    def is_new(self) -> bool:
+        return self._name not in list_nodes(self._facts.deployed)
+
+    def is_left_out(self) -> bool:
+        is_dropped = all(self.step.id != planned.id for planned in self._proposal.plan.steps)
+        return is_dropped or self._proposal.attendance.is_absent(self.node.organization)
+
+    def list_claims(self) -> list[ClaimEvidence]:
+        return [_describe_claim(claim) for claim in list_ledger_claims(self._proposal.running, self.step)]
+
+    def has_marked_keys(self) -> bool:
+        secrets = self._proposal.running.namespace(self.step.cluster, self.step.namespace).secrets
+        return any(map(fingerprints.is_marked, secrets))
+
+    def is_stopped(self) -> bool:
+        return is_stopped(self._proposal.running, self.step)
+
+    def has_joins(self) -> bool:
+        return bool(_list_joins(self._proposal, self.step))
+
+    def is_join_lost(self, channel: str | None = None) -> bool:
+        joins = [join for join in _list_joins(self._proposal, self.step) if channel in (None, join.release)]
+        return any(_is_join_lost(self._proposal.running, join, self.step) for join in joins)
 
 
-def _is_blank(claim: KubeObject) -> bool:
-    """Return whether a claim is waiting for a new volume that will have no data."""
-    return claim.phase == "Pending" and not {"dataSource", "dataSourceRef", "volumeName"} & claim.spec.keys()
+def _describe_claim(claim: KubeObject) -> ClaimEvidence:
+    mark = volume_marks.read_mark(claim, None)
+    has_source = bool({"dataSource", "dataSourceRef", "volumeName"} & claim.spec.keys())
+    return ClaimEvidence(
+        is_lost=claim.phase == "Lost",
+        is_blank=claim.phase == "Pending" and not has_source,
+        backup=read_backup_time(claim),
+        is_catching_up=CATCHING_UP in claim.annotations,
+        is_marked=fingerprints.is_marked(claim),
+        is_opened=mark is not None and bool(mark.opened),
+    )
 
 
 def _list_joins(proposal: PlannedProposal, step: ReleaseStep) -> list[ReleaseStep]:
@@ -199,23 +228,9 @@ def read_completion_times(running: ObservedState, step: ReleaseStep) -> dict[str
     return {name: time for name, time in times if time}
 
 
-def _describe_copy(proposal: PlannedProposal, facts: PermanentFacts, node: LedgerNode, step: ReleaseStep) -> LedgerCopy:
-    """Describe a node without its height, which differs between channels."""
-    if not node.managed:
-        return LedgerCopy(node)
-    volume = _classify_volume(proposal, step)
-    if volume == "replaced" and (node.organization, node.release) not in list_nodes(facts.deployed):
-        volume = "kept"  # an interrupted run has added the node
-    state: RunState = "starting"
-    may_need_join = volume == "replaced" and bool(_list_joins(proposal, step))
-    if volume != "empty" and not may_need_join and not is_stopped(proposal.running, step):
-        state = "running"
-    elif proposal.attendance.is_absent(node.organization) or all(step.id != one.id for one in proposal.plan.steps):
-        state = "stopped"
-    backup = max(map(read_backup_time, list_ledger_claims(proposal.running, step)), default="")
-    is_sole_founder = list_nodes(facts.founding, "validator") == [(node.organization, node.release)]
-    dependents = _list_dependents(proposal, facts, step)
-    return LedgerCopy(node, volume, state, backup=backup, is_sole_founder=is_sole_founder, dependents=dependents)
+def _describe_copy(proposal: PlannedProposal, facts: PermanentFacts, evidence: _ObservedNode) -> LedgerCopy:
+    copy = classify_node(evidence)
+    return replace(copy, dependents=_list_dependents(proposal, facts, evidence.step)) if copy.node.managed else copy
 
 
 def _list_dependents(proposal: PlannedProposal, facts: PermanentFacts, step: ReleaseStep) -> frozenset[str]:
@@ -226,27 +241,9 @@ def _list_dependents(proposal: PlannedProposal, facts: PermanentFacts, step: Rel
     return frozenset(add_dependent_ids(map_needs(proposal.plan.steps), [step.id]))
 
 
-def _is_resuming(running: ObservedState, copy: LedgerCopy, step: ReleaseStep) -> bool:
-    """Return whether a validator had already run on its new volume when the network was stopped.
-
-    Such a volume needs no deployment, so it can stay unmarked long after the node has caught up.
-    """
-    if copy.volume != "replaced" or is_raft_voter(step):
-        return False
-    for claim in list_ledger_claims(running, step):
-        mark = volume_marks.read_mark(claim, None)
-        if CATCHING_UP in claim.annotations or mark is None or not mark.opened:
-            return False
-    return True
-
-
-def _has_ledger_run(proposal: PlannedProposal, facts: PermanentFacts, steps: Mapping[LedgerNode, ReleaseStep]) -> bool:
-    """Return whether the records or the claims show more than an unfinished first deployment."""
-    running = proposal.running
-    if facts.is_complete or facts.completed or any(each.founding_backup for each in running.records.values()):
-        return True
-    claims = [claim for node, step in steps.items() if node.managed for claim in list_ledger_claims(running, step)]
-    return any(fingerprints.is_marked(claim) or read_backup_time(claim) for claim in claims)
+def _has_recorded_run(running: ObservedState, facts: PermanentFacts) -> bool:
+    """Return whether the records show more than an unfinished first deployment."""
+    return bool(facts.is_complete or facts.completed) or any(each.founding_backup for each in running.records.values())
 
 
 def _read_heights(proposal: PlannedProposal, copies: Sequence[LedgerCopy]) -> NodeReadings:
@@ -355,36 +352,21 @@ def _add_block(
     readings: NodeReadings,
     transfers: Sequence[ChainTransfer],
     copy: LedgerCopy,
-    step: ReleaseStep,
+    evidence: _ObservedNode,
 ) -> LedgerCopy:
     """Add the newest block that a node reports, or that its files will have when it starts."""
-    running = proposal.running
     channel = voters.service.channel
-    figures = readings.get(step.id, {}).get(channel)
-    if figures is not None:
-        return _add_figures(proposal, voters, figures, copy)
-    if step.id in readings and copy.volume == "replaced":
-        return replace(copy, volume="empty", block=0, needs_join=True)
-    if copy.state == "running":
+    response = readings.get(evidence.step.id)
+    reported = None if response is None else {name: figures.height for name, figures in response.items()}
+    read_positions = partial(predict_positions, proposal.running, evidence.step, transfers, channel)
+    copy = classify_on_channel(evidence, copy, channel, reported, read_positions)
+    if response is not None and channel in response:
+        return _add_figures(proposal, voters, response[channel], copy)
+    if not isinstance(copy.position, ChainPosition):
         return copy
-    positions = predict_positions(running, step, transfers, channel)
-    if positions is not None and channel in positions:
-        volume = "restored" if copy.volume == "empty" else copy.volume
-        if not positions[channel].height and volume == "restored":  # an interrupted transfer has left partial files
-            return replace(copy, volume="empty", block=0)
-        position = positions[channel]
-        block = max(position.height - 1, 0)
-        hashes = ((block, position.last_hash),) if position.last_hash else ()
-        copy = replace(copy, volume=volume, block=block, position=position, hashes=hashes, is_torn=position.is_torn)
-        if channel:
-            return replace(copy, is_outdated=_has_former_consenters(voters, position))
-        return replace(copy, is_outdated=False) if _is_copied_after_change(proposal, voters, transfers, copy) else copy
-    if positions is not None or copy.volume == "empty":
-        return replace(copy, block=0, position=(), needs_join=bool(_list_joins(proposal, step)))
-    joins = [join for join in _list_joins(proposal, step) if join.release == channel and copy.volume == "replaced"]
-    if any(_is_join_lost(running, join, step) for join in joins):
-        return replace(copy, volume="empty", block=0, needs_join=True)
-    return copy
+    if channel:
+        return replace(copy, is_outdated=_has_former_consenters(voters, copy.position))
+    return replace(copy, is_outdated=False) if _is_copied_after_change(proposal, voters, transfers, copy) else copy
 
 
 def _mark_genesis_join(proposal: PlannedProposal, channel: str, copy: LedgerCopy, step: ReleaseStep) -> LedgerCopy:
@@ -397,15 +379,13 @@ def _mark_genesis_join(proposal: PlannedProposal, channel: str, copy: LedgerCopy
 def _add_figures(
     proposal: PlannedProposal, voters: _ChannelVoters, figures: LedgerMetrics, copy: LedgerCopy
 ) -> LedgerCopy:
-    """Add what a running node reports. Only an orderer tells how many voters it follows."""
+    """Add what a running node reports besides its height. Only an orderer tells how many voters it follows."""
     metrics = platform(proposal.network.platform.type).checks().node_metrics(proposal.network)
     is_outdated = None
     if figures.voters is not None:
         is_outdated = follows_former_consenters(figures.voters, voters.service.quorum, voters.former)
     return replace(
         copy,
-        state="running",
-        block=figures.height,
         has_leader=figures.has_leader,
         hashes=tuple(figures.hashes.items()),
         is_outdated=is_outdated,
