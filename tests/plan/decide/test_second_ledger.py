@@ -214,3 +214,21 @@ def test_a_founder_needs_no_consent_once_it_gets_the_chain_of_a_stopped_member()
     proposal = model.propose(model.network)
     assert proposal.error is None
     assert [transfer.source.name for transfer in check_voter_starts(proposal).transfers] == ["bank/member-bank-1"]
+
+
+def replace_volumes(model, *names):
+    """Leave the marks of a complete deployment, after which some of mint's nodes have started on new volumes."""
+    mark = {fingerprints.ANNOTATION: fingerprints.format_mark("pay", {})}
+    opened = volume_marks.format_mark(volume_marks.VolumeMark(frozenset({("tool", "tool:1")})))
+    for obj in (*model.list_objects("old", "Secret"), *model.list_objects("old", CLAIM)):
+        is_new = obj.kind == CLAIM and any(name in obj.name for name in names)
+        model.put("old", obj, annotations={volume_marks.ANNOTATION: opened} if is_new else mark)
+
+
+@pytest.mark.parametrize(("replaced", "is_refused"), [("validator-1", True), ("validator-2", False)])
+def test_the_founder_of_a_grown_chain_does_not_resume_on_a_replaced_volume(replaced, is_refused):
+    model = grow("only-validator", validators=4)
+    model.scale("old", 0)
+    replace_volumes(model, replaced)
+    dangers = [refusal.effect.code for refusal in model.propose(model.network).refusals]
+    assert dangers == (["unknown-height"] if is_refused else [])

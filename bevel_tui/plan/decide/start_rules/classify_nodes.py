@@ -90,6 +90,8 @@ def _is_resuming(evidence: NodeEvidence, copy: LedgerCopy) -> bool:
     """
     if copy.volume != "replaced" or evidence.is_orderer:
         return False
+    if copy.is_sole_founder:  # it is a quorum at block 0, so it may have written its own chain instead of catching up
+        return False
     return all(claim.is_opened and not claim.is_catching_up for claim in evidence.list_claims())
 
 
