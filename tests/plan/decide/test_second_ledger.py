@@ -232,3 +232,23 @@ def test_the_founder_of_a_grown_chain_does_not_resume_on_a_replaced_volume(repla
     replace_volumes(model, replaced)
     dangers = [refusal.effect.code for refusal in model.propose(model.network).refusals]
     assert dangers == (["unknown-height"] if is_refused else [])
+
+
+def test_no_stage_relies_on_delaying_a_silent_orderer_that_may_be_voting():
+    model = grow("all-orderers", orderers=3)
+    replace_volumes(model, "orderer2")
+    restore_first_orderer(model, ChainPosition(6, consenters=name_consenters(3)))
+    model.heights = {"west/mint-net/orderer2": None}
+    (verdict,) = check_voter_starts(model.propose(model.network)).verdicts
+    assert [voter.node.release for stage in verdict.stages for voter in stage.voters] == ["orderer1"]
+
+
+def test_a_silent_orderer_that_is_left_out_does_not_count_as_stopped():
+    model = deploy_layout("all-orderers")
+    replace_volumes(model, "orderer1")
+    model.heights = {"west/mint-net/orderer1": None}
+    model.scale("east", 0)
+    for claim in model.list_objects("east", CLAIM):
+        model.put("east", claim, annotations={RESTORED: "2027-03-01T18:00:00Z"})
+    (verdict,) = check_voter_starts(model.propose(model.network, left_alone=("mint",))).verdicts
+    assert [(voter.volume, voter.is_silent) for voter in verdict.voters] == [("replaced", True)]

@@ -166,7 +166,10 @@ def classify_on_channel(
         return replace(copy, block=0, position=(), needs_join=evidence.has_joins())
     if copy.volume == "replaced" and evidence.is_join_lost(channel):
         return replace(copy, volume="empty", block=0, needs_join=True)
-    return copy
+    if evidence.is_stopped():
+        return copy
+    # This is a silent orderer on a new volume. It may need a join, or it may be voting already.
+    return replace(copy, state="running") if copy.state == "stopped" else replace(copy, may_be_voting=True)
 
 
 def _add_position(copy: LedgerCopy, position: ChainPosition) -> LedgerCopy:

@@ -65,6 +65,7 @@ def check_raft_start(ledger: KnownLedger) -> StartVerdict:
     if not leading:  # the newest copies are equal, so none of them has to wait
         first = [voter for voter in waiting if voter.volume != "empty" and voter.block in (None, target)]
         first = first or list(waiting)
+    first += [voter for voter in waiting if voter.may_be_voting and voter not in first]
     waiting = [voter for voter in waiting if voter not in first]
     while waiting and len(ledger.present) + len(first) < ledger.current.needed:
         first.append(waiting.pop(0))

@@ -50,6 +50,8 @@ class LedgerCopy:
     has_leader: bool | None = None
     #: whether the node's volume has nothing of the channel, not even its first block
     needs_join: bool = False
+    #: whether a returning orderer may be taking part already, so that no stage can delay it
+    may_be_voting: bool = False
     #: whether it should respond but is down. This only rules out a wait, and is never evidence of safety
     is_unreachable: bool = False
     #: whether its next block is overdue, on a chain that also produces blocks while it is idle
