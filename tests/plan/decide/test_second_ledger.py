@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from bevel_tui.operations.deploy.recording import founding_record
 from bevel_tui.plan.decide.network_state import describe_as_checks
 from bevel_tui.plan.decide.recovery.ledger_copies import CATCHING_UP, check_voter_starts
 from bevel_tui.plan.decide.recovery.second_ledger import needs_deployment
@@ -252,3 +253,14 @@ def test_a_silent_orderer_that_is_left_out_does_not_count_as_stopped():
         model.put("east", claim, annotations={RESTORED: "2027-03-01T18:00:00Z"})
     (verdict,) = check_voter_starts(model.propose(model.network, left_alone=("mint",))).verdicts
     assert [(voter.volume, voter.is_silent) for voter in verdict.voters] == [("replaced", True)]
+
+
+@pytest.mark.parametrize(("left_out", "is_marked"), [("bank", True), ("mint", False)])
+def test_a_deployment_does_not_vouch_for_the_volumes_of_an_organization_that_it_leaves_out(left_out, is_marked):
+    model = deploy_layout("only-validator")
+    replace_volumes(model, "validator-1")
+    (claim,) = model.list_objects("old", CLAIM)
+    proposal = model.propose(model.network, left_alone=(left_out,))
+    record = founding_record.build_initial_record(proposal, proposal.running, is_changing=True)
+    marks = dict(founding_record._list_missing_marks(proposal, record, proposal.running))
+    assert (claim.ref in marks.get("west", {})) == is_marked

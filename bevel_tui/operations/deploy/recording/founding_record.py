@@ -201,6 +201,8 @@ def _list_missing_marks(
     """Return each organization's cluster, paired with the fingerprint annotations that its objects are missing."""
     now = replace(proposal, running=running)
     own = [each for each in proposal.own_organizations if record.fingerprints.get(each.name)]
+    # A marked claim counts as intact, but the rules against a second ledger have not checked the absent ones' nodes.
+    own = [each for each in own if not proposal.attendance.is_absent(each.name)]
     return apply_to_each(lambda each: (each.cluster, _list_marks(now, each, record.fingerprints[each.name])), own)
 
 
