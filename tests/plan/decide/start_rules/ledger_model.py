@@ -19,6 +19,8 @@ The model assumes the following, and proves nothing about a world in which one o
    do not guard against Kubernetes or another operator starting empty voters, or the resumption of intact ones.
 8. A wait for a block number ends only when the awaited nodes have it, and a wait for a new block only when a quorum has
    committed one.
+
+`node_histories` adds the assumptions under which a node's claims tell whether it has kept its volume.
 """
 
 from __future__ import annotations
@@ -125,6 +127,7 @@ def _play(
 ) -> str:
     """Start some voters, and then play the remaining stages in every way that they can go."""
     heights = list(heights)
+    starting = [index for index in starting if index not in running]  # a stage cannot delay a node that already runs
     joining = [index for index in starting if world[index].needs_join]
     running = [*running, *starting]
     sources = [heights[index] for index in running if index in ledger.current.members and index not in joining]

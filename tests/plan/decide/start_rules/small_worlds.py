@@ -43,6 +43,7 @@ class Sight(NamedTuple):
     is_own: bool = True
     backup: str = ""
     is_dated: bool = True
+    may_be_voting: bool = False
 
     def __str__(self) -> str:
         words = [self.volume, self.state] if self.is_own else ["foreign"]
@@ -212,6 +213,7 @@ def _describe(family: Family, index: int, sight: Sight) -> LedgerCopy:
         backup=sight.backup,
         position=sight.block,
         is_outdated=is_outdated,
+        may_be_voting=sight.may_be_voting,
         needs_join=family.kind == "raft" and is_voter and sight.volume == "empty",
         is_sole_founder=family.kind == "bft" and family.founders + family.departed == 1 and index == 0,
     )
@@ -264,7 +266,7 @@ def list_worlds(family: Family, view: Sequence[Sight], start: Start) -> Iterator
         truths = _list_truths(sight, heights, family.kind == "raft" and is_voter and sight.volume == "empty")
         choices.append(combinations_with_replacement(truths, len(list(indexes))))
     ledger = family.build_ledger()
-    ordered = _list_ordered_copies(family, view)
+    ordered = list_ordered_copies(family, view)
     for parts in product(*choices):
         world = tuple(chain.from_iterable(parts))
         follows_backups = all(world[earlier].height <= world[later].height for earlier, later in ordered)
@@ -272,7 +274,7 @@ def list_worlds(family: Family, view: Sequence[Sight], start: Start) -> Iterator
             yield world
 
 
-def _list_ordered_copies(family: Family, view: Sequence[Sight]) -> list[tuple[int, int]]:
+def list_ordered_copies(family: Family, view: Sequence[Sight]) -> list[tuple[int, int]]:
     """Return the pairs of nodes of which the first is not ahead of the second, by the model's assumption on backups."""
     copies = [index for index, sight in enumerate(view) if sight.backup]
     pairs = [(one, other) for one, other in product(copies, copies) if view[one].backup <= view[other].backup]
