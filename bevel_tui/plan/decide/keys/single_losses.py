@@ -10,7 +10,7 @@ from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
+    DraftProposal,
 )
 from bevel_tui.plan.observed import fingerprints, stored_records
 from bevel_tui.plan.observed.handoff_copies import find_handoff_copy
@@ -29,7 +29,7 @@ from bevel_tui.records.steps import ReleaseStep, Step
 _COUNT_FIELDS = {"orderer": "orderers", "validator": "validators"}
 
 
-def offer_voter_replacement(proposal: PlannedProposal, recorded_state: PermanentFacts, loss: Effect) -> Effect:
+def offer_voter_replacement(proposal: DraftProposal, recorded_state: PermanentFacts, loss: Effect) -> Effect:
     """Return the loss of a node's key, marked if the other voters can remove that node and admit a new one.
 
     A preset only has node counts, so this is limited to the organization's last voter.
@@ -66,7 +66,7 @@ def _set_count(network: Network, organization: Organization, field: str, count: 
 
 
 def _can_deploy_without_key(
-    proposal: PlannedProposal, recorded_state: PermanentFacts, smaller: Network, loss: Effect
+    proposal: DraftProposal, recorded_state: PermanentFacts, smaller: Network, loss: Effect
 ) -> bool:
     """Return whether the ledger allows the change to `smaller`, and no remaining release waits for the lost Secret."""
     try:
@@ -79,7 +79,7 @@ def _can_deploy_without_key(
     return all(product.ref.name != loss.words["secret"] for step in steps for product in step.produces)
 
 
-def list_lost_config_maps(proposal: PlannedProposal, step: ReleaseStep, steps: Sequence[Step]) -> list[str]:
+def list_lost_config_maps(proposal: DraftProposal, step: ReleaseStep, steps: Sequence[Step]) -> list[str]:
     """Return the names of a release's deleted ConfigMaps that a deployment can neither copy nor derive."""
     running = proposal.running
     derived = platform(proposal.network.platform.type).derived_config_maps
@@ -95,7 +95,7 @@ def list_lost_config_maps(proposal: PlannedProposal, step: ReleaseStep, steps: S
     return names
 
 
-def find_foreign_authority(proposal: PlannedProposal, organization: Organization, steps: Sequence[Step]) -> str | None:
+def find_foreign_authority(proposal: DraftProposal, organization: Organization, steps: Sequence[Step]) -> str | None:
     """Return the name of the CA's Secret if the organization has certificates from a different CA key.
 
     Fabric's CA creates a new key if it starts without its Secret. [fabric-ca-server/templates/statefulset.yaml]
@@ -119,7 +119,7 @@ def _has_other_key(authority: Mapping[str, bytes], issuer: bytes) -> bool:
         return False
 
 
-def has_key_changed(proposal: PlannedProposal, organization: Organization, secret: str) -> bool:
+def has_key_changed(proposal: DraftProposal, organization: Organization, secret: str) -> bool:
     """Return whether a Secret has a different key than it had after the last deployment."""
     recorded = stored_records.load_recorded_fingerprints(proposal.running.records).get(organization.name, {})
     secrets = map(KubeObject, proposal.namespace_of(organization).secrets)
