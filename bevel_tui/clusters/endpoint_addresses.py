@@ -6,7 +6,6 @@ created and must never change. The final checks compare the recorded address wit
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import replace
@@ -16,11 +15,12 @@ from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.ledger_values import read_recorded_address
 from bevel_tui.plan.step_queries import find_gateway, has_several_gateways
 from bevel_tui.reachability.gateway_addresses import choose_addresses, find_address_problem
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import JsonView, KubeObject
-from bevel_tui.records.steps import AddressStep, ClusterFact, Endpoint, ObjectRef, Recorded
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.steps import AddressStep, ClusterFact, Endpoint, ObjectRef
 from bevel_tui.text.address_names import is_ipv4
 
 ADDRESS_REMEDY = "Set the cluster's static IPv4 address in the preset: clusters[].public_ip."
@@ -104,21 +104,6 @@ async def locate_endpoints(endpoints: Iterable[Endpoint], client: ClusterClient,
             fact = ClusterFact("node-address" if endpoint.node_port else "gateway-address")
         located_endpoints.append(replace(endpoint, host=host, address=fact))
     return tuple(located_endpoints)
-
-
-def read_recorded_address(recorded: Recorded, text: str) -> str | None:
-    """Return the address that `recorded` refers to, or None if it is not in `text`.
-
-    `text` contains one JSON document per line.
-    """
-    for line in text.splitlines():
-        try:
-            document = JsonView(json.loads(line))
-        except ValueError:
-            continue
-        if document.value(*recorded.name_at.split(".")) == recorded.name:
-            return document.text(*recorded.address_at.split(".")) or None
-    return None
 
 
 async def read_node_addresses_if_allowed(client: ClusterClient) -> tuple[str, ...]:

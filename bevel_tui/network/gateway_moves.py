@@ -72,7 +72,10 @@ def _find_address_in_ledger(recorded_state: PermanentFacts, former: Cluster, wan
         address = former.public_ip or former.gateway_address
         is_unchanged = address is not None and wanted.gateway_address == address
         if has_genesis and not is_unchanged and names_and_ports.p2p_needed(network).get(former.name):
-            return f"the address of the gateway in cluster {former.name} is permanently stored in the ledger"
+            return (
+                f"the address of the gateway in cluster {former.name} is permanently stored in the ledger. To start "
+                f"over with another address, first delete the ledger with `bevel-tui destroy {network.name} --purge-data`"
+            )
         return None
     address = address_names.read_address(former.domain, network.dns.service)
     keeps_domain = wanted.domain == former.domain or address_names.is_placeholder(wanted.domain)

@@ -7,12 +7,16 @@ produced their output.
 
 Only changes since the last complete deployment count, so a preset that already contains such a value remains usable.
 The user can allow each change, because it may be intended for nodes that are created later, or may reflect a manual
-change. This module performs no I/O.
+change.
+
+A platform also declares the chart values that its ledger stores when a node joins. An edit that changes one of them is
+refused, whichever field it is in, and needs a new ledger if the node is a founding one. This module performs no I/O.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 
 from pydantic import BaseModel
 
@@ -20,23 +24,24 @@ from bevel_tui.network import rules
 from bevel_tui.network.changed_fields import NODES, ChangedField, list_changed_fields, undo_change
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
-from bevel_tui.network.permanent_facts import assign_permanent_ports, predict_facts
+from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.plan.build import build
 from bevel_tui.plan.changes import has_changed
 from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.ledger_values import ReadObject, find_planned_values, read_genesis_address
 from bevel_tui.platforms.common.chart_values import value
+from bevel_tui.platforms.common.definition.changes import LedgerValue
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.shared_names import given_ports
 from bevel_tui.platforms.names_and_ports import p2p_range
-from bevel_tui.records.effects import Effect, Kind, format_value
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.effects import GENESIS, UNAPPLIED, Effect, Kind, format_value
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import format_path
 from bevel_tui.records.steps import ReleaseStep, SecretStep, Step
 
-#: the `Effect.code` of all effects in this module
-UNAPPLIED = "change-not-applied"
-
 _CA_ADMIN = f"organizations.{NODES}.ca_admin"
+_KEYSTORES = "platform.password"
 _USERS = f"organizations.{NODES}.users"
 #: maps `ChangedField.key` to a description of what remains unchanged. [fabric-ca-server, fabric-catools,
 #: bevel-vault-mgmt, the hooks of besu-node]
@@ -48,6 +53,9 @@ READ_ONCE = {
     "clusters.storage.provisioner": "the existing volumes of {organizations} are not changed, and their StorageClasses are immutable",
     "clusters.storage.parameters": "the existing volumes of {organizations} are not changed, and their StorageClasses are immutable",
     "platform.account_password": "the keys of the running nodes remain encrypted with the previous password",
+    _KEYSTORES: "the keystores and databases of {organizations} can only be opened with the previous password",
+    f"organizations.{NODES}.endorser": "the endorser of {organizations} keeps its role on the ledger",
+    f"organizations.{NODES}.trustee": "the trustee of {organizations} keeps its role on the ledger",
     "vault.secret_engine": "bevel-tui does not move the keys of {organizations} to another engine",
     "vault.kubernetes_urls": "Vault keeps the URL that was originally configured for the login of {organizations}",
 }
@@ -59,19 +67,29 @@ _Planner = Callable[[Network, PermanentFacts | None], Plan]
 
 
 def list_unapplied_changes(
-    recorded_state: PermanentFacts, wanted: Network, effects: Sequence[Effect] = (), planner: _Planner = build
+    recorded_state: PermanentFacts,
+    wanted: Network,
+    effects: Sequence[Effect] = (),
+    planner: _Planner = build,
+    read: ReadObject = lambda cluster, ref: None,
 ) -> Iterator[Effect]:
     """Yield an effect for each change that would not be applied. `effects` holds what other rules already found."""
     if any(effect.kind in ("found", "never") for effect in effects):
         return
     wanted = resolve_defaults(wanted, recorded_state.deployed, recorded_state.founding)
+    moved = {effect.name for effect in effects if effect.kind == "move"}
+    for stored in platform(wanted.platform.type).ledger_values:
+        refusals = list(_compare_ledger_value(planner, recorded_state, wanted, stored, moved, read))
+        yield from refusals
+        if any(refusal.kind == "found" for refusal in refusals):
+            return
+        effects = (*effects, *refusals)
     changes = list_changed_fields(recorded_state.deployed, wanted)
     for change in changes:
         if change.key not in _OVERRIDDEN:
             continue
         if reason := _OVERRIDDEN[change.key](recorded_state, wanted, change):
             yield _make_effect(change, reason, "risk")
-    moved = {effect.name for effect in effects if effect.kind == "move"}
     guarded_paths = {effect.path for effect in effects if effect.is_guarded}
     for effect in _compare_plans(planner, recorded_state, wanted, _select_possibly_unapplied(changes, wanted), moved):
         if effect.path not in guarded_paths:
@@ -166,7 +184,7 @@ def _reads_once(step: Step, change: ChangedField) -> bool:
     if change.key.startswith(_USERS):
         return isinstance(step, ReleaseStep) and step.decided is not None
     if isinstance(step, SecretStep):
-        return bool(step.fixed_reason)
+        return bool(step.fixed_reason) or change.key == _KEYSTORES
     return isinstance(step, ReleaseStep) and not (change.key == _CA_ADMIN and step.is_closed)
 
 
@@ -181,6 +199,54 @@ def _is_initial_value(recorded_state: PermanentFacts, wanted: Network, change: C
     return change.name in changed_before - changed_now
 
 
+# ---------------------------------------------------------------- values that the ledger stores
+
+
+def _compare_ledger_value(
+    planner: _Planner, facts: PermanentFacts, wanted: Network, stored: LedgerValue, moved: set[str], read: ReadObject
+) -> Iterator[Effect]:
+    """Yield an effect for each edit that gives a node another value than the ledger has.
+
+    Edits count from the last attempted deployment, because a wrong value is a likely reason for its failure.
+    """
+
+    def plan_values(network: Network | None) -> dict[str, object]:
+        planned = plan_steps(planner, facts, network)
+        return find_planned_values(network, planned.values(), stored.path) if network and planned else {}
+
+    changes = list_changed_fields(facts.applied, wanted)
+    if not changes:
+        return
+    former = plan_values(facts.applied)
+    new = plan_values(wanted)
+    edited_ids = [step_id for step_id in new if step_id in former and new[step_id] != former[step_id]]
+    if not edited_ids:
+        return
+    steps = plan_steps(planner, facts, wanted) or {}
+    founding = plan_values(facts.founding)
+    initial = plan_values(facts.deployed) | founding
+    keeping = []
+    for step in (steps[step_id] for step_id in edited_ids):
+        if step.organization not in moved and new[step.id] not in (
+            initial.get(step.id),
+            read_genesis_address(wanted, step, read),
+        ):
+            keeping.append(step)
+    if not keeping:
+        return
+    affected = {}
+    for change in changes:
+        undone = plan_values(undo_change(wanted, change))
+        affected[change.name] = [step for step in keeping if undone.get(step.id, new[step.id]) != new[step.id]]
+    # if the edits are only valid together, such as two swapped addresses, none of them can be singled out
+    causes = [change for change in changes if affected[change.name]] or changes
+    for change in causes:
+        nodes = affected[change.name] or keeping
+        effect = _make_effect(change, stored.reason.format(organizations=_list_organizations(nodes)), "risk")
+        is_in_genesis = any(node.id in founding for node in nodes)
+        yield replace(effect, kind="found", name=GENESIS, code="") if is_in_genesis else effect
+
+
 # ---------------------------------------------------------------- fields that the recorded state overrides
 
 
@@ -192,13 +258,11 @@ def _explain_ignored_reopening(recorded_state: PermanentFacts, wanted: Network, 
 
 
 def _explain_kept_ports(recorded_state: PermanentFacts, wanted: Network, change: ChangedField) -> str | None:
-    if wanted.gateway.type == "none":
-        return None
-    ports = {
-        node: port
-        for node, port in assign_permanent_ports(wanted, recorded_state.ports).items()
-        if node in recorded_state.ports
-    }
+    ports: dict[tuple[str, str, str], int] = {}
+    for step in (plan_steps(build, recorded_state, wanted) or {}).values():
+        for endpoint in step.endpoints if isinstance(step, ReleaseStep) else ():
+            if endpoint.protocol == "tcp" and (endpoint.exposed or endpoint.node_port):
+                ports.setdefault((step.cluster, str(step.namespace), endpoint.release), endpoint.port)
     if change.path[0] == "gateway":
         dropped = set(p2p_range(recorded_state.deployed)) - set(p2p_range(wanted))
         kept = [port for port in ports.values() if port in dropped]

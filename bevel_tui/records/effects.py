@@ -47,6 +47,8 @@ PARTNER_UNCHANGED = "partner-unchanged"
 SETTING_REVERTED = "setting-reverted"
 #: `Effect.code`: a setting on the ledger differs from the preset, and a deployment cannot restore it
 SETTING_DIFFERS = "setting-differs"
+#: `Effect.code`: a change to the preset would not reach the running network
+UNAPPLIED = "change-not-applied"
 #: `Effect.code`: a deployment replaces the stored operator of some organizations
 OWNER_CHANGES = "owner-changes"
 #: `Effect.code`: a rule would refuse the previous preset after this deployment

@@ -1,4 +1,4 @@
-"""For each field that Fabric or Besu uses: a change in a running network, and its fate.
+"""For each field that a ledger uses: a change in a running network, and its fate.
 
 A field without a case fails `test_every_field_has_a_case`. Add one here, and decide what must become of it.
 """
@@ -368,3 +368,69 @@ FABRIC_CASES = [
 ]  # fmt: skip
 
 CASES = {"besu": [*SURROUNDINGS, *SHARED, *BESU_CASES], "fabric": [*SHARED, *FABRIC_CASES]}
+
+NEW_IP = "192.0.2.7"
+STATED_IP = (("clusters.1.public_ip", "192.0.2.1"),)
+STATED_GATEWAY = (("clusters.1.existing_gateway", {"namespace": "edge", "service": "door", "address": "192.0.2.1"}),)
+CORDA_PASSWORD = (("platform.password", {"env": "A"}),)
+APPS = {"jars": ["https://example.test/bonds.jar"], "username": {"env": "A"}, "password": {"env": "B"}}
+
+CORDA_CASES = [
+    Case("platform.version", "4.11", TakesEffect("Release", "4.11")),
+    Case("platform.validating", False, REFUSED),
+    Case("platform.password", {"env": "A"}, REFUSED),
+    Case("platform.password", {"env": "B"}, REFUSED, given=CORDA_PASSWORD),
+    Case("platform.cordapps", APPS, TakesEffect("Release", "bonds.jar")),
+    Case("organizations.1.corda.nodes", 0, REFUSED),
+    Case("organizations.1.subject", "O=Other,L=Paris,C=FR", REFUSED),
+    Case("gateway.p2p_ports", "16010-16050", TakesEffect("Service", "16010")),
+]
+
+#: the other ledgers' own fields, and the shared ones that they store; the bases are those in `documents`
+OTHER_CASES = {
+    "quorum": [
+        Case("platform.version", "24.4.0", TakesEffect("Pod", "quorum:24.4.0")),
+        Case("platform.consensus", "ibft", REFUSED),
+        Case("platform.chain_id", 7, REFUSED),
+        Case("platform.network_id", 7, REFUSED),
+        Case("platform.block_period", 2, REFUSED),
+        Case("platform.transaction_manager", "tessera", REFUSED),
+        Case("platform.account_password", {"env": "B"}, REFUSED, given=PASSWORD),
+        Case("organizations.0.quorum.validators", 5, TakesEffect("Pod", "validator-4"), is_one_way=True),
+        Case("organizations.1.quorum.members", 0, REFUSED),
+        Case("gateway.p2p_ports", "16010-16050", REFUSED),
+    ],
+    "indy": [
+        Case("platform.version", "1.12.1", TakesEffect("Pod", "indy-node:1.12.1")),
+        Case("organizations.1.indy.stewards", 5, REFUSED),
+        Case("organizations.1.indy.endorser", False, REFUSED),
+        Case("organizations.1.indy.trustee", True, REFUSED),
+        Case("organizations.1.indy.trustee", False, REFUSED, given=(("organizations.1.indy.trustee", True),)),
+        Case("clusters.0.public_ip", NEW_IP, RUN_ONLY),  # it has no stewards
+        Case("clusters.1.public_ip", NEW_IP, REFUSED),
+        Case("clusters.1.public_ip", NEW_IP, REFUSED, given=STATED_IP),
+        Case("clusters.1.public_ip", ..., REFUSED, given=STATED_IP),
+        Case("clusters.1.gateway_address", NEW_IP, REFUSED),
+        Case("clusters.1.existing_gateway.address", NEW_IP, REFUSED, given=STATED_GATEWAY),
+        Case("gateway.p2p_ports", "16010-16050", REFUSED),
+        Case("gateway.p2p_ports", "15010-15020", RUN_ONLY),
+    ],
+    "corda": [
+        *CORDA_CASES,
+        Case("organizations.0.corda.notaries", 1, REFUSED, given=(("organizations.0.corda.notaries", 2),)),
+    ],
+    "corda-enterprise": [
+        *CORDA_CASES,
+        Case("platform.cenm_version", "1.6.7", TakesEffect("Release", "1.6.7")),
+        Case("platform.images", "own.example.test", TakesEffect("Release", "own.example.test")),
+        Case("organizations.0.corda.notaries", 2, REFUSED),
+    ],
+    "substrate": [
+        Case("platform.version", "v4.4.0", TakesEffect("Pod", "v4.4.0")),
+        Case("platform.chain", "other", REFUSED),
+        Case("organizations.1.substrate.validators", 3, REFUSED),
+        Case("organizations.1.substrate.members", 2, REFUSED),
+        Case("organizations.0.substrate.ipfs", 3, TakesEffect("Pod", "ipfs-node-oem-3")),
+        Case("gateway.p2p_ports", "16010-16050", TakesEffect("Service", "16010")),
+    ],
+}

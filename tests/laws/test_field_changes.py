@@ -1,6 +1,6 @@
 """Three laws for a change of each field, as pure functions over the table in `cases`.
 
-1. It takes effect, or it is refused.
+1. It takes effect, or it is refused. A change that would need another genesis has not taken effect.
 2. If it has failed, the former preset is accepted and gives the former network.
 3. The records that `destroy` keeps and that `restore` brings back give the same verdict.
 """
@@ -17,7 +17,7 @@ from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump_record
-from bevel_tui.plan.build import build
+from bevel_tui.plan.build import build, list_founder_ids
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.gate.destructive_changes import is_harmless
 from bevel_tui.plan.decide.obsolete_releases import find_removal_steps
@@ -30,6 +30,7 @@ from tests.laws.cases import (
     ADOPTED,
     BASES,
     CASES,
+    OTHER_CASES,
     REFUSED,
     REFUSED_BY_CLUSTER,
     RUN_ONLY,
@@ -38,6 +39,7 @@ from tests.laws.cases import (
     TakesEffect,
 )
 from tests.laws.fields import list_fields, name_fields
+from tests.network import documents
 from tests.network.documents import build_network, with_values
 
 WORKLOADS = ("StatefulSet", "Deployment", "DaemonSet")
@@ -86,6 +88,15 @@ def describe_releases(steps):
     return {step.id: None if step.once else (step.chart, step.values, step.patches) for step in releases}
 
 
+def describe_genesis(network, steps):
+    """The values of the founder's genesis release, apart from those that only say how its Job runs."""
+    if network.platform.type == "fabric":  # channel updates amend its genesis
+        return []
+    ids = list_founder_ids(network, "genesis")
+    of_job = ("global", "image", "node", "bevel-vault-mgmt")
+    return [{key: part for key, part in step.values.items() if key not in of_job} for step in steps if step.id in ids]
+
+
 def is_seen(seen, steps, kept=()):
     """Whether the objects of a plan contain the text. The releases in `kept` are not applied again."""
     for step in steps:
@@ -122,6 +133,9 @@ def list_faults(case, base):
         if shown != (case.fate.is_gone, not case.fate.is_gone):
             yield f"law 1: seen before and after: {shown}"
 
+    if not refusals and describe_genesis(former, steps) != describe_genesis(former, former_steps):
+        yield "law 1: it is accepted, but the genesis keeps the former value"
+
     if list_all_effects(restore_records(json.dumps(before)), wanted) != effects:
         yield "law 3: the stored records give another verdict"
     if refusals:
@@ -151,10 +165,14 @@ def restore_records(text):
 
 @pytest.mark.parametrize(
     ("ledger", "case"),
-    [pytest.param(ledger, case, id=f"{ledger}-{case.path}") for ledger, cases in CASES.items() for case in cases],
+    [
+        pytest.param(ledger, case, id=f"{ledger}-{case.path}")
+        for ledger, cases in (CASES | OTHER_CASES).items()
+        for case in cases
+    ],
 )
 def test_a_change_obeys_the_three_laws(ledger, case):
-    assert not (faults := list(list_faults(case, BASES[ledger]))), faults
+    assert not (faults := list(list_faults(case, (documents.BASES | BASES)[ledger]))), faults
 
 
 @pytest.mark.parametrize("ledger", CASES)
@@ -169,6 +187,14 @@ def test_every_field_has_a_case(ledger):
     }
     covered = {name for case in (*SURROUNDINGS, *CASES[ledger]) for name in name_fields(case.path, ledger)}
     assert needed - covered == {"Network.apiVersion", "Network.kind"}  # they have one value
+
+
+@pytest.mark.parametrize("ledger", sorted(PLATFORMS.keys() - CASES.keys()))
+def test_every_field_of_the_other_ledgers_has_a_case(ledger):
+    own = PLATFORMS[ledger]
+    needed = {f"platform.{name}" for name in own.settings.model_fields if name != "type"}
+    needed |= {f"{own.roles_field}.{name}" for name in own.roles.model_fields}
+    assert needed <= {".".join(case.path.split(".")[-2:]) for case in OTHER_CASES[ledger]}
 
 
 def list_unapplied(recorded_state, document):

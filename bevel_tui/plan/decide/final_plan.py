@@ -255,7 +255,8 @@ def _list_effects(proposal: DraftProposal, last: LastDeployment, recorded_state:
         effects += platform(former.platform.type).list_partner_effects(former, "purge")
         effects += platform(proposal.network.platform.type).list_partner_effects(proposal.network, "create")
     closed_state = recorded_state.with_exposure(_list_closing(proposal), "closed")
-    return (*effects, *list_unapplied_changes(closed_state, proposal.network, effects, proposal.command.planner))
+    read = proposal.running.get_if_connected
+    return (*effects, *list_unapplied_changes(closed_state, proposal.network, effects, proposal.command.planner, read))
 
 
 def _list_closing(proposal: DraftProposal) -> set[str]:

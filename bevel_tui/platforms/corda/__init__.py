@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from bevel_tui.platforms.common.definition.changes import LedgerValue
 from bevel_tui.platforms.common.definition.planner import ExistingReleases
 from bevel_tui.platforms.common.platform import Platform
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
@@ -39,6 +40,12 @@ PLATFORM = Platform(
     settings_not_asked=("cordapps",),
     subjects=True,
     keeps_names=True,
+    ledger_values=(
+        LedgerValue(
+            "nodeConf.notary.validating",
+            "the network parameters keep the type that the notaries of {organizations} joined with",
+        ),
+    ),
     requests={"corda-node": {"-db": (0, 512 * 10**6), "": (0, 10**9)}},
     only_in_volumes={
         "corda-network-service": {"": "the doorman and network map databases"},

@@ -8,7 +8,7 @@ from bevel_tui.platforms.common.membership import list_nodes
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.corda.names import read_settings
 from bevel_tui.platforms.corda.settings import Corda
-from bevel_tui.records.effects import Effect, make_effect
+from bevel_tui.records.effects import UNAPPLIED, Effect, make_effect
 from bevel_tui.records.network import Network
 
 #: the value for ``--allow-destructive``
@@ -18,24 +18,29 @@ PASSWORD = "password"  # noqa: S105
 def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Yield the effects of adding or removing the password and of adding notaries."""
     yield from _list_password_effects(recorded_state, wanted)
-    if isinstance(wanted.platform, Corda):  # Enterprise's network map only changes the network parameters on request
-        yield from _list_notary_effects(recorded_state, wanted)
+    yield from _list_notary_effects(recorded_state, wanted)
 
 
 def _list_notary_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    """Yield a warning for each new notary, because nodes exit when the network parameters change.
+    """Yield an effect for each new notary, which has to be added to the network parameters.
 
-    [corda: NetworkMapUpdater, exitOnParametersMismatch]
+    Nodes exit when these change [corda: NetworkMapUpdater, exitOnParametersMismatch]. Enterprise's network map only
+    changes them on request [cenm-networkmap/templates/statefulset.yaml].
     """
     known_notaries = list_nodes(recorded_state.deployed, "notary")
     for organization, notary in list_nodes(wanted, "notary"):
-        if (organization, notary) not in known_notaries:
+        if (organization, notary) in known_notaries:
+            continue
+        if isinstance(wanted.platform, Corda):
             sentence = (
                 f"adding the notary {organization}/{notary} changes the network parameters, so all running nodes and "
                 "notaries restart at the same time"
             )
             result = f"all nodes and notaries restarted, because the notary {organization}/{notary} was added"
             yield make_effect("notary-restarts-nodes", notary, sentence, "warning", result=result)
+        else:
+            sentence = f"nodes cannot use the notary {organization}/{notary} until you add it to the network parameters with CENM's tools"
+            yield make_effect(UNAPPLIED, notary, sentence, "risk", f"notary/{notary}", result=sentence)
 
 
 def _list_password_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from bevel_tui.platforms.common.definition.changes import LedgerValue
 from bevel_tui.platforms.common.definition.planner import ExistingReleases
 from bevel_tui.platforms.common.definition.wizard import share
 from bevel_tui.platforms.common.platform import Platform
@@ -39,6 +40,11 @@ PLATFORM = Platform(
     namespace_suffix="ns",
     job_images=_list_job_images,
     nodes_by_address=True,
+    ledger_values=(
+        LedgerValue(
+            "settings.node.publicIp", "the ledger keeps the address that the stewards of {organizations} joined with"
+        ),
+    ),
     locate_service_names=lambda network, organization: "",
     genesis_objects=lambda network: ("ptg",),
     derived_secrets=_derive_secret,

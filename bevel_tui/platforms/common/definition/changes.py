@@ -25,6 +25,14 @@ if TYPE_CHECKING:
 Occasion = Literal["create", "stop", "purge", "restore", "renew", "export"]
 
 
+@dataclass(frozen=True, slots=True)
+class LedgerValue:
+    """A chart value, given by its dotted path. `reason` says what the ledger keeps, and may contain ``{organizations}``."""
+
+    path: str
+    reason: str
+
+
 def _locate_service_names(network: Network, organization: Organization) -> str:
     """Return a phrase for messages that says where the ledger stores an organization's Service names.
 
@@ -39,6 +47,8 @@ class ChangeMembers(PlatformNaming):
 
     keeps_ports: bool = False
     """Whether other nodes store a node's port permanently, so that it must never change."""
+    ledger_values: tuple[LedgerValue, ...] = ()
+    """The chart values that the ledger stores when a node joins, so that upgrading the node's release cannot change them."""
     members_in_genesis: bool = False
     """Whether the genesis contains all founding organizations, and not only the first one."""
     keeps_names: bool = False
