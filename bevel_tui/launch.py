@@ -21,7 +21,9 @@ def main() -> None:
         if sys.platform in ("win32", "cygwin", "msys"):  # other Unix systems probably work
             raise SystemExit(2)
     from bevel_tui.garbage_collection import reduce_garbage_collection
+    from bevel_tui.text_encoding import use_utf8
 
+    use_utf8()
     reduce_garbage_collection()
     from bevel_tui import cli
 

@@ -138,6 +138,9 @@ def _refuse_misplaced_options(ctx: click.Context, names: tuple[str, ...]) -> Non
 
 def kubectl() -> NoReturn:
     """Run the `kubectl-bevel` console script, which kubectl invokes for `kubectl bevel`."""
+    from bevel_tui.text_encoding import use_utf8
+
+    use_utf8()
     main("kubectl bevel", move_options_after_command(sys.argv[1:]))
 
 
@@ -157,7 +160,9 @@ def main(program: str | None = None, arguments: list[str] | None = None) -> NoRe
     """Run the console script, printing user errors with their code, message and remedy."""
     for name in ("stdin", "stdout", "stderr"):
         if getattr(sys, name) is None:  # the parent process closed this stream
-            setattr(sys, name, os.fdopen(os.open(os.devnull, os.O_RDWR), "r" if name == "stdin" else "w"))
+            setattr(
+                sys, name, os.fdopen(os.open(os.devnull, os.O_RDWR), "r" if name == "stdin" else "w", encoding="utf-8")
+            )
     sys.exit(int(_run_command(program, arguments)))
 
 
