@@ -18,6 +18,7 @@ from aiohttp import web
 from aiohttp.test_utils import TestServer
 
 from bevel_tui.clusters.kube import exec_streams
+from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.clusters.kube.exec_streams import CommandFailed, StreamCut
 from bevel_tui.operations.volumes.volume_pod import VolumePod, name_staging_directory
 from bevel_tui.sandbox.apiserver.volume_files import pack_files
@@ -51,9 +52,12 @@ class LocalContainer:
         self.folder = folder
         #: for each of the next commands, how many bytes of its input or output get through
         self.limits: list[int] = []
+        self.protocol = "v4.channel.k8s.io"
 
     async def serve(self, request: web.Request) -> web.WebSocketResponse:
-        socket = web.WebSocketResponse(protocols=["v4.channel.k8s.io"])
+        if request.headers["Sec-WebSocket-Protocol"] != self.protocol:
+            raise web.HTTPBadRequest
+        socket = web.WebSocketResponse(protocols=[self.protocol])
         await socket.prepare(request)
         limit = self.limits.pop(0) if self.limits else 1 << 40
         command = [word.replace("/volumes/", f"{self.folder}/") for word in request.query.getall("command")]
@@ -101,7 +105,10 @@ async def pod(container: LocalContainer, monkeypatch: pytest.MonkeyPatch) -> Asy
     async with TestServer(app) as server, aiohttp.ClientSession() as session:
 
         async def websocket(path, *, query, protocols):
-            return await session.ws_connect(server.make_url(path), params=query, protocols=protocols)
+            try:
+                return await session.ws_connect(server.make_url(path), params=query, protocols=protocols)
+            except aiohttp.WSServerHandshakeError as error:
+                raise ApiError(error.status, "", "rejected") from None
 
         client = SimpleNamespace(exec=partial(exec_streams.run, SimpleNamespace(websocket=websocket)))
         yield VolumePod(SimpleNamespace(client=client), "maker-net", "copy")
@@ -139,6 +146,23 @@ async def test_one_directory_is_replaced_from_another_volume(pod: VolumePod, tmp
     await pod.move_into_place("old", staging, ["chains/main"])
 
     assert read_files(tmp_path / "old") == {"chains/main/blocks": BLOCKS, ".key": b"ours"}
+
+
+async def test_a_volume_is_copied_through_a_proxy_that_requires_v5(pod: VolumePod, container: LocalContainer) -> None:
+    container.protocol = "v5.channel.k8s.io"
+    archive = await read_archive(pod, "new")
+    await pod.fill("old", lambda write: write(archive))
+    assert read_files(container.folder / "old") == read_files(container.folder / "new")
+
+
+async def test_the_protocol_is_named_if_a_proxy_rejects_both(pod: VolumePod, container: LocalContainer) -> None:
+    container.protocol = "other"
+    with pytest.raises(ApiError) as rejection:
+        await read_archive(pod, "new")
+    assert (
+        rejection.value.message
+        == "rejected. A proxy in front of the cluster may support neither v4 nor v5 of the WebSocket protocol for exec."
+    )
 
 
 async def test_files_and_free_space_are_measured(pod: VolumePod) -> None:

@@ -3,9 +3,10 @@
 The WebSocket carries one channel per stream, identified by the first byte of each message [kubernetes:
 staging/src/k8s.io/apimachinery/pkg/util/remotecommand/constants.go].
 
-Only protocol v4 is offered. With v5, a translator in the API server writes the status, and reports success even if the
-runtime's stream broke off, which happens on slow links [kubernetes: apiserver/pkg/util/proxy/streamtranslator.go]. For
-the same reason, no pings are sent: a ping resets a connection that the kubelet has closed but not yet drained.
+Protocol v5 is only offered if v4 is rejected, as some access proxies do. With v5, a translator in the API server writes
+the status, and reports success even if the runtime's stream broke off, which happens on slow links [kubernetes:
+apiserver/pkg/util/proxy/streamtranslator.go]. For the same reason, no pings are sent: a ping resets a connection that
+the kubelet has closed but not yet drained.
 
 Neither a closed stream nor a status proves that the data is complete, so every command runs inside
 `checked_command.sh`. That script ends with a receipt on stderr, which has the SHA-256 of the data that the command
@@ -40,7 +41,7 @@ Produce = Callable[[Write], Awaitable[None]]
 
 #: the name under which `checked_command.sh` runs
 SCRIPT_NAME = "checked-command"
-_PROTOCOLS = ("v4.channel.k8s.io",)
+_PROTOCOLS = ("v4.channel.k8s.io", "v5.channel.k8s.io")
 _STDIN, _STDOUT, _STDERR, _ERROR = (bytes((channel,)) for channel in range(4))
 _RECEIPT = re.compile(r"\[receipt ([^]]*)\]")
 #: maximum size in bytes of a message to the server
@@ -187,13 +188,28 @@ async def run(
     query += [("container", container), ("stdout", "true"), ("stderr", "true")]
     query += [("stdin", "true")] if stdin else []
     path = f"/api/v1/namespaces/{namespace}/pods/{pod}/exec"
-    socket = await client.websocket(path, query=query, protocols=_PROTOCOLS)
+    socket = await _open_socket(client, path, query)
     try:
         yield ExecStream(socket, stdin=stdin)
     finally:
         with suppress(TimeoutError):
             async with asyncio.timeout(_CLOSE_TIMEOUT):
                 await socket.close()
+
+
+async def _open_socket(
+    client: Transport, path: str, query: Sequence[tuple[str, str]]
+) -> aiohttp.ClientWebSocketResponse:
+    """Offer one protocol at a time, because the API server would choose v5 if it had the choice."""
+    for protocol in _PROTOCOLS:
+        try:
+            return await client.websocket(path, query=query, protocols=(protocol,))
+        except ApiError as error:
+            if error.status != 400:
+                raise
+            rejection = error
+    cause = "A proxy in front of the cluster may support neither v4 nor v5 of the WebSocket protocol for exec."
+    raise ApiError(400, rejection.reason, f"{rejection.message}. {cause}")
 
 
 async def retry_if_cut(attempt: Callable[[], Awaitable[T]], on_retry: Callable[[str], None] = lambda reason: None) -> T:
