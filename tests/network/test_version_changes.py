@@ -75,3 +75,20 @@ def test_fabric_stays_with_or_without_a_system_channel() -> None:
     recorded_state = RecordedState.of(build_network(with_values(FABRIC, (VERSION, "2.2.2"))))
     (found,) = list_effects(recorded_state, build_network(with_values(FABRIC, (VERSION, "2.5.4"))))
     assert (found.path, found.kind) == (VERSION, "never") and "system channel" in found.reason
+
+
+@pytest.mark.parametrize(
+    ("version", "period", "validators", "is_told"),
+    [
+        ("26.8.1", 300, 5, True),
+        ("26.8.1", 300, 3, True),
+        ("26.8.1", 300, 4, False),
+        ("26.8.1", 10, 5, False),
+        ("26.8.0", 300, 5, False),
+    ],
+)
+def test_a_vote_with_a_long_empty_block_period_is_announced(version, period, validators, is_told) -> None:
+    document = with_values(BESU, (VERSION, version), ("platform.block_period", 2))
+    facts = RecordedState.of(build_network(document, ("platform.empty_block_period", period)))
+    effects = list_effects(facts, build_network(document, ("organizations.0.besu.validators", validators)))
+    assert ("vote-delays-blocks" in [one.code for one in effects]) is is_told

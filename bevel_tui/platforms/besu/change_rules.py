@@ -12,15 +12,15 @@ from bevel_tui.platforms.besu.chain_rule_effects import list_rule_effects
 from bevel_tui.platforms.besu.history import read_history
 from bevel_tui.platforms.besu.partners.effects import list_partner_effects
 from bevel_tui.platforms.besu.versions import has_change, read_settings, read_version
-from bevel_tui.platforms.besu.voted_out import describe_voted_out
-from bevel_tui.platforms.common.membership import Member
+from bevel_tui.platforms.besu.voted_out import describe_voted_out, list_voted_out
+from bevel_tui.platforms.common.membership import Member, list_nodes
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.service_names import refuse_naming_change
 from bevel_tui.platforms.common.versions.supported_node_versions import format_version
 from bevel_tui.platforms.common.versions.version_facts import read_since
 from bevel_tui.platforms.ethereum import change_rules
 from bevel_tui.platforms.ethereum.besu_settings import Besu
-from bevel_tui.platforms.ethereum.consensus_limits import quorum
+from bevel_tui.platforms.ethereum.consensus_limits import REQUEST_TIMEOUT, can_vote_back, idle_period, quorum
 from bevel_tui.platforms.ethereum.history import count_voting
 from bevel_tui.platforms.ethereum.members import VALIDATORS, VOTE_OUT_FIRST, has_left, list_voters
 from bevel_tui.platforms.ethereum.node_versions import find_refusal
@@ -36,6 +36,7 @@ def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Ef
     yield from _find_account_changes(read_settings(recorded_state.founding), read_settings(wanted))
     yield from _find_stopped_departing_validators(recorded_state, wanted)
     yield from describe_voted_out(recorded_state, wanted)
+    yield from _find_slow_vote(recorded_state, wanted)
     yield from _find_allowlist_change(recorded_state, wanted)
     yield from _find_size_limit(recorded_state, wanted)
     if wanted.gateway.type == "none":
@@ -58,6 +59,28 @@ def bound(recorded_state: PermanentFacts, organization: str) -> str | None:
     in.
     """
     return f"{organization} has validators: {VOTE_OUT_FIRST}" if organization in count_voting(recorded_state) else None
+
+
+def _find_slow_vote(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+    """Warn if a vote can delay an idle chain's next block by more than the checks allow.
+
+    Validators that have a vote to cast change rounds while the others wait, so the block takes up to three periods.
+    """
+    voters = {voter.node for voter in list_voters(recorded_state, set())}
+    votes_back = can_vote_back(wanted) and list_voted_out(recorded_state, wanted)
+    if wanted.platform.joins_chain or (voters == set(list_nodes(wanted, "validator")) and not votes_back):
+        return
+    networks = (recorded_state.deployed, wanted)
+    besu = max(map(read_settings, networks), key=idle_period)
+    period = idle_period(besu)
+    is_long = period > besu.block_period and 2 * period > REQUEST_TIMEOUT
+    if is_long and any(has_change(read_version(network), "votes_change_rounds") for network in networks):
+        sentence = (
+            f"while the validators vote, an idle chain may create no block for about {3 * period:.0f} s, and `status` may "
+            f"report it as down. To avoid this, first deploy `empty_block_period: {max(besu.block_period, REQUEST_TIMEOUT // 2)}` on its own"
+        )
+        result = "the vote on the validators may have delayed empty blocks"
+        yield make_effect("vote-delays-blocks", wanted.name, sentence, "warning", result=result)
 
 
 def _find_allowlist_change(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
