@@ -29,8 +29,15 @@ async def serve_component_request(
     world: World, component: Component, request: web.BaseRequest, route_timeout: float | None = None
 ) -> web.StreamResponse:
     """Return a component's response to an HTTP request, or Envoy's 504 if it takes longer than `route_timeout` seconds."""
+    cors = {} if component.serves.token is None else {"Access-Control-Allow-Origin": "*"}
+    if cors and request.method == "OPTIONS" and "Access-Control-Request-Method" in request.headers:
+        return web.Response(
+            status=204, headers={**cors, "Access-Control-Allow-Headers": "Authorization, Content-Type, *"}
+        )
     if not _is_authorized(component, request):
-        return web.Response(status=401, text="a valid token is required", headers={"WWW-Authenticate": "Bearer"})
+        return web.Response(
+            status=401, text="a valid token is required", headers={**cors, "WWW-Authenticate": "Bearer"}
+        )
     protocol = component.serves.protocol
     answer = world.services.http.get(protocol)
     if answer is None:
@@ -43,7 +50,7 @@ async def serve_component_request(
         return web.Response(status=504, text="upstream request timeout")
     if reply.seconds:
         await world.clock.sleep(reply.seconds)
-    return web.Response(status=reply.status, body=reply.body, content_type=reply.content_type)
+    return web.Response(status=reply.status, body=reply.body, content_type=reply.content_type, headers=cors)
 
 
 def _is_authorized(component: Component, request: web.BaseRequest) -> bool:

@@ -15,11 +15,11 @@ import pytest
 from aiohttp import web
 from aiohttp.test_utils import TestServer
 
-from bevel_tui.platforms.ethereum import rpc_interfaces
+from bevel_tui.platforms.ethereum.patches.rpc import read_proxy_script
 
 pytestmark = pytest.mark.skipif(shutil.which("node") is None, reason="needs Node.js")
 
-SCRIPT = Path(rpc_interfaces.__file__).with_name("rpc_proxy.js").read_text()
+SCRIPT = read_proxy_script(with_token=True).decode()
 #: a peer as Besu describes it, and one of GoQuorum, whose id is a hash
 RESULTS = {
     "admin_nodeInfo": {"enode": f"enode://{'a1' * 64}@0.0.0.0:30303"},
@@ -45,7 +45,8 @@ async def answer_on_socket(reader: asyncio.StreamReader, writer: asyncio.StreamW
 
 async def echo(request: web.Request) -> web.StreamResponse:
     if request.method == "POST":
-        return web.json_response([await request.text(), request.headers.get("Authorization")])
+        cors = {"Access-Control-Allow-Origin": request.headers["Origin"]} if "Origin" in request.headers else {}
+        return web.json_response([await request.text(), request.headers.get("Authorization")], headers=cors)
     socket = web.WebSocketResponse()
     await socket.prepare(request)
     async for message in socket:
@@ -110,3 +111,16 @@ async def test_websockets_need_the_token(proxy: Proxy) -> None:
     async with proxy.session.ws_connect(proxy.public, headers={"Authorization": "Bearer right"}) as socket:
         await socket.send_str("subscribe")
         assert await socket.receive_str() == "subscribe"
+
+
+async def test_a_web_page_can_send_the_token(proxy: Proxy) -> None:
+    origin = {"Origin": "https://shop.example.test"}
+    preflight = {**origin, "Access-Control-Request-Method": "POST"}
+    async with proxy.session.options(proxy.public, headers=preflight) as answer:  # the node would answer with 400
+        assert (answer.status, answer.headers["Access-Control-Allow-Origin"]) == (204, "*")
+        assert {"Authorization", "Content-Type"} <= set(answer.headers["Access-Control-Allow-Headers"].split(", "))
+    async with proxy.session.post(proxy.public, headers={**origin, "Authorization": "Bearer right"}) as answer:
+        assert (answer.status, answer.headers.getall("Access-Control-Allow-Origin")) == (200, [origin["Origin"]])
+    for method, headers in (("POST", preflight), ("OPTIONS", origin)):
+        async with proxy.session.request(method, proxy.public, headers=headers) as answer:
+            assert (answer.status, answer.headers["Access-Control-Allow-Origin"]) == (401, "*")

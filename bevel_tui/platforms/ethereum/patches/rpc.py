@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable
+from pathlib import Path
 
 from bevel_tui.charts.chart_files import (
     Tree,
@@ -15,7 +16,6 @@ from bevel_tui.charts.chart_files import (
 )
 from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms import ethereum
-from bevel_tui.platforms.common.patches.replacements import with_script
 from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.platforms.ethereum.rpc_interfaces import BESU_ALL_APIS, IPC_FOLDER, IPC_PATH, TOKEN_PORT
 
@@ -27,6 +27,16 @@ _SCRIPT = "files/rpc_proxy.js"
 def _format_items(items: Iterable[object]) -> str:
     """Format `items` as YAML list entries for a regex replacement, indented by group 1 of the match."""
     return "".join(r"\1- " + json.dumps(item).replace("\\", "\\\\") + r"\n" for item in items)
+
+
+def read_proxy_script(*, with_token: bool) -> bytes:
+    """Return the proxy's source. It is part of the pod template, so nodes without a token don't get the CORS code."""
+    folder = Path(ethereum.__file__).parent
+    script = (folder / "rpc_proxy.js").read_bytes()
+    if not with_token:
+        return script
+    script = script.replace(b"createServer(forwardRequest)", b"createServer(allowBrowsers(forwardRequest))")
+    return script + (folder / "rpc_cors.js").read_bytes()
 
 
 def _add_proxy(tree: Tree, *, with_token: bool) -> Tree:
@@ -56,7 +66,7 @@ def _add_proxy(tree: Tree, *, with_token: bool) -> Tree:
     tree = replace_in(
         tree, _SERVICE, r"^( +)- name: metrics\n", _format_items(entries) + r"\g<0>", what="a port for metrics"
     )
-    return with_script(tree, ethereum.__file__, "rpc_proxy.js")
+    return {**tree, _SCRIPT: read_proxy_script(with_token=with_token)}
 
 
 @define_patch(rpc_interfaces.RPC_PROXY, "besu-node", "quorum-node")
@@ -65,7 +75,13 @@ def add_plain_proxy(tree: Tree) -> Tree:
     return _add_proxy(tree, with_token=False)
 
 
-@define_patch(rpc_interfaces.TOKEN_PROXY, "besu-node", "quorum-node")
+@define_patch(
+    rpc_interfaces.TOKEN_PROXY,
+    "besu-node",
+    "quorum-node",
+    revision=2,
+    reason="Web pages cannot use the JSON-RPC token, because CORS preflight requests are rejected.",
+)
 def add_token_proxy(tree: Tree) -> Tree:
     """Add the RPC proxy, point both Mappings at its token-protected port, and require TLS at the gateway.
 
