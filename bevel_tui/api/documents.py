@@ -48,12 +48,11 @@ def endpoints(network: Network) -> tuple[EndpointSummary, ...]:
     """Return a network's ledger endpoints without contacting its clusters.
 
     Indy's endpoints use IP addresses instead of hostnames. Unless the preset sets a fixed address, these addresses are
-    not known until the network is deployed.
+    not known until the network is deployed. The p2p ports are those of a new network that shares no gateway.
     """
-    from bevel_tui.operations.deploy.run.outcome_exit_code import list_endpoints
-    from bevel_tui.platforms.common.pod_roles import find_roles
+    from bevel_tui.api.inventory import list_deployed_endpoints
 
-    return list_endpoints(plan(network).steps, {}, find_roles(network))
+    return list_deployed_endpoints(network, ())
 
 
 def import_network_yaml(path: Path, options: ImportOptions | None = None) -> Imported:

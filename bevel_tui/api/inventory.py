@@ -5,8 +5,12 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+
     from bevel_tui.network.model import Network
-    from bevel_tui.records.snapshot import NetworkFacts
+    from bevel_tui.records.events import EndpointSummary
+    from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint
+    from bevel_tui.records.steps import Endpoint
 
 
 def parse_deployed(facts: NetworkFacts) -> Network:
@@ -32,3 +36,15 @@ async def read_deployed(network: Network, *, kubeconfig: str | None = None) -> N
     from bevel_tui.operations.deploy.inspection.read_running_network import read_deployed_network
 
     return await read_deployed_network(network, kubeconfig)
+
+
+def list_deployed_endpoints(
+    network: Network, deployed: Iterable[Endpoint | PlannedEndpoint]
+) -> tuple[EndpointSummary, ...]:
+    """Return a network's endpoints with the ports in `deployed`, which comes from its records or from a snapshot."""
+    from bevel_tui.operations.deploy.run.outcome_exit_code import list_endpoints
+    from bevel_tui.plan.build import build
+    from bevel_tui.platforms.common.pod_roles import find_roles
+
+    ports = {endpoint.id: endpoint.port for endpoint in deployed}
+    return list_endpoints(build(network).steps, {}, find_roles(network), ports)

@@ -13,6 +13,7 @@ import click
 
 from bevel_tui import api
 from bevel_tui.api.contracts import find_client_command, has_contracts
+from bevel_tui.api.inventory import list_deployed_endpoints
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.output.addresses import list_main_addresses
 from bevel_tui.cli.output.text_stream import print_text
@@ -21,6 +22,7 @@ from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
+    from bevel_tui.plan.graph import Plan
     from bevel_tui.records.contracts import ClientIdentity
 
 
@@ -89,15 +91,16 @@ def command(
             f"Network {network.name} has no addresses yet because its cluster domains are set to `auto`.",
             remedy="Deploy the network first. With --offline, specify the domains: --domain CLUSTER=DOMAIN.",
         )
+    plan = _find_plan(network, kubeconfig, offline=offline)
     form = options.chosen_format()
     if form is not None:
-        _print_addresses(network, form)
+        _print_addresses(network, plan, form)
         return
     output = output or Path(f"{network.name}-connection")
     names, missing = asyncio.run(
-        write_files(network, output, kubeconfig, offline=offline, identity=identity, msps=msps, force=force)
+        write_files(network, plan, output, kubeconfig, offline=offline, identity=identity, msps=msps, force=force)
     )
-    endpoints = api.endpoints(network)
+    endpoints = list_deployed_endpoints(network, plan.endpoints)
     addresses = list_main_addresses(endpoints)
     if addresses:
         print_text(f"Applications connect to network {network.name} at:")
@@ -115,10 +118,23 @@ def command(
         print_text(f"Run the client: cd {quoted(output)} && {find_client_command(network)}")
 
 
-def _print_addresses(network: Network, form: str) -> None:
+def _find_plan(network: Network, kubeconfig: str | None, *, offline: bool) -> Plan:
+    """Return the deployed network's plan, or else the preset's, with a note if its ports may be wrong."""
+    from bevel_tui.operations.deploy.inspection.read_running_network import read_deployed_plan
+
+    plan = api.plan(network)
+    if not any(endpoint.protocol == "tcp" and (endpoint.exposed or endpoint.node_port) for endpoint in plan.endpoints):
+        return plan
+    deployed = None if offline else asyncio.run(read_deployed_plan(network, kubeconfig))
+    if deployed is None:
+        print_text("note: The p2p ports come from the preset. A deployed network may have others.", err=True)
+    return deployed or plan
+
+
+def _print_addresses(network: Network, plan: Plan, form: str) -> None:
     from bevel_tui.views.deployment.address_access import describe_access
 
-    endpoints = api.endpoints(network)
+    endpoints = list_deployed_endpoints(network, plan.endpoints)
     if form == "json":
         documents = [endpoint.model_dump(mode="json") for endpoint in endpoints]
         click.echo(json.dumps(documents, indent=2, ensure_ascii=False))
@@ -132,6 +148,7 @@ def _print_addresses(network: Network, form: str) -> None:
 
 async def write_files(
     network: Network,
+    plan: Plan,
     output: Path,
     kubeconfig: str | None,
     *,
@@ -147,7 +164,6 @@ async def write_files(
     from bevel_tui.explorer import connection_files, contracts
     from bevel_tui.interop.export import files as folder
 
-    plan = api.plan(network)
     places = () if offline else connection_files.find_places(network, plan)
     published_texts = await api.published(network, places, kubeconfig)
     files = connection_files.render_files(network, plan, published_texts.texts)

@@ -110,6 +110,7 @@ def build_screen(
     from bevel_tui.api.inventory import read_deployed
     from bevel_tui.cli.common.network_screens import create_setup
     from bevel_tui.cli.connect import write_files
+    from bevel_tui.operations.deploy.inspection.read_running_network import read_deployed_plan
     from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
     from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
     from bevel_tui.ui.dashboard.snapshot_source import RepairPreview, SnapshotSource
@@ -160,7 +161,8 @@ def build_screen(
         )
 
     async def connect(network: Network, folder: Path) -> list[str]:
-        names, missing = await write_files(network, folder, kubeconfig)
+        plan = await read_deployed_plan(network, kubeconfig) or api.plan(network)
+        names, missing = await write_files(network, plan, folder, kubeconfig)
         return [f"{', '.join(names)} in {folder}", *(f"Skipped: {reason}" for reason in missing)]
 
     async def test_paths(network: Network) -> list[CheckResult]:

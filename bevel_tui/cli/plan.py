@@ -18,6 +18,7 @@ from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
+    from bevel_tui.plan.graph import Plan
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -110,10 +111,24 @@ def _warn_about_exposure(network: Network, kubeconfig: str | None) -> None:
         printer.problem(problem, evidence=False, heading=(f"warning [{problem.code}]: ", "yellow"))
 
 
+def _build_plan(network: Network) -> Plan:
+    """Return the preset's plan, unless the command names a deployed network whose nodes have other ports."""
+    plan = api.plan(network)
+    deployed = options.get_found_network()
+    if deployed is None:
+        return plan
+    from bevel_tui.plan.build import build
+    from bevel_tui.plan.network_facts import read_recorded_state
+
+    recorded_plan = build(network, read_recorded_state(network, deployed.found.founding))
+    has_same_ports = {one.url for one in plan.endpoints} == {one.url for one in recorded_plan.endpoints}
+    return plan if has_same_ports else recorded_plan
+
+
 def _print_plan(network: Network, output: str) -> None:
     from bevel_tui.plan import render
 
-    deployment_plan = api.plan(network)
+    deployment_plan = _build_plan(network)
     if output == "text":
         text = render.text(deployment_plan, [cluster.name for cluster in network.clusters])
     else:

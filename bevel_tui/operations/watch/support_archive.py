@@ -98,9 +98,10 @@ def _list_releases(cluster: ClusterSnapshot) -> str:
 
 def _describe_plan(document: str) -> str:
     try:
-        return render.text(build(parse_stored(document, source="the inventory"))) + "\n"
+        plan = render.text(build(parse_stored(document, source="the inventory")))
     except BevelError:
         return ""
+    return f"{plan}\nThis is the plan for a new network. snapshot.json has the ports of the deployed nodes.\n"
 
 
 def _collect_versions(snapshot: Snapshot) -> dict[str, object]:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, ClassVar
 
 from textual.binding import Binding, BindingType
 
-from bevel_tui import api
+from bevel_tui.api.inventory import list_deployed_endpoints
 from bevel_tui.api.simulation import read_loopback_routes
 from bevel_tui.text.display.state_labels import Line, clean
 from bevel_tui.text.display.text_width import Canvas, wrap
@@ -23,10 +23,11 @@ from bevel_tui.views.deployment.endpoint_commands import call, draw_endpoints, f
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
+    from bevel_tui.records.snapshot import PlannedEndpoint
 
 
 class ConnectionScreen(TextScreen):
-    """Lists the endpoints defined by a network's preset."""
+    """Lists the endpoints of a deployed network."""
 
     heading = "Connection data"
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -44,6 +45,7 @@ class ConnectionScreen(TextScreen):
         self,
         tools: CliCallbacks,
         network: Network,
+        deployed: Sequence[PlannedEndpoint],
         *,
         simulated: bool = False,
         gateways: Mapping[str, Sequence[str]] | None = None,
@@ -53,7 +55,7 @@ class ConnectionScreen(TextScreen):
         super().__init__(Lines(id="endpoints", title="Endpoints"), network.name, simulated=simulated)
         self._tools = tools
         self._network = network
-        self._endpoints = api.endpoints(network)
+        self._endpoints = list_deployed_endpoints(network, deployed)
         self._gateways = gateways or {}
         self._kubeconfig = kubeconfig
         self._loopbacks: dict[str, str] = {}

@@ -169,8 +169,15 @@ class NetworkScreen(SourceScreen):
         if network is None:
             return
         gateways = {row.cluster: row.addresses for row in overview.clusters}
+        networks = self.source.snapshot.networks if self.source.snapshot else ()
+        deployed = next((facts.endpoints for facts in networks if facts.name == network.name), ())
         screen = ConnectionScreen(
-            self._tools, network, simulated=overview.simulated, gateways=gateways, kubeconfig=self.source.kubeconfig
+            self._tools,
+            network,
+            deployed,
+            simulated=overview.simulated,
+            gateways=gateways,
+            kubeconfig=self.source.kubeconfig,
         )
         self.app.push_screen(screen)
 

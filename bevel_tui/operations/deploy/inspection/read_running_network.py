@@ -20,10 +20,13 @@ from bevel_tui.network.history import RecordedState
 from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.operations.connections import open_clusters
+from bevel_tui.plan import network_facts
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.gateways import auto_domains
+from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.recorded_state_loader import load_recorded_state
+from bevel_tui.plan.observed.stored_records import select_founding
 from bevel_tui.plan.ownership import list_own_clusters
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError
@@ -80,6 +83,16 @@ async def read_deployed_network(network: Network, kubeconfig: str | None = None)
     return None if deployed is None else use_operator_settings(network, deployed)
 
 
+async def read_deployed_plan(network: Network, kubeconfig: str | None = None) -> Plan | None:
+    """Return the plan with the ports that the nodes have, or None if no cluster that responds has the network's records.
+
+    A preset alone does not give the ports, because they depend on other networks and on the order in which nodes joined.
+    """
+    founding = select_founding(await _read_histories(network, kubeconfig))
+    facts = network_facts.read_recorded_state(network, founding)
+    return None if facts is None else build(network, facts)
+
+
 async def has_releases(network: Network, kubeconfig: str | None = None) -> bool:
     """Return whether any of this operator's organizations has a release installed. Raises BevelError or ApiError."""
     own = [organization for organization in network.organizations if organization.managed]
@@ -96,6 +109,14 @@ async def _read_first_inventory(network: Network, kubeconfig: str | None) -> Net
 
     If no cluster has a current inventory, fall back to the inventory of a stopped network or a backup.
     """
+    histories = await _read_histories(network, kubeconfig)
+    with suppress(BevelError):  # written by a newer version; the command reports that
+        if recorded_state_store.select_inventory(histories):
+            return recorded_state_store.load_last_preset(network.name, histories)
+    return None
+
+
+async def _read_histories(network: Network, kubeconfig: str | None) -> list[recorded_state_store.StoredHistory]:
     used = list_own_clusters(network)
     reads = [
         _read_history(network.name, cluster.context, cluster.kubeconfig or kubeconfig)
@@ -114,10 +135,7 @@ async def _read_first_inventory(network: Network, kubeconfig: str | None) -> Net
                     if current and limit.when() is not None:  # the limit is paused during a login
                         limit.reschedule(asyncio.get_running_loop().time() + _GRACE_SECONDS)
             await wait_for_logins()
-    with suppress(BevelError):  # written by a newer version; the command reports that
-        if recorded_state_store.select_inventory(histories):
-            return recorded_state_store.load_last_preset(network.name, histories)
-    return None
+    return histories
 
 
 async def _read_history(network: str, context: str, kubeconfig: str | None) -> recorded_state_store.StoredHistory:

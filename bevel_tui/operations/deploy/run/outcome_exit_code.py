@@ -101,14 +101,15 @@ def to_planned_step(step: Step, *, existed: bool = False) -> PlannedStep:
 
 
 def list_endpoints(
-    steps: Iterable[Step], hosts: Mapping[str, str], roles: Mapping[str, str]
+    steps: Iterable[Step], hosts: Mapping[str, str], roles: Mapping[str, str], ports: Mapping[str, int] | None = None
 ) -> tuple[EndpointSummary, ...]:
     """Return a summary of every endpoint of the plan's releases, in plan order.
 
-    `hosts` maps endpoint IDs to their actual addresses, and `roles` maps step IDs to node roles.
+    `hosts` and `ports` map endpoint IDs to their actual addresses and ports, and `roles` maps step IDs to node roles.
     """
     steps = tuple(steps)
     releases = [step for step in steps if isinstance(step, ReleaseStep) and step.endpoints]
+    ports = ports or {}
     main_ids: dict[str | None, str] = {}
     for role in _CLIENT_FACING_ROLES:
         for step in releases:
@@ -119,7 +120,9 @@ def list_endpoints(
             id=endpoint.id,
             cluster=endpoint.cluster,
             organization=endpoint.organization,
-            url=replace(endpoint, host=hosts.get(endpoint.id, endpoint.host)).url,
+            url=replace(
+                endpoint, host=hosts.get(endpoint.id, endpoint.host), port=ports.get(endpoint.id, endpoint.port)
+            ).url,
             exposed=endpoint.exposed,
             needs_token=endpoint.token is not None,
             is_main=endpoint.id in main_ids.values(),
