@@ -280,7 +280,8 @@ def _validate_document(
     """Validate the preset and return the Network, adding a note with the line number for each violated rule."""
     # a missing context has already been reported; a placeholder lets the rules check everything else
     clusters = [{**cluster, "context": cluster["context"] or "?"} for cluster in built["clusters"]]
-    network, problems = validate_data({**built, "clusters": clusters})
+    settings = {name: value for name, value in built["platform"].items() if value != []}
+    network, problems = validate_data({**built, "clusters": clusters, "platform": settings})
     has_contexts = all(cluster["context"] for cluster in built["clusters"])
     for problem in refusal_texts.drop_follow_on_problems(problems):
         is_about_contexts = not has_contexts and problem.code in refusal_texts.ABOUT_CLUSTERS

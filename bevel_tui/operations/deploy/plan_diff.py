@@ -66,6 +66,7 @@ from bevel_tui.records.effects import (
 )
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import JsonView
+from bevel_tui.records.preset_problem import EMPTY_LIST
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, ReleaseStep, SecretValue, Step
 from bevel_tui.text.differing_parts import cut_to_difference
@@ -319,7 +320,7 @@ async def preview_deployment(
         tuple(changes),
         (
             *list_version_notes(proposal.network),
-            *(n.text for n in proposal.notices if n.code in (SETTING_KEPT, OPTION_KEPT)),
+            *(n.text for n in proposal.notices if n.code in (SETTING_KEPT, OPTION_KEPT, EMPTY_LIST)),
         ),
         list_available_corrections(proposal.decisions),
         tuple(notice.text for notice in proposal.notices if notice.code == "manual-change-stays"),
