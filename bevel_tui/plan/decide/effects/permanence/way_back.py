@@ -82,7 +82,8 @@ def _propose_way_back(proposal: DecidedProposal, former: PermanentFacts) -> Plan
     releases = {step.id: Installed("done", step.values) for step in select_releases(proposal.plan.steps)}
     after_run = replace(new, created=frozenset(new.joined), leaving=()).settle(releases, "complete")
     effects = list_effects(after_run, former.deployed)
-    effects += tuple(list_unapplied_changes(after_run, former.deployed, effects, proposal.command.planner))
+    read = proposal.running.get_if_connected
+    effects += tuple(list_unapplied_changes(after_run, former.deployed, effects, proposal.command.planner, read))
     last = replace(proposal.last, record=after_run, steps=proposal.plan.steps)
     reverted = replace(proposal, network=former.deployed, plan=replace(proposal.plan, steps=proposal.former_steps))
     removals = find_removal_steps(last.steps, reverted.plan.steps)
