@@ -80,7 +80,8 @@ async def update(context: PodContext) -> None:
     if received_update is not None:
         received = _read_update(context, received_update)
         document["signatures"] = received.get("signatures", {})
-        document["sequence"] = received.get("sequence")  # `_submit_update` rejects an outdated update
+        for key in document.keys() & {"sequence", "versions"}:
+            document[key] = received.get(key)  # `_submit_update` rejects an outdated update
         if received != document:
             raise context.fail(f"The update of {name} changes something else than {subject}: not signed.")
     awaited = []
@@ -117,7 +118,9 @@ def _compute_change(
         return None if change is None else {"ordering": asdict(change)}
     if "BATCH" in env:
         batch = {key: item for value in json.loads(env["BATCH"]).values() for key, item in value["value"].items()}
-        return None if batch.items() <= channel.batch.items() else {"batch": batch}
+        changed = {key: item for key, item in batch.items() if channel.batch.get(key) != item}
+        paths = {"Orderer/BatchTimeout" if key == "timeout" else "Orderer/BatchSize" for key in changed}
+        return {"batch": changed, "versions": {path: channel.read_version(path) for path in paths}} if changed else None
     joins = env.get("JOINS") == "true"
     if (env["MEMBER"] in channel.members) == joins:
         return None
@@ -187,7 +190,13 @@ def _submit_update(context: PodContext, channel: SimulatedChannel, document: dic
     group = f"/Channel/{'Application' if is_application else 'Orderer'}"
     if not channel.led:
         raise context.fail("Error: got unexpected status: SERVICE_UNAVAILABLE -- no Raft leader")
-    # Batch settings and endpoints are versioned separately.
+    # Batch settings and endpoints are versioned separately. [hyperledger/fabric: common/configtx/update.go]
+    for path, version in document.get("versions", {}).items():
+        if version != channel.read_version(path):
+            raise context.fail(
+                f"{error_prefix}: error authorizing update: error validating DeltaSet: attempt to set key [Value]  "
+                f"/Channel/{path} to version {version + 1}, but key is at version {channel.read_version(path)}"
+            )
     is_versioned = is_application or (ordering is not None and ordering.needs_majority)
     if is_versioned and document["sequence"] != channel.sequence:
         raise context.fail(
@@ -217,7 +226,7 @@ def _apply_update(channel: SimulatedChannel, document: dict[str, Any]) -> list[s
     """Apply an update of the members or the batch settings, and return the configuration paths that changed."""
     if batch := document.get("batch"):
         channel.batch |= batch
-        return sorted({"Orderer/BatchTimeout" if key == "timeout" else "Orderer/BatchSize" for key in batch})
+        return sorted(document["versions"])
     member = document["member"]
     if "partner" in document:
         channel.members[member] = ""

@@ -187,6 +187,10 @@ class SimulatedChannel:
         """The addresses at which clients and followers look for the orderers."""
         return [one for key, addresses in self.addresses.items() if key.endswith("/Endpoints") for one in addresses]
 
+    def read_version(self, path: str) -> int:
+        """Return the version of a configuration value such as ``Orderer/BatchTimeout``, which each change raises."""
+        return sum(path in block.transaction.get("changed", ()) for block in self.blocks)
+
     def has_organization(self, msp: str) -> bool:
         """Return whether either group has the MSP, which lets it read blocks."""
         return msp in self.members or msp in self.ordering
