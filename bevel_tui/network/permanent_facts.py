@@ -37,6 +37,7 @@ def predict_facts(recorded_state: Facts, network: Network, taken: TakenPorts | N
         created=recorded_state.created & {organization.name for organization in network.organizations},
         is_complete=True,
         completed=None,
+        attempted=None,
         leaving=(),
         listed=LedgerLists(),
     )

@@ -56,6 +56,7 @@ def find_last_deployment(proposal: DraftProposal, stored: RecordedState) -> tupl
         record = replace(record, created=record.created | lost_keys.find_bound_by_genesis(proposal, record))
     notices: tuple[Notice, ...] = ()
     if command.goal.runs_preset:
+        record = replace(record, attempted=attempted)
         record, notices = add_ledger_lists(proposal, _add_current_facts(proposal, record, steps), steps)
     last = LastDeployment(
         record=record,

@@ -18,7 +18,7 @@ from bevel_tui.platforms.besu import observed_rules
 from bevel_tui.platforms.besu.chain_rules import CONFIRMATION, ChainRules, RuleChange, State, choose_rollout_seconds
 from bevel_tui.platforms.besu.founding import can_share_genesis
 from bevel_tui.platforms.besu.versions import read_settings
-from bevel_tui.platforms.besu.voted_out import list_voted_out
+from bevel_tui.platforms.besu.voted_out import explain_rerun, list_voted_out
 from bevel_tui.platforms.common.history_hooks import HistoryHooks
 from bevel_tui.platforms.common.membership import Member, list_nodes
 from bevel_tui.platforms.common.organizations import founder, namespace_of
@@ -61,7 +61,7 @@ class BesuHistory(ValidatorHistory):
     has_gas_target: bool = False
     #: once set, the Job for external nodes stays in the plan, because it also removes the last one
     had_external_nodes: bool = False
-    #: how many deployments have voted validators in again; each needs new Jobs, because Helm never reruns one
+    #: how often earlier versions have voted validators in again; the number is in the values of their Jobs
     repeated_votes: int = 0
     #: whether this run creates the genesis with the validators of all organizations; not stored
     has_shared_genesis: bool = field(default=False, compare=False)
@@ -129,7 +129,7 @@ def after(recorded_state: PermanentFacts, network: Network) -> BesuHistory:
         ledger = replace(ledger, had_external_nodes=True)
     if list_voted_out(recorded_state, network) and can_vote_back(network):
         voters = ledger.voters or {founder(network).name: ledger.of_founder}
-        ledger = replace(ledger, voters=voters, repeated_votes=ledger.repeated_votes + 1)
+        ledger = replace(ledger, voters=voters)
     if (
         recorded_state.ledger is None
         and recorded_state.applied is recorded_state.founding
@@ -456,5 +456,6 @@ HOOKS = HistoryHooks(
     describe_joint_change=describe_joint_change,
     can_compare_settings=can_compare_settings,
     has_outside_changes=has_outside_changes,
+    explain_rerun=explain_rerun,
     undoes_rules=undoes_rules,
 )

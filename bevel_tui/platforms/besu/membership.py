@@ -233,7 +233,7 @@ class _AdmissionRound:
             "URLS": join_urls(self.network, organization, nodes),
             "LIST_METHOD": _LIST_METHODS[consensus],
             "VOTE_METHOD": METHODS["besu", consensus] if self.subject == "validators" else "",
-            # the script ignores it, but a new value replaces the completed Job
+            # the script ignores it, but without it, a Job that has it would run again
             **({"REPETITION": str(self.repeated_votes)} if self.repeated_votes else {}),
         }
 

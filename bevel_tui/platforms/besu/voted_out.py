@@ -10,6 +10,7 @@ from bevel_tui.platforms.ethereum.consensus_limits import can_vote_back
 from bevel_tui.platforms.ethereum.members import VALIDATORS
 from bevel_tui.records.effects import SETTING_DIFFERS, SETTING_REVERTED, Effect, make_effect
 from bevel_tui.records.network import Network
+from bevel_tui.records.steps import ReleaseStep
 
 
 def list_voted_out(recorded_state: PermanentFacts, wanted: Network) -> list[tuple[str, str]]:
@@ -26,6 +27,13 @@ def list_voted_out(recorded_state: PermanentFacts, wanted: Network) -> list[tupl
         for node in list_nodes(wanted, "validator")
         if node in earlier and node in keys and keys[node] not in listed
     ]
+
+
+def explain_rerun(recorded_state: PermanentFacts, wanted: Network, step: ReleaseStep) -> str:
+    """Return why an unchanged release's Job must vote again, or "" if it need not."""
+    if step.release == "admit-validators" and can_vote_back(wanted) and list_voted_out(recorded_state, wanted):
+        return "the ledger no longer has all the validators that its Job voted for"
+    return ""
 
 
 def describe_voted_out(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:

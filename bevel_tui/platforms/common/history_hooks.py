@@ -11,7 +11,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.chain_head import ChainHead
     from bevel_tui.records.network import Network
     from bevel_tui.records.objects import Object
-    from bevel_tui.records.steps import ObjectRef
+    from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
     Objects: TypeAlias = Sequence[Object]
     ObjectReader: TypeAlias = Callable[[str, ObjectRef], Object | None]
@@ -34,6 +34,8 @@ class HistoryHooks:
     can_compare_settings: Callable[[PermanentFacts], bool] = lambda facts: False
     #: whether `PermanentFacts.listed` differs from the preset in a way that a deployment has to act on
     has_outside_changes: Callable[[PermanentFacts, Network], bool] = lambda facts, network: False
+    #: (facts, wanted network, an unchanged release) -> why its Job must put its result on the ledger again, or ""
+    explain_rerun: Callable[[PermanentFacts, Network, ReleaseStep], str] = lambda facts, network, step: ""
     #: the history as if its changes were unfinished, so that a plan has all the waits for them
     reopen_updates: Callable[[PermanentFacts], object] = lambda facts: facts.ledger
     #: (a release's last deployed, newest and earlier objects, its namespace's Secrets) -> whether a rollback to the

@@ -63,6 +63,8 @@ class PermanentFacts:
     created: frozenset[str] = frozenset()
     is_complete: bool = True
     completed: Network | None = None
+    #: the preset of an unfinished run that was going to remove something, while `applied` is the one before it; not stored
+    attempted: Network | None = field(default=None, compare=False)
     #: organizations that leave in this run and sign their own removal, each with its cluster; not stored
     leaving: tuple[tuple[Organization, Cluster], ...] = field(default=(), compare=False)
     #: the (organization, release) pairs that leave in this run, but are not installed and so cannot vote; not stored

@@ -30,7 +30,13 @@ from bevel_tui.platforms.fabric.channel_members import (
     owner_of,
     withdraw_update,
 )
-from bevel_tui.platforms.fabric.configuration.outside_changes import BATCH, OutsideChanges, find_outside_changes
+from bevel_tui.platforms.fabric.configuration.outside_changes import OutsideChanges, find_outside_changes
+from bevel_tui.platforms.fabric.configuration.stale_jobs import (
+    explain_stale_init,
+    explain_stale_update,
+    find_batch,
+    is_batch_due,
+)
 from bevel_tui.platforms.fabric.definitions import committed
 from bevel_tui.platforms.fabric.definitions.committed import Definitions, State
 from bevel_tui.platforms.fabric.definitions.policies import DEFAULT_POLICIES
@@ -45,6 +51,7 @@ from bevel_tui.platforms.fabric.names import (
 )
 from bevel_tui.platforms.fabric.settings import Batch
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.steps import ReleaseStep
 
 Releases = Mapping[str, Installed]
 _UNSEEN = Installed("begun")
@@ -70,8 +77,9 @@ class ChannelHistory:
     #: like `list_custom_msp_ids`, but including departed organizations, whose IDs are needed by the updates that remove
     #: them
     msp_ids: Mapping[str, str] = field(default_factory=dict)
-    #: the settings that deployments have restored; see `OutsideChanges.restored`
-    restored: Mapping[str, int] = field(default_factory=dict)
+    #: the settings that deployments have restored (see `OutsideChanges.restored`). Each value is empty, or a number
+    #: from which an earlier version derived the name of the update's release
+    restored: Mapping[str, int | str] = field(default_factory=dict)
     #: the signers of each channel's batch settings, if they differ from `list_batch_signers`
     batch_signers: NamesByChannel = field(default_factory=dict)
 
@@ -178,7 +186,7 @@ def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[Chan
         {**facts.new_channels, **new_channels},
         used_numbers,
         msp_ids=msp_ids,
-        restored={**facts.restored, **outside_changes.restored},
+        restored={**dict.fromkeys(sorted(outside_changes.restored), ""), **facts.restored},
         batch_signers=_plan_batch_signers(recorded_state, network, planner, outside_changes),
     )
     return ledger, planner
@@ -193,8 +201,6 @@ def _plan_batch_signers(
     Separate operators always use the default, because they may not agree on what was deployed.
     """
     recorded = get_channel_history(recorded_state).batch_signers
-    deployed = {channel.name: channel.batch for channel in channels(recorded_state.deployed)}
-    applied = {channel.name: channel.batch for channel in channels(recorded_state.applied)}
     owners = set(map(owner_of, list_orderers(network)))
     is_alone = all(organization.managed for organization in network.organizations)
     established = list_established_channels(recorded_state) if is_alone else set()
@@ -203,8 +209,9 @@ def _plan_batch_signers(
         name = channel.name
         if channel.batch is None or channel.batch == Batch():
             continue
-        is_new = channel.batch != deployed.get(name) or f"{name}/{BATCH}" in outside_changes.restored
-        kept = recorded.get(name, ()) if channel.batch == applied.get(name) else ()
+        is_edited = channel.batch != find_batch(recorded_state.deployed, name)
+        is_new = is_edited or is_batch_due(recorded_state, network, name, outside_changes)
+        kept = recorded.get(name, ()) if channel.batch == find_batch(recorded_state.applied, name) else ()
         if not is_new and name in established:
             kept = kept or list_batch_signers(recorded_state.deployed)
         elif len(kept) < count_majority(len(owners)):
@@ -256,6 +263,16 @@ def compare_with_ledger(recorded_state: PermanentFacts, network: Network) -> Out
         return OutsideChanges()
     definitions = read_facts(recorded_state).definitions
     return find_outside_changes(recorded_state, definitions, list_established_channels(recorded_state), network)
+
+
+def explain_rerun(recorded_state: PermanentFacts, network: Network, step: ReleaseStep) -> str:
+    """Return why an unchanged release's Job must run again, or "". See `stale_jobs`."""
+    if "update" in step.values:
+        return explain_stale_update(recorded_state, network, step, compare_with_ledger(recorded_state, network))
+    if step.chart == "fabric-chaincode-invoke":
+        definitions = read_facts(recorded_state).definitions
+        return explain_stale_init(recorded_state, definitions, step, compare_with_ledger(recorded_state, network))
+    return ""
 
 
 def find_manual_changes(recorded_state: PermanentFacts, network: Network) -> dict[str, ManualChanges]:
@@ -578,5 +595,6 @@ HOOKS = HistoryHooks(
     describe_own_rules=describe_own_rules,
     can_compare_settings=can_compare_settings,
     has_outside_changes=has_outside_changes,
+    explain_rerun=explain_rerun,
     reopen_updates=reopen_updates,
 )

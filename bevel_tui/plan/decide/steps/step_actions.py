@@ -18,6 +18,7 @@ from bevel_tui.plan.decide.repair_table import RERUN_GENESIS, RERUN_JOB, TABLE, 
 from bevel_tui.plan.decide.steps import foreign_releases
 from bevel_tui.plan.decide.steps.adopted_release_values import decide_adopted_release, keeps_values
 from bevel_tui.plan.decide.steps.installed_release import Comparison, compare_release
+from bevel_tui.plan.decide.steps.job_reruns import explain_rerun
 from bevel_tui.plan.decide.steps.lost_objects import list_lost_jobs
 from bevel_tui.plan.decide.steps.manual_changes import changed_workload, is_in_manifest
 from bevel_tui.plan.decide.steps.object_actions import (
@@ -26,7 +27,6 @@ from bevel_tui.plan.decide.steps.object_actions import (
     defer_for_sources,
     read_followed_files,
 )
-from bevel_tui.plan.decide.steps.peer_lists import find_peer_list_drift
 from bevel_tui.plan.decide.steps.secret_variables import has_old_secrets
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView
 from bevel_tui.plan.observed.observed_state import Question, pair_each
@@ -137,7 +137,7 @@ def _decide_own_release(
     if situation == "same":
         situation, cause, ready = _examine_unchanged(proposal, cluster, step, records, compared)
     own_repair = TABLE[situation, hooks_of(step.expects)]
-    drift = find_peer_list_drift(proposal, step).repair if situation == "same" else ""
+    drift = explain_rerun(proposal, step) if situation == "same" else ""
     if drift:
         own_repair = replace(RERUN_JOB, cause=drift)
         ready = False

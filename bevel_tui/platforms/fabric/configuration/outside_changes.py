@@ -7,7 +7,7 @@ mistaken for one. The results are derived from `PermanentFacts.listed`. This mod
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric.channel_members import SEQUENCE, name_definition_list, name_list
@@ -16,6 +16,7 @@ from bevel_tui.platforms.fabric.configuration.preset_differences import (
     ChannelDifference,
     compare_channel,
     compare_definition,
+    list_preset_addresses,
 )
 from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions, define, list_places
 from bevel_tui.platforms.fabric.names import channels, list_custom_msp_ids
@@ -32,15 +33,16 @@ BATCH = "batch"
 class OutsideChanges:
     """What a deployment has to do about the changes that were made with Fabric's tools.
 
-    - `restored`: the sequence of the configuration to correct, by ``channel/key`` for `BATCH` and each list of addresses.
-      It gives the update a new release, because the Jobs of an earlier one have completed.
+    - `restored`: the settings to correct, as ``channel/key`` for `BATCH` and each list of addresses.
     - `missing`: the (channel, organization or ``organization/orderer``) pairs to add again.
     - `sequences`: the next number of each definition to commit again, by ``chaincode/channel``.
+    - `versions`: the version that each of these definitions has on the ledger.
     """
 
-    restored: dict[str, int] = field(default_factory=dict)
+    restored: set[str] = field(default_factory=set)
     missing: set[tuple[str, str]] = field(default_factory=set)
     sequences: dict[str, int] = field(default_factory=dict)
+    versions: dict[str, str] = field(default_factory=dict)
     effects: list[Effect] = field(default_factory=list)
 
 
@@ -55,7 +57,7 @@ def find_outside_changes(
         values = lists.get(name_list(channel.name, "settings"))
         if values and channel.name in established and channel.name in deployed_names:
             for difference in _list_channel_differences(recorded_state.deployed, wanted, channel.name, values):
-                _add_channel_difference(changes, channel.name, difference, int(values[SEQUENCE]))
+                _add_channel_difference(changes, recorded_state, wanted, channel.name, difference)
     for place, chaincode in list_places(wanted):
         values = lists.get(name_definition_list(str(chaincode.channel), chaincode.name))
         if values and place in definitions:
@@ -74,15 +76,23 @@ def _list_channel_differences(
             yield difference._replace(subjects=subjects)
 
 
-def _add_channel_difference(changes: OutsideChanges, channel: str, found: ChannelDifference, sequence: int) -> None:
+def _add_channel_difference(
+    changes: OutsideChanges, recorded_state: PermanentFacts, wanted: Network, channel: str, found: ChannelDifference
+) -> None:
     difference, restoration, subjects = found
-    changes.effects.append(_describe_difference(f"channel {channel}", channel, difference))
+    if restoration == "addresses" and not difference.advice:
+        owner, _ = list_preset_addresses(wanted, channel)[difference.change.field]
+        if recorded_state.is_absent(owner.name):
+            advice = f"Only {owner.name} can sign the correction, so deploy again when it takes part."
+            difference = replace(difference, advice=advice)
+    origin = "a manual change" if recorded_state.is_complete else "a change"  # the unfinished run may have made it
+    changes.effects.append(_describe_difference(f"channel {channel}", channel, difference, origin))
     if difference.advice:
         return
     if subjects:
         changes.missing.update((channel, name) for name in subjects)
     else:
-        changes.restored[f"{channel}/{BATCH if restoration == 'batch' else difference.change.field}"] = sequence
+        changes.restored.add(f"{channel}/{BATCH if restoration == 'batch' else difference.change.field}")
 
 
 def _add_definition(
@@ -104,10 +114,20 @@ def _add_definition(
         subject = f"{chaincode.name} on channel {chaincode.channel}"
         changes.effects += (_describe_difference(subject, chaincode.name, one) for one in differences)
     if is_changed and differences and not any(difference.advice for difference in differences):
-        changes.sequences[f"{chaincode.name}/{chaincode.channel}"] = sequence + 1
+        place = f"{chaincode.name}/{chaincode.channel}"
+        changes.sequences[place] = sequence + 1
+        changes.versions[place] = values["version"]
+        if chaincode.init and values["version"] != chaincode.version == committed.version:
+            sentence = (
+                f"{chaincode.init[0]} is called again on the existing data of {chaincode.name} on channel "
+                f"{chaincode.channel} if version {values['version']} was initialized"
+            )
+            changes.effects.append(make_effect("first-call-repeated", chaincode.name, sentence, "warning"))
 
 
-def _describe_difference(place: str, subject: str, difference: PresetDifference) -> Effect:
+def _describe_difference(
+    place: str, subject: str, difference: PresetDifference, origin: str = "a manual change"
+) -> Effect:
     change = difference.change
     value = f"{change.label} {change.new or 'none'}"
     preset_value = change.old or "none"
@@ -116,6 +136,6 @@ def _describe_difference(place: str, subject: str, difference: PresetDifference)
             f"{place} keeps {value}, although the preset has {preset_value}. {difference.advice.removesuffix('.')}"
         )
         return make_effect(SETTING_DIFFERS, subject, sentence, "warning")
-    sentence = f"a manual change to {place} is reverted: {value} -> {preset_value}"
-    result = f"a manual change to {place} was reverted: {value} -> {preset_value}"
+    sentence = f"{origin} to {place} is reverted: {value} -> {preset_value}"
+    result = f"{origin} to {place} was reverted: {value} -> {preset_value}"
     return make_effect(SETTING_REVERTED, subject, sentence, "warning", result=result)

@@ -16,7 +16,7 @@ from __future__ import annotations
 
 import json
 import zlib
-from collections.abc import Container, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.platforms.common import release_steps, shared_chart_values
@@ -504,16 +504,16 @@ def plan_address_updates(signatures: Signatures, planned: Sequence[Step]) -> lis
     steps: list[Step] = []
     for channel in channels(network) if restored else ():
         for key, (organization, addresses) in list_preset_addresses(network, channel.name).items():
-            sequence = restored.get(f"{channel.name}/{key}")
-            if sequence is not None:
+            suffix = restored.get(f"{channel.name}/{key}")
+            if suffix is not None:
                 name = organization.name
-                number = _derive_number(f"{key}{sequence}")
+                number = _derive_number(f"{key}{suffix}")
                 update = AddressUpdate(channel.name, number, name, False, (name,), key=key, addresses=tuple(addresses))
                 steps += signatures.update(update, None, planned, None)
     return steps
 
 
-def wait_for_restorations(steps: Sequence[Step], updates: Sequence[Step], restored: Mapping[str, int]) -> list[Step]:
+def wait_for_restorations(steps: Sequence[Step], updates: Sequence[Step], restored: Iterable[str]) -> list[Step]:
     """Make approvals wait for the `updates` of a channel with restored settings, without which no block may arrive."""
     names = {key.partition("/")[0] for key in restored}
     waiting = list(steps)

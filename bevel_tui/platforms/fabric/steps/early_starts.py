@@ -29,6 +29,8 @@ def find_rule(step: Step) -> EarlyRule | None:
 
 def _find_handoff_condition(step: HandoffStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
     """Let a handoff start as soon as the object that it copies exists."""
+    if earlier.chart == channel_update_chart.CHART:
+        return None  # until the Job has finished, its ConfigMap may hold the update that an earlier Job signed
     return _need_created(earlier, [step.source]) if step.source in _list_created_objects(earlier) else passed_on
 
 
