@@ -18,7 +18,7 @@ from bevel_tui.platforms.besu import observed_rules
 from bevel_tui.platforms.besu.chain_rules import CONFIRMATION, ChainRules, RuleChange, State, choose_rollout_seconds
 from bevel_tui.platforms.besu.founding import can_share_genesis
 from bevel_tui.platforms.besu.versions import read_settings
-from bevel_tui.platforms.besu.voted_out import explain_rerun, list_voted_out
+from bevel_tui.platforms.besu.voted_out import explain_rerun, list_leavers, list_voted_out
 from bevel_tui.platforms.common.history_hooks import HistoryHooks
 from bevel_tui.platforms.common.membership import Member, list_nodes
 from bevel_tui.platforms.common.organizations import founder, namespace_of
@@ -37,6 +37,7 @@ from bevel_tui.records.steps import ObjectRef
 _CHANGES_KEY = "rule-changes.json"
 _EXTERNAL_NODES_KEY = "external-nodes"
 _GAS_TARGET_KEY = "gas-target"
+_LEAVERS_KEY = "leavers.json"
 _REPEATED_VOTES_KEY = "repeated-votes"
 #: Older versions of bevel-tui would undo rule changes that they don't know about. They parse this entry as a number, so
 #: appending the remark makes them stop with an error.
@@ -63,6 +64,8 @@ class BesuHistory(ValidatorHistory):
     had_external_nodes: bool = False
     #: how often earlier versions have voted validators in again; the number is in the values of their Jobs
     repeated_votes: int = 0
+    #: the result of `list_leavers` for the last change of the validators
+    leavers: Mapping[str, str] = field(default_factory=dict)
     #: whether this run creates the genesis with the validators of all organizations; not stored
     has_shared_genesis: bool = field(default=False, compare=False)
     #: the time of a change that took effect, but whose rules are missing from both the records and the nodes; not
@@ -130,6 +133,7 @@ def after(recorded_state: PermanentFacts, network: Network) -> BesuHistory:
     if list_voted_out(recorded_state, network) and can_vote_back(network):
         voters = ledger.voters or {founder(network).name: ledger.of_founder}
         ledger = replace(ledger, voters=voters)
+    ledger = replace(ledger, leavers=list_leavers(recorded_state, network, ledger.leavers))
     if (
         recorded_state.ledger is None
         and recorded_state.applied is recorded_state.founding
@@ -416,6 +420,8 @@ def to_data(ledger: BesuHistory) -> dict[str, str]:
         data[_CHANGES_KEY] = json.dumps([asdict(change) for change in ledger.changes], sort_keys=True)
     if ledger.had_external_nodes:
         data[_EXTERNAL_NODES_KEY] = "yes"
+    if ledger.leavers:
+        data[_LEAVERS_KEY] = json.dumps(ledger.leavers, sort_keys=True)
     if ledger.repeated_votes:
         data[_REPEATED_VOTES_KEY] = str(ledger.repeated_votes)
     if ledger.has_gas_target:
@@ -432,6 +438,7 @@ def of_data(data: Mapping[str, str], founding: Network) -> BesuHistory:
         changes=changes,
         has_gas_target=_GAS_TARGET_KEY in data,
         had_external_nodes=_EXTERNAL_NODES_KEY in data,
+        leavers=dict(json.loads(data.get(_LEAVERS_KEY) or "{}")),
         repeated_votes=int(data.get(_REPEATED_VOTES_KEY) or 0),
     )
     count = data.get(_COUNT_KEY, "").partition(";")[0]

@@ -17,10 +17,11 @@ from __future__ import annotations
 
 import json
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Literal
 
 from bevel_tui.platforms.besu import membership_chart
+from bevel_tui.platforms.besu.history import BesuHistory
 from bevel_tui.platforms.besu.membership_chart import CHART, NODES_KEY, OWN_VARIABLE, name_variable
 from bevel_tui.platforms.besu.versions import read_settings
 from bevel_tui.platforms.common import release_steps, shared_chart_values
@@ -54,19 +55,18 @@ _DOWNLOAD_SECONDS = 600
 
 
 def plan_membership(
-    network: Network, peak_validator_counts: Mapping[str, int], repeated_votes: int, absent: Collection[str] = ()
+    network: Network, peak_validator_counts: Mapping[str, int], history: BesuHistory, absent: Collection[str] = ()
 ) -> list[Step]:
     """Plan the announcement and admission steps of all organizations.
 
     `peak_validator_counts` maps each organization to the highest number of validators it has ever had. It is empty as
-    long as all validators are in the genesis. `repeated_votes` is that of the `BesuHistory`. No step waits for the
-    `absent` organizations' votes.
+    long as all validators are in the genesis. No step waits for the `absent` organizations' votes.
     """
     steps: list[Step] = []
     if read_settings(network).node_allowlist:
         steps += _AdmissionRound(network, "nodes", peak_validator_counts, absent=absent).plan()
     if peak_validator_counts:
-        steps += _AdmissionRound(network, "validators", peak_validator_counts, repeated_votes, absent).plan()
+        steps += _AdmissionRound(network, "validators", peak_validator_counts, history, absent).plan()
     return steps
 
 
@@ -77,7 +77,7 @@ class _AdmissionRound:
     network: Network
     subject: Literal["nodes", "validators"]
     peak_validator_counts: Mapping[str, int]
-    repeated_votes: int = 0
+    history: BesuHistory = field(default_factory=BesuHistory)
     absent: Collection[str] = ()
 
     def plan(self) -> list[Step]:
@@ -225,16 +225,19 @@ class _AdmissionRound:
         """Return the admission Job's environment. `sources` maps each announcement's variable to its organization."""
         consensus = read_settings(self.network).with_genesis_settings().consensus
         nodes = [*self._list_nodes(organization), *self._list_removed_validators(organization)]
+        announcements = [{"variable": name, "hosts": self._map_hosts(owner)} for name, owner in sources.items()]
+        leavers = [{"name": name, "address": address} for address, name in sorted(self.history.leavers.items())]
+        if leavers:  # the script votes out the announced nodes that have no host
+            announcements.append({"variable": "LEAVERS", "hosts": {}})
         return {
-            "SOURCES": json.dumps(
-                [{"variable": name, "hosts": self._map_hosts(owner)} for name, owner in sources.items()]
-            ),
+            "SOURCES": json.dumps(announcements),
+            **({"LEAVERS": json.dumps(leavers)} if leavers else {}),
             "KNOWN": f"besu-known-{self.subject}",
             "URLS": join_urls(self.network, organization, nodes),
             "LIST_METHOD": _LIST_METHODS[consensus],
             "VOTE_METHOD": METHODS["besu", consensus] if self.subject == "validators" else "",
             # the script ignores it, but without it, a Job that has it would run again
-            **({"REPETITION": str(self.repeated_votes)} if self.repeated_votes else {}),
+            **({"REPETITION": str(self.history.repeated_votes)} if self.history.repeated_votes else {}),
         }
 
     def _wait_for_names(self, organization: Organization, others: Sequence[Organization]) -> tuple[StepNeed, ...]:

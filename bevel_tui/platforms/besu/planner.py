@@ -63,9 +63,7 @@ def steps(
     absent = recorded_state.absent if recorded_state else ()
     planned = (
         *_BesuPlanner.plan(network, ports, recorded_state),
-        *plan_membership(
-            network, list_voters(recorded_state, network), read_history(recorded_state).repeated_votes, absent
-        ),
+        *plan_membership(network, list_voters(recorded_state, network), read_history(recorded_state), absent),
     )
     if network.platform.list_external_nodes() or read_history(recorded_state).had_external_nodes:
         own = (organization for organization in network.organizations if organization.state == "new")

@@ -1,10 +1,10 @@
-"""Find the preset's validators that were voted out by hand, which a deployment votes in again. No I/O."""
+"""Compare the ledger's validators with the preset, to find those that a deployment must vote in again, or out. No I/O."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
-from bevel_tui.platforms.common.membership import list_nodes
+from bevel_tui.platforms.common.membership import list_nodes, list_nodes_with_keys
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.ethereum.consensus_limits import can_vote_back
 from bevel_tui.platforms.ethereum.members import VALIDATORS
@@ -27,6 +27,25 @@ def list_voted_out(recorded_state: PermanentFacts, wanted: Network) -> list[tupl
         for node in list_nodes(wanted, "validator")
         if node in earlier and node in keys and keys[node] not in listed
     ]
+
+
+def list_leavers(recorded_state: PermanentFacts, wanted: Network, recorded: Mapping[str, str]) -> dict[str, str]:
+    """Return the names of the departing organizations' validators, by address, if some voters may not know them.
+
+    A Job only votes out the validators that its organization once voted for, and one that has missed a deployment may
+    never have. The `recorded` ones stay until the validators change again, so that no Job runs needlessly.
+    """
+    last = recorded_state.attempted or recorded_state.applied
+    leavers = dict(recorded) if recorded and list_nodes(last, "validator") == list_nodes(wanted, "validator") else {}
+    if recorded_state.is_complete and not recorded_state.pending:
+        return leavers
+    staying = {organization.name for organization in wanted.organizations}
+    validators = list_nodes_with_keys(recorded_state, "validator")
+    for node, address in recorded_state.listed.node_keys.items():
+        owner, release = node
+        if owner not in staying and node in validators and address in recorded_state.listed.members.get(VALIDATORS, ()):
+            leavers[address] = release
+    return leavers
 
 
 def explain_rerun(recorded_state: PermanentFacts, wanted: Network, step: ReleaseStep) -> str:
