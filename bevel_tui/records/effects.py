@@ -59,6 +59,8 @@ STANDING_EFFECTS = frozenset(
 )
 #: `Notice.code`: the preset omits a setting, and the network keeps the value of an earlier preset
 SETTING_KEPT = "setting-kept"
+#: `Notice.code`: the ledger could not be read, so some of its values were not compared with the preset
+SETTINGS_UNVERIFIED = "settings-unverified"
 #: `Effect.code`: an absent organization has yet to receive some changes
 CHANGES_PENDING = "changes-pending"
 #: `Effect.code`: an absent organization still admits someone whom the preset excludes

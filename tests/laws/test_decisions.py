@@ -283,9 +283,10 @@ def test_members_added_by_hand_count_for_the_quorum(ledger, list_name, leaving, 
 @ledgers
 def test_a_silent_ledger_is_reported_only_if_it_matters(ledger):
     world = deploy_in_turn((ledger,))
-    assert not world.propose(make_network(ledger)).notices
+    unverified = ["settings-unverified"] if ledger in ("besu", "fabric") else []
+    assert [notice.code for notice in world.propose(make_network(ledger)).notices] == unverified
     notices = world.propose(make_network(ledger, members=ORGANIZATIONS[:2])).notices
-    assert [notice.code for notice in notices] == ([] if "corda" in ledger else ["members-from-records"])
+    assert [notice.code for notice in notices] == ([] if "corda" in ledger else ["members-from-records", *unverified])
 
 
 # ---------------------------------------------------------------- absent, forbidden, or no answer

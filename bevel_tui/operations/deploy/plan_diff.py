@@ -58,6 +58,7 @@ from bevel_tui.records.effects import (
     GENESIS,
     RESTRICTION_PENDING,
     SETTING_KEPT,
+    SETTINGS_UNVERIFIED,
     STANDING_EFFECTS,
     Effect,
     Fact,
@@ -312,6 +313,7 @@ async def preview_deployment(
         if not obstacle.is_certain
     ]
     standing = {*STANDING_EFFECTS, CHANGES_PENDING, RESTRICTION_PENDING}
+    noted = (SETTING_KEPT, OPTION_KEPT, EMPTY_LIST, SETTINGS_UNVERIFIED)
     effects = tuple(effect for effect in (*proposal.effects, *warnings) if changes or effect.code in standing)
     unready_nodes = tuple(_list_unready_nodes(proposal))
     rows = list_change_rows(proposal) if changes else ()
@@ -320,7 +322,7 @@ async def preview_deployment(
         tuple(changes),
         (
             *list_version_notes(proposal.network),
-            *(n.text for n in proposal.notices if n.code in (SETTING_KEPT, OPTION_KEPT, EMPTY_LIST)),
+            *(n.text for n in proposal.notices if n.code in noted),
         ),
         list_available_corrections(proposal.decisions),
         tuple(notice.text for notice in proposal.notices if notice.code == "manual-change-stays"),

@@ -28,6 +28,7 @@ from bevel_tui.platforms.ethereum import history
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 from bevel_tui.platforms.ethereum.consensus_limits import can_vote_back, count_validators, quorum
 from bevel_tui.platforms.ethereum.history import ValidatorHistory
+from bevel_tui.platforms.ethereum.members import VALIDATORS
 from bevel_tui.platforms.ethereum.names import besu_roles, releases
 from bevel_tui.records.chain_head import ChainHead
 from bevel_tui.records.network import Network, Organization
@@ -150,10 +151,10 @@ def after(recorded_state: PermanentFacts, network: Network) -> BesuHistory:
     )
 
 
-def can_compare_settings(recorded_state: PermanentFacts) -> bool:
-    """Return whether a deployment has set the ledger's validators."""
+def name_compared_lists(recorded_state: PermanentFacts) -> dict[str, str]:
+    """Name the list of validators, if a deployment has set it."""
     has_completed = recorded_state.is_complete or recorded_state.completed is not None
-    return has_completed and not recorded_state.applied.platform.joins_chain
+    return {VALIDATORS: "the validators"} if has_completed and not recorded_state.applied.platform.joins_chain else {}
 
 
 def has_outside_changes(recorded_state: PermanentFacts, network: Network) -> bool:
@@ -461,7 +462,7 @@ HOOKS = HistoryHooks(
     recover=recover,
     describe_own_rules=describe_own_rules,
     describe_joint_change=describe_joint_change,
-    can_compare_settings=can_compare_settings,
+    name_compared_lists=name_compared_lists,
     has_outside_changes=has_outside_changes,
     explain_rerun=explain_rerun,
     undoes_rules=undoes_rules,

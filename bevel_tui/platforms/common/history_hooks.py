@@ -30,8 +30,8 @@ class HistoryHooks:
     describe_own_rules: Callable[[PermanentFacts], str] = lambda facts: ""
     #: the change that all organizations must make in the same run
     describe_joint_change: Callable[[PermanentFacts], str] = lambda facts: ""
-    #: whether the ledger can report the settings that a deployment has made
-    can_compare_settings: Callable[[PermanentFacts], bool] = lambda facts: False
+    #: the lists in which the ledger reports the values that deployments have set, each with a name for the user
+    name_compared_lists: Callable[[PermanentFacts], Mapping[str, str]] = lambda facts: {}
     #: whether `PermanentFacts.listed` differs from the preset in a way that a deployment has to act on
     has_outside_changes: Callable[[PermanentFacts, Network], bool] = lambda facts, network: False
     #: (facts, wanted network, an unchanged release) -> why its Job must put its result on the ledger again, or ""

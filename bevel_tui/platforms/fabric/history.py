@@ -26,6 +26,7 @@ from bevel_tui.platforms.fabric.channel_members import (
     list_orderers,
     list_ordering_organizations,
     members_of_channel,
+    name_definition_list,
     name_list,
     owner_of,
     withdraw_update,
@@ -247,9 +248,19 @@ def list_established_channels(recorded_state: PermanentFacts) -> set[str]:
     return facts.participants.keys() - facts.new_channels.keys() if has_completed else set()
 
 
-def can_compare_settings(recorded_state: PermanentFacts) -> bool:
-    """Return whether the ledger can report settings that a deployment has made."""
-    return not has_system_channel(recorded_state.founding) and bool(list_established_channels(recorded_state))
+def name_compared_lists(recorded_state: PermanentFacts) -> dict[str, str]:
+    """Name the lists in which this operator's peers report the deployed channels and chaincodes."""
+    if has_system_channel(recorded_state.founding):
+        return {}
+    deployed = recorded_state.deployed
+    own_names = {organization.name for organization in recorded_state.applied.organizations if organization.managed}
+    joined = {one.name for one in channels(recorded_state.applied) if not own_names.isdisjoint(one.participants)}
+    readable = joined & list_established_channels(recorded_state)
+    names = {name_list(channel, "settings"): f"channel {channel}" for channel in sorted(readable)}
+    for _, chaincode in committed.list_places(deployed):
+        if chaincode.channel in readable:
+            names[name_definition_list(str(chaincode.channel), chaincode.name)] = f"chaincode {chaincode.name}"
+    return names
 
 
 def has_outside_changes(recorded_state: PermanentFacts, network: Network) -> bool:
@@ -593,7 +604,7 @@ def _to_json(value: object) -> str:
 
 HOOKS = HistoryHooks(
     describe_own_rules=describe_own_rules,
-    can_compare_settings=can_compare_settings,
+    name_compared_lists=name_compared_lists,
     has_outside_changes=has_outside_changes,
     explain_rerun=explain_rerun,
     reopen_updates=reopen_updates,
