@@ -157,7 +157,7 @@ def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[Chan
     outside_changes = compare_with_ledger(recorded_state, network)
     planner = UpdatePlanner(
         network,
-        _drop_departed_signers(facts.updates, names),
+        _drop_departed_signers(_settle_by_ledger(recorded_state, facts), names),
         leaving={organization.name for organization, _ in recorded_state.leaving},
         returning=names - list_organizations_with_keys(recorded_state),
         used_numbers=facts.used_numbers,
@@ -191,6 +191,20 @@ def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[Chan
         batch_signers=_plan_batch_signers(recorded_state, network, planner, outside_changes),
     )
     return ledger, planner
+
+
+def _settle_by_ledger(recorded_state: PermanentFacts, facts: ChannelHistory) -> Iterator[Update]:
+    """Yield the updates. A change of members whose Jobs are out of reach is done if the ledger has its result."""
+    is_alone = all(organization.managed for organization in recorded_state.applied.organizations)
+    for update in facts.updates:
+        members = recorded_state.listed.members.get(name_list(update.channel, "Application"))
+        is_applied = members and (find_msp_id(facts.msp_ids, update.organization) in members) == update.joins
+        is_done = is_alone and is_applied and _is_out_of_reach(recorded_state, update)
+        yield replace(update, state="done", replaces=None) if is_done else update
+
+
+def _is_out_of_reach(recorded_state: PermanentFacts, update: Update) -> bool:
+    return update.kind == "member" and update.state == "unknown" and any(map(recorded_state.is_absent, update.signers))
 
 
 def _plan_batch_signers(
@@ -265,7 +279,8 @@ def name_compared_lists(recorded_state: PermanentFacts) -> dict[str, str]:
 
 def has_outside_changes(recorded_state: PermanentFacts, network: Network) -> bool:
     """Return whether the ledger's lists show a change that concerns a deployment of `network`."""
-    return compare_with_ledger(recorded_state, network) != OutsideChanges()
+    is_unsettled = any(_is_out_of_reach(recorded_state, one) for one in get_channel_history(recorded_state).updates)
+    return is_unsettled or compare_with_ledger(recorded_state, network) != OutsideChanges()
 
 
 def compare_with_ledger(recorded_state: PermanentFacts, network: Network) -> OutsideChanges:

@@ -12,7 +12,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.gate.destructive_changes import is_harmless
 from bevel_tui.plan.step_queries import add_needed_ids, map_needs, select_releases
-from bevel_tui.platforms.common.permanent_facts import Installed
+from bevel_tui.platforms.common.permanent_facts import Installed, LedgerLists
 from bevel_tui.platforms.fabric.history import plan_changes
 from bevel_tui.platforms.fabric.members import list_memberships
 from bevel_tui.platforms.fabric.steps.ordering_changes import RESTART_VARIABLE
@@ -184,6 +184,16 @@ def test_only_new_batch_settings_need_the_new_ordering_organizations() -> None:
 
 def away(state: RecordedState, *names: str) -> RecordedState:
     return replace(state, absent=frozenset(names))
+
+
+@pytest.mark.parametrize(("is_admitted", "changes"), [(True, ["-member shop"]), (False, [])])
+def test_the_ledger_says_whether_an_absent_signer_has_admitted_a_member(is_admitted: bool, changes: list[str]) -> None:
+    members = ("maker", "carrier", "bank")
+    before = make_network(members, maker=1, carrier=1, bank=1, shop=0)
+    state = interrupt(deploy(before), make_network(maker=1, carrier=1, bank=1, shop=0), done=0)
+    listed = {f"{name}MSP": name for name in ((*members, "shop") if is_admitted else members)}
+    state = replace(away(state, "carrier"), listed=LedgerLists({"orders/Application": listed}))
+    assert list_changes(state, before) == changes
 
 
 def test_batch_signers_are_chosen_among_those_present_and_kept() -> None:
