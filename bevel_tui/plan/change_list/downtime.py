@@ -17,6 +17,7 @@ _HARMLESS_EFFECTS = frozenset(
         "gateways-open",
         "nodes-add",
         "nodes-restart",
+        "setting-kept",
         "upgrade",
     }
 )

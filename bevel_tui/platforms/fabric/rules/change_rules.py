@@ -47,7 +47,7 @@ from bevel_tui.platforms.fabric.rules.orderers.announcements import describe_cha
 from bevel_tui.platforms.fabric.rules.orderers.orderer_change import list_consenter_changes
 from bevel_tui.platforms.fabric.rules.orderers.refusals import check_dropped_channels, check_orderer_counts
 from bevel_tui.platforms.fabric.settings import Batch
-from bevel_tui.records.effects import CHANNEL, GENESIS, USER, Effect, make_effect
+from bevel_tui.records.effects import CHANNEL, GENESIS, SETTING_KEPT, USER, Effect, make_effect
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.text.enumerations import join_names
 
@@ -263,6 +263,14 @@ def _describe_batches(recorded_state: PermanentFacts, wanted: Network) -> Iterat
             )
             result = f"the batch settings of channel {channel.name} changed to {', '.join(changes)}"
             yield make_effect("batch-changes", channel.name, sentence, result=result)
+        omitted = {name for name, value in settings if value is None}
+        kept = [f"{name} {value}" for name, value in previous.get(channel.name, ()) if value and name in omitted]
+        if kept:
+            sentence = (
+                f"channel {channel.name} keeps {join_names(kept)}, which the preset now omits. "
+                "To change a batch setting, set it explicitly"
+            )
+            yield make_effect(SETTING_KEPT, channel.name, sentence, "warning")
 
 
 def _describe_member_update(update: Update) -> Effect:
