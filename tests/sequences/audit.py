@@ -9,7 +9,7 @@ from __future__ import annotations
 import base64
 import re
 import shlex
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
@@ -34,6 +34,8 @@ class Consent:
     purges: bool = False
     #: those of ``--context``, or else of the preset file
     contexts: tuple[str, ...] = ()
+    #: the preset file's document
+    preset: dict[str, Any] = field(default_factory=dict, compare=False, repr=False)
 
     @classmethod
     def of(cls, command: str) -> Consent:
@@ -52,7 +54,7 @@ class Consent:
         contexts = [value.rpartition("=")[2] for value in values("--context")]
         contexts = contexts or [cluster.get("context", "") for cluster in preset.get("clusters", ())]
         purges = "--purge-data" in words or verb == "cleanup"
-        return cls(command, verb, preset["name"], names, organizations, is_partial, purges, tuple(contexts))
+        return cls(command, verb, preset["name"], names, organizations, is_partial, purges, tuple(contexts), preset)
 
     def acts_in(self, namespace: str) -> bool:
         """Whether a namespace belongs to an organization that the command is for."""

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from bevel_tui.sandbox.workloads.shared_state import World
-from tests.sequences import cluster_changes, ground_truth
+from tests.sequences import cluster_changes, ground_truth, ledger_values
 from tests.sequences.audit import Consent
 from tests.sequences.cluster_changes import Change, Place, is_announced, is_serving, names_object
 from tests.sequences.forks import ForkDetector
@@ -218,6 +218,9 @@ class CommandChecker:
             channels = ground_truth.read_voters(self._world).keys() - {node.chain for node in nodes}
             if idle or (channels and channels.isdisjoint(ground_truth.list_working_ledgers(self._world))):
                 yield "exit 0 agrees with the ledger", f"{', '.join(idle) or 'the channel'} gets no blocks"
+        if consent.verb in {"deploy", "close"} and "platform" in consent.preset:
+            for fact in ledger_values.list_unnamed_differences(self._world, consent.preset, output):
+                yield ledger_values.LAW, fact
         if consent.verb == "backup" and "--volumes" in consent.command:
             yield from self._judge_volume_backup(consent, output)
         if consent.verb == "export" and not _LOSES_RULES.search(output):

@@ -14,9 +14,7 @@ from bevel_tui.sandbox.workloads.shared_state import World
 Document = dict[str, Any]
 
 LAW = "exit 0 means that the ledger has the preset's values, or that the output names what is pending"
-_LEAVES_OPEN = (
-    r"pending for|although the preset has|remains? (in|a consenter)|is not a validator|not verified|as failed"
-)
+_LEAVES_OPEN = r"pending for|although the preset has|remains? (in|a consenter)|is not a validator|as failed"
 
 
 class Difference(NamedTuple):
