@@ -95,6 +95,23 @@ async def test_an_absent_organization_restores_its_anchor_peer_when_it_returns(d
 
 
 @pytest.mark.repeated
+@with_deployed_copy(TRADE)
+async def test_a_stale_signature_is_rejected_and_the_next_run_signs_again(deployed):
+    world = deployed.sandbox.runtime.world
+    channel = world.ledger(Ledgers).channels["orders"]
+    wanted = edit(deployed.network, FAST)
+
+    def change_before_submission(resource, event):
+        if event.change == "ADDED" and event.obj["metadata"]["name"].endswith("-handed"):
+            update_channel(world, channel, "Orderer/BatchTimeout", lambda one: one.batch.update(timeout="3s"))
+
+    deployed.sandbox.clusters["bevel-west"].store.listeners.append(change_before_submission)
+    *_, finished = await deploy(deployed, wanted)
+    assert (finished.outcome, channel.batch) == ("failed", {"timeout": "3s"})
+    await deploy_without(deployed, None, wanted)
+
+
+@pytest.mark.repeated
 @pytest.mark.parametrize(("newcomer", "away"), [("organization", "north"), ("validator", "east")])
 @with_deployed_copy("besu-three-clusters")
 async def test_validators_that_joined_during_an_absence_are_voted_out(deployed, newcomer, away):
