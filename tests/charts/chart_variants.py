@@ -126,6 +126,9 @@ def _plan_further_networks() -> Iterator[tuple[str, list[ReleaseStep]]]:
     ordering_shop = {**shop, "fabric": {"orderers": 1, "peers": 2, "cli": True}}
     founded, grown = (fabric(organizations=[organization, one], clusters=CLUSTERS[:1]) for one in (shop, ordering_shop))
     yield "later ordering organization", list_releases(grown, RecordedState.of(founded).after(grown))
+    second = {"name": "mill", "cluster": "east", "fabric": {"orderers": 2, "peers": 0}}
+    spread = fabric(organizations=[organization, second, shop], clusters=CLUSTERS[:1])
+    yield "member that can lose its orderer", list_releases(spread)
     own_policy = {"name": "assets", "external": {"image": "a.test/a"}, "endorsement": "OR('northMSP.peer')"}
     minority = {"chaincodes": [{**own_policy, "organizations": ["north"]}]}
     network = fabric(platform=minority, organizations=[organization, shop], clusters=CLUSTERS[:1])

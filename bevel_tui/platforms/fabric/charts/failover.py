@@ -55,3 +55,12 @@ BLOCK_FROM_PEER_LINE = (
     '[ -s "${CHANNEL_NAME}.block" ] || CORE_PEER_ADDRESS="peer0.${CORE_PEER_ID#*.}:7051" '
     'peer channel fetch 0 "${CHANNEL_NAME}.block" -c "${CHANNEL_NAME}"'
 )
+#: ends the anchor peer's container before it needs an orderer, if the peer's own ledger already lists that anchor
+ANCHOR_FROM_PEER_LINE = (
+    'timeout 30 peer channel fetch config known.pb -c "${CHANNEL_NAME}" >/dev/null 2>&1 && '
+    "configtxlator proto_decode --type common.Block --input known.pb --output known.json && "
+    """jq -e --arg msp "${CORE_PEER_LOCALMSPID}" --arg host "${CORE_PEER_ADDRESS%:*}" """
+    "'.data.data[0].payload.data.config.channel_group.groups.Application.groups[$msp].values.AnchorPeers.value"
+    " | any(.anchor_peers[]?; .host == $host)' known.json >/dev/null && "
+    '{ echo "The channel already has this anchor peer."; exit 0; }'
+)

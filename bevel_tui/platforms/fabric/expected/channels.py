@@ -10,14 +10,16 @@ from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.shared_names import full_name, untruncated_name
 from bevel_tui.platforms.fabric.charts.chart_facts import (
     CRYPTO,
+    PEER_WAIT_LINE,
     FabricChart,
     build_block_volume,
     orderer_ca_map,
     prepend_peer_wait,
 )
-from bevel_tui.platforms.fabric.charts.failover import BLOCK_FROM_PEER_LINE
+from bevel_tui.platforms.fabric.charts.failover import ANCHOR_FROM_PEER_LINE, BLOCK_FROM_PEER_LINE
 from bevel_tui.platforms.fabric.charts.orderer_roots import ALL_ROOTS, GENESIS_ROOTS, ROOTS, build_root_volume
 from bevel_tui.platforms.fabric.charts.patch_names import (
+    ANCHOR_FROM_PEER,
     BLOCK_FROM_PEER,
     EVERY_ORDERER,
     FOREIGN_ORDERERS,
@@ -94,6 +96,8 @@ def join(chart: FabricChart) -> list[MutableObject]:
         scripts["joinchannel"].insert(-1, BLOCK_FROM_PEER_LINE)
     if chart.text("peer.type", "anchor") == "anchor" and not grows:
         scripts["anchorpeer"] = ["peer channel fetch config", "peer channel update"]
+        if ANCHOR_FROM_PEER in chart.patches:
+            scripts["anchorpeer"][:0] = [PEER_WAIT_LINE, ANCHOR_FROM_PEER_LINE]
     if ONE_JOIN_JOB in chart.patches:
         jobs = [_build_join_job(chart, scripts)]
     else:

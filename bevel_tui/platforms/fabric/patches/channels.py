@@ -9,7 +9,7 @@ from bevel_tui.charts.chart_files import PatchMismatchError, Tree, replace_all, 
 from bevel_tui.charts.patches import define_patch
 from bevel_tui.platforms.fabric.charts import patch_names, patched_scripts
 from bevel_tui.platforms.fabric.charts.chart_facts import CHAINCODE_JOBS, PEER_WAIT_LINE
-from bevel_tui.platforms.fabric.charts.failover import BLOCK_FROM_PEER_LINE
+from bevel_tui.platforms.fabric.charts.failover import ANCHOR_FROM_PEER_LINE, BLOCK_FROM_PEER_LINE
 from bevel_tui.platforms.fabric.charts.orderer_roots import ALL_ROOTS, GENESIS_ROOTS, ROOT_PREFIX, ROOTS
 
 _SCRIPT = re.compile(r"^( +)args:\n\1- \|-\n", re.MULTILINE)
@@ -140,6 +140,20 @@ def fetch_block_from_peer(tree: Tree) -> Tree:
         r"^( +)CHANNEL_JOIN=\$\(peer channel list",
         rf"\1{BLOCK_FROM_PEER_LINE}\n\g<0>",
         what="the list of channels",
+    )
+
+
+@define_patch(patch_names.ANCHOR_FROM_PEER, "fabric-channel-join")
+def read_anchor_from_peer(tree: Tree) -> Tree:
+    """Ask the peer whether it is an anchor peer already, so that a stopped network resumes without the Job's orderer.
+
+    [fabric-channel-join/templates/anchorpeer.yaml]
+    """
+    return replace_in_templates(
+        tree,
+        r"^( +)peer channel fetch config ",
+        rf"\1{PEER_WAIT_LINE}\n\1{ANCHOR_FROM_PEER_LINE}\n\g<0>",
+        what="the query for the channel's configuration",
     )
 
 

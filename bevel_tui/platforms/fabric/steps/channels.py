@@ -11,7 +11,7 @@ from bevel_tui.platforms.fabric.msp import SECRET_PARTS
 from bevel_tui.platforms.fabric.names import CONSORTIUM, channels
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import Channel
-from bevel_tui.platforms.fabric.steps.orderer_joins import prefer_latest_block
+from bevel_tui.platforms.fabric.steps.orderer_joins import allow_anchor_from_peer, prefer_latest_block
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.records.network import Organization
 from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseStep, Step
@@ -259,4 +259,8 @@ class ChannelPlanner(FabricView):
             stores_in=(self.node_set(organization, "fabric-peernode", peer),),
             awaits=self.orderer_sets(organization) if awaits_orderers else (),
         )
+        # the Job uses the founder's orderer, which the channel may be able to spare
+        can_lose_orderer = len(self.orderers) > 1 and organization not in self.orderers
+        if has_anchor_container and can_lose_orderer and organization.state != "existing":
+            step = allow_anchor_from_peer(step)
         return [*handoffs, step]

@@ -14,7 +14,12 @@ from bevel_tui.charts.corrections import Correction, mark_correction
 from bevel_tui.platforms.fabric.channel_members import owner_of
 from bevel_tui.platforms.fabric.charts.chart_facts import CA_CERTS
 from bevel_tui.platforms.fabric.charts.orderer_roots import ROOT_KEY, ROOT_PREFIX
-from bevel_tui.platforms.fabric.charts.patch_names import ADDED_ROOTS, BLOCK_FROM_PEER, LATEST_JOIN_BLOCK
+from bevel_tui.platforms.fabric.charts.patch_names import (
+    ADDED_ROOTS,
+    ANCHOR_FROM_PEER,
+    BLOCK_FROM_PEER,
+    LATEST_JOIN_BLOCK,
+)
 from bevel_tui.platforms.fabric.history import ChannelHistory
 from bevel_tui.platforms.fabric.steps.ordering_changes import list_admitted_owners
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
@@ -27,6 +32,12 @@ _CHANGED_CONSENTERS = Correction(
 )
 _ADDED_ROOTS = Correction("fabric-later-roots", "A joining orderer cannot ask the organizations that came later.")
 _BLOCK_FROM_PEER = Correction("fabric-peer-block", "A further peer can only join while one orderer is up.")
+_ANCHOR_FROM_PEER = Correction("fabric-peer-anchor", "A peer's join Job can only run again while one orderer is up.")
+
+
+def allow_anchor_from_peer(step: ReleaseStep) -> ReleaseStep:
+    """Let the Job that sets an anchor peer run again without its orderer."""
+    return _correct(step, _ANCHOR_FROM_PEER, {}, ANCHOR_FROM_PEER)
 
 
 def allow_block_from_peer(step: ReleaseStep) -> ReleaseStep:

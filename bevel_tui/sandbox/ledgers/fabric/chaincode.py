@@ -373,13 +373,13 @@ async def invoke(context: PodContext) -> None:
         return problem and f'{failed}"error in simulation: {problem}"'
 
     endorsers = await _collect_endorsements(context, find_problem)
+    await _connect_orderer(context)  # the command needs the connection even if it has nothing to submit
     if channel.initialized.get(name) == definition.sequence:
         already_initialized = f"{failed}\"chaincode '{name}' is already initialized but called as init\""
         if INIT_ONCE_LINE not in context.args:
             raise context.fail(already_initialized)
         context.log(already_initialized)
         return
-    await _connect_orderer(context)
     if not is_endorsed(channel, definition, [member for member, _ in endorsers]):
         raise context.fail("Error: transaction invalidated with status (ENDORSEMENT_POLICY_FAILURE)")
     channel.initialized[name] = definition.sequence

@@ -12,7 +12,7 @@ from contextlib import suppress
 from typing import Any
 
 from bevel_tui.platforms.fabric.charts.chart_facts import PEER_WAIT_LINE
-from bevel_tui.platforms.fabric.charts.failover import BLOCK_FROM_PEER_LINE
+from bevel_tui.platforms.fabric.charts.failover import ANCHOR_FROM_PEER_LINE, BLOCK_FROM_PEER_LINE
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
 from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, PEER_PORT
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
@@ -85,9 +85,10 @@ async def join(context: PodContext) -> None:
     try:
         channel = await fetch_simulated_channel(context, trust)
     except ContainerFailed:
-        if BLOCK_FROM_PEER_LINE not in context.args:
+        joined = await _find_joined_channel(context, trust)  # the script only needs the block for a new peer
+        if joined is None and BLOCK_FROM_PEER_LINE not in context.args:
             raise
-        channel = await _fetch_from_first_peer(context, name, trust)
+        channel = joined or await _fetch_from_first_peer(context, name, trust)
     peer = await _connect_peer(context, trust)
     if peer in channel.peers or peer in channel.outsiders:
         context.log("Peer has already joined the channel")
@@ -95,6 +96,15 @@ async def join(context: PodContext) -> None:
     channel.peers.add(peer)
     context.world.ledger(Ledgers).get_copies(peer)[name] = copy_for_join(channel)
     context.log("Successfully submitted proposal to join channel")
+
+
+async def _find_joined_channel(context: PodContext, trust: bytes) -> SimulatedChannel | None:
+    """Return the Job's channel if its peer responds and has joined it."""
+    channel = context.world.ledger(Ledgers).channels.get(context.env.get("CHANNEL_NAME", ""))
+    with suppress(ContainerFailed):
+        if channel is not None and await _connect_peer(context, trust) in channel.peers:
+            return channel
+    return None
 
 
 async def _fetch_from_first_peer(context: PodContext, name: str, trust: bytes) -> SimulatedChannel:
@@ -131,6 +141,11 @@ async def anchor(context: PodContext) -> None:
     """Simulate anchorpeer, which sets the organization's anchor peer in the channel. This requires a Raft leader."""
     trust = await read_admin_ca(context)
     context.log("Fetching the most recent configuration block for the channel")
+    host = context.env.get("CORE_PEER_ADDRESS", "").partition(":")[0]
+    joined = await _find_joined_channel(context, trust) if ANCHOR_FROM_PEER_LINE in context.args else None
+    if joined is not None and host in joined.anchors:
+        context.log("The channel already has this anchor peer.")
+        return
     channel = await fetch_simulated_channel(context, trust)
     if not channel.led:
         raise context.fail("Error: got unexpected status: SERVICE_UNAVAILABLE -- no Raft leader")
@@ -139,7 +154,6 @@ async def anchor(context: PodContext) -> None:
         _validate_anchor_transaction(context)
     if peer not in channel.peers:
         context.log("the peer has not joined the channel: its anchor is set all the same")
-    host = context.env.get("CORE_PEER_ADDRESS", "").partition(":")[0]
     member = context.env.get("CORE_PEER_LOCALMSPID", "")
     if host not in channel.anchors:
         channel.addresses[f"Application/{member}/AnchorPeers"] = [context.env.get("CORE_PEER_ADDRESS", "")]
