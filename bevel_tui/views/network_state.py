@@ -190,7 +190,7 @@ def _evaluate_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bo
         domains = _list_manual_domains(network, _list_clusters_awaiting_dns(snapshot, network))
         return replace(_describe_awaited_records(domains), has_waiting_run=True) if domains else _DEPLOYING
     if is_stopped(snapshot, network):
-        return _STOPPED
+        return _describe_stopped(snapshot, network)
     if not may_be_deployed(snapshot, network):
         return _REMOVED if was_seen else NetworkState("absent", f"No part of network {network.name} is installed")
     health = evaluate_health(snapshot, network)
@@ -205,6 +205,15 @@ def _evaluate_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bo
     state = _evaluate_deployed(snapshot, diagnosis, health, is_asking=is_asking)
     # a fault takes priority, because its cause would also stop the next run
     return _describe_unfinished(health) if was_cut_short and state.name == "running" else state
+
+
+def _describe_stopped(snapshot: Snapshot, network: NetworkFacts) -> NetworkState:
+    own = {step.cluster for step in network.steps if step.managed}
+    failed = [one.cluster for one in snapshot.clusters if one.access.state not in ("ok", "connecting")]
+    unread = join_names(name for name in failed if name in own)
+    if not unread:
+        return _STOPPED
+    return NetworkState("stopped", f"The ledger data is retained, but {unread} cannot be read and may still run nodes")
 
 
 def _describe_unfinished(health: Health) -> NetworkState:
