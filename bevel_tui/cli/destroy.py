@@ -33,7 +33,8 @@ if TYPE_CHECKING:
     "--allow-destructive",
     metavar="NAME",
     multiple=True,
-    help="Pass `quorum` to allow a purge that permanently stops the ledger for the remaining organizations.",
+    help="Pass `quorum` to allow a purge that permanently stops the ledger for the remaining organizations, "
+    "or `no-resume` to allow a stop that cannot be undone without another cluster.",
 )
 @options.forget
 @options.timeout
@@ -140,6 +141,8 @@ async def _show_losses(network: Network, run_options: api.RunOptions) -> api.Run
     needed = [change for change in preview.changes if change.needs]
     if needed:
         message = "The purge would permanently stop the ledger for the other organizations."
+        if not run_options.purge_data:
+            message = "This stop cannot be undone with the clusters that it uses."
         raise BevelError(
             Code.DESTRUCTIVE, message, details=tuple(change.cause for change in needed), remedy=needed[0].remedy
         )

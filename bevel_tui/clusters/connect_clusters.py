@@ -18,7 +18,7 @@ from bevel_tui.clusters.silent_contexts import find_silence, record_silence
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.records.errors import REMEDY, BevelError, Code
-from bevel_tui.records.network_record import HOME, inventory_name
+from bevel_tui.records.network_record import HOME, founding_name, inventory_name
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMAP_NAMESPACE, Simulation
 from bevel_tui.records.steps import ObjectRef
@@ -89,7 +89,7 @@ async def connect_all(
 async def connect_responding(
     network: Network, names: Iterable[str], kubeconfig: str | None, open_cluster: Connect = connect_client
 ) -> tuple[dict[str, ConnectedCluster], dict[str, BevelError]]:
-    """Connect like `connect_all`, but tolerate clusters that do not respond if the network runs in one of the others.
+    """Connect like `connect_all`, but tolerate clusters that do not respond if one of the others has the network.
 
     Return the connections and the errors, both keyed by cluster name.
     """
@@ -178,10 +178,11 @@ def _advise_on_lost_clusters(network: Network, gone: Sequence[str]) -> str:
 
 
 async def _is_deployed_in(clusters: Iterable[ConnectedCluster], network: str) -> bool:
-    """Return whether any of the clusters has an inventory of the network, ignoring clusters that do not respond."""
-    ref = ObjectRef("v1", "ConfigMap", inventory_name(network), HOME)
-    responses = await gather_outcomes(access.client.get(ref) for access in clusters)
-    return any(isinstance(response, Mapping) for response in responses)
+    """Return whether the network is running or stopped in any of the clusters, ignoring those that do not respond."""
+    refs = [ObjectRef("v1", "ConfigMap", name, HOME) for name in (inventory_name(network), founding_name(network))]
+    responses = await gather_outcomes(access.client.get(ref) for access in clusters for ref in refs)
+    # a cluster that the network has moved away from keeps an empty founding record
+    return any(isinstance(response, Mapping) and KubeObject(response).data for response in responses)
 
 
 async def close_connections(clusters: Iterable[ConnectedCluster]) -> None:

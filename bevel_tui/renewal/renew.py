@@ -15,7 +15,10 @@ from functools import partial
 
 from bevel_tui.clusters.connect_clusters import close_connections, connect_responding
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.operation import NetworkOperation, StopSignal
+from bevel_tui.clusters.read_answers import start_observation
+from bevel_tui.clusters.state.stored_material import write_stores
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network
 from bevel_tui.network.stop_rule import list_stoppable_nodes
@@ -26,6 +29,8 @@ from bevel_tui.operations.certificates.organization_state import OrganizationRen
 from bevel_tui.operations.certificates.revocation import revoke
 from bevel_tui.operations.certificates.revocation_record import read_record
 from bevel_tui.operations.certificates.secret_data import patch_secret, patch_secrets_and_vault
+from bevel_tui.plan.observed.handoff_material import HandoffMaterial, StoreUpdates
+from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.organization_certificates import CA_PERIOD, UNFINISHED, read_expiry, renewal_error
 from bevel_tui.plan.ownership import list_own_clusters
 from bevel_tui.platforms.common.certificates.enrolment_records import BEFORE, CertificateChange, EnrolledIdentity
@@ -96,6 +101,8 @@ async def renew(
             async with aclosing(execute(proposal, clusters, stop_signal, wanted, unguarded_ids)) as reports:
                 async for line in reports:
                     yield line
+            if any(report.state == "due" for report in proposal.list_reports()):
+                await _store_renewed_material(proposal, clusters)
     if not wanted.new_keys:
         require_all_clusters(network, silent)
 
@@ -126,6 +133,13 @@ async def _connect_own_clusters(
         yield clusters, silent
     finally:
         await close_connections(clusters.values())
+
+
+async def _store_renewed_material(proposal: RenewalProposal, clusters: Mapping[str, ConnectedCluster]) -> None:
+    def plan_refresh(running: ObservedState) -> StoreUpdates:
+        return HandoffMaterial(proposal.network, proposal.steps, running).plan_refresh()
+
+    await write_stores(clusters, await evaluate(plan_refresh, start_observation(proposal.network, clusters), clusters))
 
 
 async def _list_restarting_ids(proposal: RenewalProposal, clusters: Mapping[str, ConnectedCluster]) -> set[str]:

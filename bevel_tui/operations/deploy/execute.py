@@ -21,7 +21,7 @@ from bevel_tui.operations.deploy.confirm import confirm_proposal, confirm_steps,
 from bevel_tui.operations.deploy.execute_plan import create_run_context, execute_plan
 from bevel_tui.operations.deploy.install.returning_volumes import mark_caught_up, prepare_returning_volumes
 from bevel_tui.operations.deploy.install.rolling_restart import wait_for_removals
-from bevel_tui.operations.deploy.recording import founding_record, mark_volumes
+from bevel_tui.operations.deploy.recording import founding_record, mark_volumes, store_material
 from bevel_tui.operations.deploy.recording.check_marks import record_check_results
 from bevel_tui.operations.deploy.recording.moved_clusters import retire_predecessors
 from bevel_tui.operations.deploy.run.neighbour_runs import refuse_neighbour_runs
@@ -76,6 +76,8 @@ async def execute(run: Run, proposal: Proposal) -> None:
             ctx.emit(Notice(text=interrupted_checks.AFTER_FAILURE))
         await execute_plan(run, ctx, proposal.plan.steps)
         await record_check_results(ctx, ctx.checks.pending_clusters)
+        if _is_complete(run):
+            await store_material.refresh_after_deployment(run)
     if _is_complete(run) and run.network.monitoring is not None:
         from bevel_tui.operations.certificates.expiry_alert import update_expiry_alerts
 
@@ -103,6 +105,7 @@ async def _change_clusters(
         )
         await retire_predecessors(run)
         await gather_all(write_records(ctx.clusters[name], records) for name, records in outdated_records.items())
+        await store_material.reset_for_new_ledger(run)
         await prepare_returning_volumes(ctx)
         await mark_volumes.mark_before_changes(
             run, list_changed_releases(run.proposal, ctx.decisions) if run.command.plan is None else ()
@@ -129,6 +132,8 @@ async def _change_clusters(
             await roll_back(run, ctx, previous_inventories)
             newly_marked = marked_clusters - ctx.checks.pending_clusters
             await interrupted_checks.remove_marks((ctx.clusters[name] for name in newly_marked), network)
+        elif _is_complete(run):
+            await store_material.refresh_after_deployment(run)
 
 
 def _is_complete(run: Run) -> bool:

@@ -40,6 +40,7 @@ from bevel_tui.plan.decide.recovery.forked_ledger import list_additions_to_forks
 from bevel_tui.plan.decide.removals import decide_removals, remaining_organizations
 from bevel_tui.plan.decide.removals.decide_removals import describe_staying_releases
 from bevel_tui.plan.decide.removals.dropped_nodes import warn_about_dropped_nodes
+from bevel_tui.plan.decide.removals.irreversible_stops import list_irreversible_stops
 from bevel_tui.plan.decide.removals.joined_validators import list_replaced_validators
 from bevel_tui.plan.decide.removals.lost_redundancy import warn_about_critical_clusters
 from bevel_tui.plan.decide.removals.unknown_voters import list_unverified_removals
@@ -164,6 +165,7 @@ def _decide_destroy(proposal: PlannedProposal) -> Proposal:
     effects = (
         *decide_removals.warn_about_unlisted_organizations(proposal, present),
         *remaining_organizations.list_departure_effects(proposal),
+        *list_irreversible_stops(proposal, present),
     )
     gated_effects = [*effects, *decide_removals.list_for_destroy(proposal, present)]
     proposal = replace(proposal, effects=effects).evaluate(gated_effects)

@@ -5,18 +5,17 @@ Private data never leaves its cluster.
 
 from __future__ import annotations
 
+import json
 import re
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
-from bevel_tui.clusters.read_revisions import unpack_record
 from bevel_tui.operations.deploy.install.object_steps import replace_data
 from bevel_tui.operations.deploy.install.wait_for_bundle import wait_for_content
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
-from bevel_tui.plan.decide.absence.stored_handoffs import find_stored_file, is_sender_away
+from bevel_tui.plan.decide.absence.stored_handoffs import find_stored_content, is_sender_away
 from bevel_tui.plan.decide.decision import may_change
-from bevel_tui.plan.observed.step_questions import UnpackedRecord
 from bevel_tui.plan.ownership import senders
 from bevel_tui.plan.private_material_filter import Material, extract, recode_data
 from bevel_tui.plan.step_queries import find_producer, list_private_keys
@@ -39,8 +38,6 @@ async def perform(ctx: RunContext, step: HandoffStep) -> Result:
     if step.crossing == "export":
         # The receiver is another operator, so there is nothing to copy. `handoff export` can now find the material.
         return Result("unchanged", f"ready for {', '.join(step.receivers)}: bevel-tui handoff export")
-    if is_sender_away(ctx.proposal, step):
-        return await _reuse_stored_copy(ctx, step)
     received = await _get_material(ctx, step)
     if isinstance(received, Result):
         return received
@@ -59,20 +56,14 @@ async def perform(ctx: RunContext, step: HandoffStep) -> Result:
     return Result("ok")
 
 
-async def _reuse_stored_copy(ctx: RunContext, step: HandoffStep) -> Result:
-    """Hand off what a release has already received, because the sender's cluster is away."""
-    if step.target_step is None or step.target_file is None:
-        return Result("unchanged")
-    own_copy = await _find_own_copy(ctx, step) if step.policy == "frozen" else None
-    content: bytes | None
-    if own_copy is not None:
-        content = extract(step, own_copy, list_private_keys(ctx.plan.steps, step.source, step.cluster)).content
-    else:
-        content = await ctx.evaluate(lambda now: find_stored_file(now, step), {UnpackedRecord: unpack_record})
+async def _read_stored_copy(ctx: RunContext, step: HandoffStep) -> tuple[Material, str] | Result:
+    """Return the material that the other clusters keep for a sender that is away, or a failure if they have none."""
+    content = await ctx.evaluate(lambda now: find_stored_content(now, step))
     if content is None:
         return Result.failed(f"Cluster {step.cluster} is away, and no other cluster has a copy of {step.source.name}.")
-    ctx.handoffs.files[step.target_step, step.target_file] = content
-    return Result("unchanged", f"taken from a stored copy, because cluster {step.cluster} is away")
+    target = step.target_object
+    data = {} if target is None else recode_data(json.loads(content), target.kind, step.source.kind)
+    return Material(content, data), f"the stored copy of {_describe_location(step.cluster, step.source)}"
 
 
 def _is_up_to_date(ctx: RunContext, step: HandoffStep) -> bool:
@@ -101,6 +92,8 @@ async def _get_material(ctx: RunContext, step: HandoffStep) -> tuple[Material, s
         own_copy = await _find_own_copy(ctx, step)
         if own_copy is not None:
             return extract(step, own_copy, private), "the existing copy"
+    if is_sender_away(ctx.proposal, step):
+        return await _read_stored_copy(ctx, step)
     if step.crossing == "import":
         return await _wait_for_bundle(ctx, step, private)
     if step.log is not None:

@@ -18,7 +18,7 @@ from bevel_tui.clusters.operation import connect_cluster, evaluate_in
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.search_sites import list_site_readers
 from bevel_tui.clusters.secret_references import environment_without_secrets
-from bevel_tui.clusters.state import inventory, received_bundles, recorded_state_store
+from bevel_tui.clusters.state import inventory, received_bundles, recorded_state_store, stored_material
 from bevel_tui.clusters.state.find_networks import FoundNetwork, read_sites
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.clusters.wait_until_gone import wait_for_pods
@@ -156,6 +156,7 @@ async def _delete_remains(access: ConnectedCluster, network: str, cleanup: Clean
         await delete_records(access, network, permit, {})
         return
     with permit.use(records_id(access.name), access.context, HOME):
+        await stored_material.delete_store(access.client, network)
         await received_bundles.forget(access.client, network)
     await recorded_state_store.keep_only_successor(access, network, cleanup.successor)
     await inventory.remove(access.client, network)

@@ -24,7 +24,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.helm.driver import HelmDriver, HelmOperation, HelmOutcome
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.guarded_client import may_identify_ledger
-from bevel_tui.clusters.state import inventory, received_bundles, recorded_state_store
+from bevel_tui.clusters.state import inventory, received_bundles, recorded_state_store, stored_material
 from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation
 from bevel_tui.clusters.wait_until_gone import wait_until_deleted
 from bevel_tui.kubernetes_objects.permit import Permit
@@ -84,6 +84,7 @@ async def delete_records(
         return
     await inventory.remove(client, network)
     with permit.use(records_id(access.name), access.context, HOME):
+        await stored_material.delete_store(client, network)
         await recorded_state_store.forget(client, network)
         await received_bundles.forget(client, network)
         home = await client.get(ObjectRef("v1", "Namespace", HOME))

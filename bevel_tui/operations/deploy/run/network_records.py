@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.state import inventory, recorded_state_store
+from bevel_tui.clusters.state import inventory, recorded_state_store, stored_material
 from bevel_tui.network.history import RecordedState
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
@@ -105,6 +105,7 @@ async def write_final_inventory(run: Run, access: ConnectedCluster) -> None:
         if access.name not in list_home_clusters(run.proposal):
             await inventory.remove(access.client, name)
             with run.proposal.permit.use(records_id(access.name), access.context, HOME):
+                await stored_material.delete_store(access.client, name)
                 await recorded_state_store.forget(access.client, name)
             return
         await inventory.write(access.client, _make_inventory(run.proposal, access.name))

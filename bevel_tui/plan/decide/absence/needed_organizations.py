@@ -15,7 +15,7 @@ from bevel_tui.plan.decide.absence.absent_steps import (
     find_holder,
     is_absent_step,
 )
-from bevel_tui.plan.decide.absence.stored_handoffs import find_stored_file, is_sender_away
+from bevel_tui.plan.decide.absence.stored_handoffs import find_stored_content, is_sender_away
 from bevel_tui.plan.decide.decision import NOTHING, may_change
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import (
@@ -211,9 +211,10 @@ def _is_unavailable(proposal: DecidedProposal, step: HandoffStep) -> bool:
     """Return whether the run needs a handoff's material, but cannot get it without the sender."""
     if step.target_object is not None:
         dependants = [proposal.decisions.get(step_id, NOTHING) for step_id in proposal.plan.dependants(step.id)]
-        return any(map(may_change, dependants)) and not proposal.running.get(step.target_cluster, step.target_object)
-    is_changing = may_change(proposal.decisions.get(str(step.target_step), NOTHING))
-    return is_changing and find_stored_file(proposal, step) is None
+        is_needed = any(map(may_change, dependants))
+    else:
+        is_needed = may_change(proposal.decisions.get(str(step.target_step), NOTHING))
+    return is_needed and find_stored_content(proposal, step) is None
 
 
 def require_useful_run(proposal: Proposal) -> Proposal:

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from bevel_tui.kubernetes_objects.readiness import balancer_addresses
-from bevel_tui.plan.decide.absence.stored_handoffs import find_stored_file, is_sender_away
+from bevel_tui.plan.decide.absence.stored_handoffs import find_stored_content, is_sender_away
 from bevel_tui.plan.decide.decision import NOTHING, Decision, will_change
 from bevel_tui.plan.decide.proposal import (
     ReviewedProposal,
@@ -132,7 +132,7 @@ def read_followed_files(proposal: ReviewedProposal, step: ReleaseStep) -> dict[s
 
 def _read_file(proposal: ReviewedProposal, handoff: HandoffStep) -> bytes | None:
     if is_sender_away(proposal, handoff):
-        return find_stored_file(proposal, handoff)
+        return find_stored_content(proposal, handoff)
     source = _read_source(proposal.running, handoff)
     if source is None:
         return None
@@ -186,6 +186,8 @@ def _decide_handoff_object(
     if step.target_cluster not in proposal.running.clusters:
         return NOTHING
     existing_target = proposal.running.get(step.target_cluster, target)
+    if is_sender_away(proposal, step) and (existing_target or find_stored_content(proposal, step) is None):
+        return NOTHING
     if existing_target is None:
         is_unneeded = _is_handoff_unnecessary(proposal, step, decisions)
         return NOTHING if is_unneeded else Decision("create", "it does not exist there yet", ready=False)

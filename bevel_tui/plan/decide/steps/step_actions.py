@@ -9,6 +9,7 @@ from functools import partial
 
 from bevel_tui.charts.located_chart import LocatedChart
 from bevel_tui.kubernetes_objects.readiness import evaluate_readiness, has_readiness_rule, is_being_deleted, is_complete
+from bevel_tui.plan.decide.absence.stored_handoffs import is_sender_away
 from bevel_tui.plan.decide.decision import NOTHING, Decision
 from bevel_tui.plan.decide.keys.lost_keys import is_failed_genesis
 from bevel_tui.plan.decide.proposal import (
@@ -58,7 +59,8 @@ def choose_actions(
     given, decide just that step and keep the other `earlier` decisions. Raise BevelError if a step cannot be decided.
     """
     wanted = [step for step in proposal.plan.steps if step.managed and only in (None, step.id)]
-    steps = select_reachable(wanted, proposal.running.clusters)
+    reachable_ids = {step.id for step in select_reachable(wanted, proposal.running.clusters)}
+    steps = [step for step in wanted if step.id in reachable_ids or is_sender_away(proposal, step)]
     kept = {name: decision for name, decision in earlier.items() if only not in (None, name)}
     decisions = _decide_steps(proposal, steps, kept)
     skipped = set()

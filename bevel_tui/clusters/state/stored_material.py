@@ -1,0 +1,38 @@
+"""Write and delete a network's handoff store (see `plan.observed.handoff_store`). It is kept for as long as the data."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from bevel_tui.clusters.connect_clusters import cluster_error
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.api_errors import ApiError
+from bevel_tui.clusters.state import inventory
+from bevel_tui.plan.observed.handoff_store import select_parts
+from bevel_tui.records.labels import HOME, PART_OF
+from bevel_tui.records.objects import MutableObject
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.tasks import gather_all
+
+
+async def write_stores(
+    clusters: Mapping[str, ConnectedCluster], updates: Mapping[str, Sequence[MutableObject]]
+) -> None:
+    """Write the `updates` of those clusters that are in `clusters`. The caller must hold a Lease. Raises BevelError."""
+    await gather_all(_write_parts(clusters[name].client, parts) for name, parts in updates.items() if name in clusters)
+
+
+async def _write_parts(client: ClusterClient, parts: Sequence[MutableObject]) -> None:
+    try:
+        for part in reversed(parts):  # as the store grows, entries move to later parts, and must arrive there first
+            await inventory.write(client, part)
+    except ApiError as error:
+        raise cluster_error(client, error) from None
+
+
+async def delete_store(client: ClusterClient, network: str) -> None:
+    """Delete a network's store from one cluster. May raise ApiError."""
+    records = await client.list("v1", "ConfigMap", HOME, labels=f"{PART_OF}={network}")
+    for part in select_parts(network, records):
+        await client.delete(ObjectRef("v1", "ConfigMap", part.name, HOME))
