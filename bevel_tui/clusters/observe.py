@@ -31,9 +31,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.final_plan import plan_recorded
-from bevel_tui.plan.decide.proposal import (
-    DraftProposal,
-)
+from bevel_tui.plan.decide.proposal import DraftProposal
 from bevel_tui.plan.observed.observed_state import NotObserved, ObjectList, ObservedState, OneObject, Question
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.organizations import namespace_of

@@ -10,9 +10,7 @@ from collections.abc import Iterable
 
 from bevel_tui.kubernetes_objects.cluster_dns import COREDNS, DEFAULT_DOMAIN, list_cluster_domains
 from bevel_tui.plan.decide.obstacle import make_problem
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, apply_to_each
 from bevel_tui.platforms.common.service_names import SETTING, has_short_names
 from bevel_tui.platforms.registry import platform

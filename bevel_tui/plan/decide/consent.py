@@ -8,9 +8,7 @@ that restarts the same nodes.
 from __future__ import annotations
 
 from bevel_tui.plan.decide.effects.permanence.way_back import mark_lasting
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.records.effects import PERMANENT_CHANGE, Effect, ShownEffects
 from bevel_tui.records.errors import BevelError, Code

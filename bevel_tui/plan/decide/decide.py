@@ -30,12 +30,7 @@ from bevel_tui.plan.decide.moves.cluster_rules import list_wrong_clusters
 from bevel_tui.plan.decide.moves.move_rules import check_moves
 from bevel_tui.plan.decide.neighbours.share_clusters import share_clusters
 from bevel_tui.plan.decide.option_effects import add_option_effects
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-    Proposal,
-    ReviewedProposal,
-    propose_plan,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal, Proposal, ReviewedProposal, propose_plan
 from bevel_tui.plan.decide.recovery.forked_ledger import list_additions_to_forks
 from bevel_tui.plan.decide.removals import decide_removals, remaining_organizations
 from bevel_tui.plan.decide.removals.decide_removals import describe_staying_releases

@@ -15,13 +15,7 @@ from bevel_tui.plan.decide.decision import ReturningNodes
 from bevel_tui.plan.decide.effects.step_effects import add_step_effects
 from bevel_tui.plan.decide.gateways.auto_domains import check_missing_addresses
 from bevel_tui.plan.decide.gateways.node_ports import check_gateway_node_ports
-from bevel_tui.plan.decide.proposal import (
-    NO_NODE_WORK,
-    DecidedProposal,
-    NodeWork,
-    Proposal,
-    ReviewedProposal,
-)
+from bevel_tui.plan.decide.proposal import NO_NODE_WORK, DecidedProposal, NodeWork, Proposal, ReviewedProposal
 from bevel_tui.plan.decide.steps.admission import check_admission
 from bevel_tui.plan.decide.steps.catching_up_peers import list_catch_up_repairs, plan_catch_ups
 from bevel_tui.plan.decide.steps.external_dns_credentials import check_dns_credentials

@@ -30,12 +30,7 @@ from bevel_tui.plan.decide.last_deployment import find_attempted_network, find_l
 from bevel_tui.plan.decide.ledger_lists import keeps_ledger
 from bevel_tui.plan.decide.moves import cluster_rules
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, find_removal_steps
-from bevel_tui.plan.decide.proposal import (
-    NOT_DEPLOYED,
-    DraftProposal,
-    LastDeployment,
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import NOT_DEPLOYED, DraftProposal, LastDeployment, PlannedProposal
 from bevel_tui.plan.decide.recovery.second_ledger import list_lost_channels
 from bevel_tui.plan.decide.single_node_clusters import choose_small_sizes
 from bevel_tui.plan.empty_lists import report_empty_lists

@@ -15,10 +15,7 @@ from bevel_tui.plan.decide.ledger_lists import add_ledger_lists
 from bevel_tui.plan.decide.moves import cluster_rules
 from bevel_tui.plan.decide.moves.unstarted_organizations import find_unstarted_organizations
 from bevel_tui.plan.decide.obsolete_releases import find_removal_steps, list_added_steps
-from bevel_tui.plan.decide.proposal import (
-    DraftProposal,
-    LastDeployment,
-)
+from bevel_tui.plan.decide.proposal import DraftProposal, LastDeployment
 from bevel_tui.plan.decide.removals.dropped_nodes import find_uninstalled_nodes
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed import stored_records

@@ -10,9 +10,7 @@ from bevel_tui.network.membership import needs_ledger_lists
 from bevel_tui.network.outside_validators import is_rule_change
 from bevel_tui.network.permanent_facts import Facts
 from bevel_tui.plan.decide.gate.destructive_changes import list_moved
-from bevel_tui.plan.decide.proposal import (
-    DraftProposal,
-)
+from bevel_tui.plan.decide.proposal import DraftProposal
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists
 from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState
 from bevel_tui.platforms.registry import platform

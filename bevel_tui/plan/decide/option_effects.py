@@ -10,9 +10,7 @@ from dataclasses import replace
 
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
 from bevel_tui.plan.decide.keys.lost_keys import is_deployed
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.option_collisions import OptionCollision, find_collisions
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.pod_roles import find_roles

@@ -18,10 +18,7 @@ from itertools import product
 from bevel_tui.gateways import ambassador
 from bevel_tui.network.defaults import with_small_size
 from bevel_tui.plan import policy_chart
-from bevel_tui.plan.decide.proposal import (
-    DraftProposal,
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import DraftProposal, PlannedProposal
 from bevel_tui.plan.footprint import Footprint, footprint
 from bevel_tui.plan.observed.capacity import can_grow, is_in_cloud
 from bevel_tui.plan.observed.node_hosts import count_hosts, has_hidden_limit, identify_host, measure_hosts

@@ -17,11 +17,7 @@ from bevel_tui.plan.change_list.proposal_rows import list_change_rows
 from bevel_tui.plan.changes import has_changed
 from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.decision import Decision
-from bevel_tui.plan.decide.proposal import (
-    NO_NODE_WORK,
-    NOT_DEPLOYED,
-    propose_plan,
-)
+from bevel_tui.plan.decide.proposal import NO_NODE_WORK, NOT_DEPLOYED, propose_plan
 from bevel_tui.plan.decide.removals.lost_redundancy import warn_about_critical_clusters
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.step_queries import select_releases

@@ -10,9 +10,7 @@ from collections.abc import Sequence
 
 from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease
 from bevel_tui.plan.decide.obstacle import make_problem
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal
 from bevel_tui.plan.observed.organization_certificates import read_organization
 from bevel_tui.plan.observed.stored_records import find_applied_network
 from bevel_tui.platforms.common.certificates.enrolment_records import read_dns_names

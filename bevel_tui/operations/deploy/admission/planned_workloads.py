@@ -15,9 +15,7 @@ from bevel_tui.operations.deploy.install.render_check import render_releases
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.chart_manifests import find_behaviour, manifests
 from bevel_tui.plan.decide.decision import pair_releases
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal
 from bevel_tui.plan.observed.release_records import objects
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.volumes import list_claims

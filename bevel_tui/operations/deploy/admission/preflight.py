@@ -21,9 +21,7 @@ from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelea
 from bevel_tui.operations.deploy.admission.volumes import list_planned_volumes
 from bevel_tui.plan.chart_manifests import find_behaviour, manifests
 from bevel_tui.plan.decide.decision import will_change
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal
 from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer, ObservedState, Question
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.volumes import CLUSTER_CLASS

@@ -28,9 +28,7 @@ from bevel_tui.operations.deploy.admission.volumes import PatchDryRun, check_vol
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.decide.cluster_domain import check_cluster_domain
 from bevel_tui.plan.decide.decision import list_unsettled
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal
 from bevel_tui.plan.masked_json import MASK
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, collect_each, select_each
 from bevel_tui.plan.route_chart import list_needs

@@ -16,9 +16,7 @@ from bevel_tui.network.model import Cluster, Network
 from bevel_tui.operations.deploy.admission.planned_workloads import WORKLOADS, PlannedRelease
 from bevel_tui.operations.deploy.admission.quotas import Usage, measure_pod, select_replaced_pods
 from bevel_tui.plan.decide.obstacle import make_problem
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal
 from bevel_tui.plan.observed import capacity
 from bevel_tui.plan.observed.node_hosts import count_hosts, measure_hosts
 from bevel_tui.plan.observed.observed_state import ObservedState

@@ -13,9 +13,7 @@ from collections.abc import Iterable
 from bevel_tui.operations.deploy.readers.step_readers import render_step
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.decide.decision import may_change, pair_releases
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.tasks import gather_all
 

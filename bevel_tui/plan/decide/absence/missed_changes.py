@@ -15,11 +15,7 @@ from bevel_tui.network.permanent_facts import Facts
 from bevel_tui.plan.changes import PlannedChanges
 from bevel_tui.plan.decide.absence.absent_steps import find_holder, is_absent_step
 from bevel_tui.plan.decide.decision import NOTHING
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-    DraftProposal,
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal, DraftProposal, PlannedProposal
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.pending_restrictions import describe_open_access
 from bevel_tui.records.effects import CHANGES_PENDING, RESTRICTION_PENDING, Effect, make_effect

@@ -16,9 +16,7 @@ from bevel_tui.network.services import list_ledger_nodes
 from bevel_tui.network.stop_rule import QuorumShortfall, State
 from bevel_tui.plan.corrections import has_only_jobs
 from bevel_tui.plan.decide.decision import NOTHING, may_change, pair_releases
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal
 from bevel_tui.plan.observed.observed_state import Question
 from bevel_tui.platforms.common.absence import make_need
 from bevel_tui.platforms.common.quorums import LedgerNode, Service

@@ -11,18 +11,11 @@ from collections.abc import Iterator, Mapping
 from bevel_tui.network.pending_names import name_pending_steps
 from bevel_tui.network.services import list_services
 from bevel_tui.plan.corrections import has_only_jobs
-from bevel_tui.plan.decide.absence.absent_steps import (
-    find_holder,
-    is_absent_step,
-)
+from bevel_tui.plan.decide.absence.absent_steps import find_holder, is_absent_step
 from bevel_tui.plan.decide.absence.stored_handoffs import find_stored_content, is_sender_away
 from bevel_tui.plan.decide.decision import NOTHING, may_change
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-    PlannedProposal,
-    Proposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal, PlannedProposal, Proposal
 from bevel_tui.plan.observed.observed_state import select_each
 from bevel_tui.plan.ownership import facts_of
 from bevel_tui.plan.step_queries import list_rendered, select_releases

@@ -10,9 +10,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bevel_tui.network.model import Organization
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.removals.decide_removals import list_for_deployment
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform

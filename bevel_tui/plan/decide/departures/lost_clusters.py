@@ -11,9 +11,7 @@ from dataclasses import replace
 
 from bevel_tui.network.membership import LOST_QUORUM
 from bevel_tui.network.model import Organization
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.platforms.common.organizations import domain_of, founder
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import Effect

@@ -7,9 +7,7 @@ so only the user can correct it.
 from __future__ import annotations
 
 from bevel_tui.network.ownership import managed_organizations
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.observed import operators
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.events import Notice

@@ -8,9 +8,7 @@ from dataclasses import replace
 from bevel_tui.plan.decide.departures.leaving_organizations import list_unconfirmed_departures
 from bevel_tui.plan.decide.departures.lost_clusters import advise_without_lost_nodes
 from bevel_tui.plan.decide.departures.owner_changes import list_owner_changes, offer_owner_change
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.records.steps import Step
 
 

@@ -16,9 +16,7 @@ from bevel_tui.plan.decide.decision import Decision, may_change, pair_releases, 
 from bevel_tui.plan.decide.effects.access_rules import ACCESS_KINDS
 from bevel_tui.plan.decide.effects.object_change import ObjectChange, replaces_pods
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal
 from bevel_tui.plan.decide.steps.manual_changes import (
     find_object,
     is_compared,

@@ -11,9 +11,7 @@ from bevel_tui.plan.decide.effects.applied_objects import is_uninstalled, read_r
 from bevel_tui.plan.decide.effects.object_change import ObjectChange, order_by_cluster
 from bevel_tui.plan.decide.effects.object_effects import list_object_effects
 from bevel_tui.plan.decide.gate import loss_gate
-from bevel_tui.plan.decide.proposal import (
-    ReviewedProposal,
-)
+from bevel_tui.plan.decide.proposal import ReviewedProposal
 from bevel_tui.plan.decide.removals.decide_removals import find_managing_tool
 from bevel_tui.plan.decide.steps.manual_changes import locate_object, read_manifest
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView

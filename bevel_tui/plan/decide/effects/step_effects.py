@@ -18,9 +18,7 @@ from bevel_tui.plan.decide.effects.permanence.way_back import announce_permanent
 from bevel_tui.plan.decide.effects.removed_objects import list_removed_changes
 from bevel_tui.plan.decide.keys.reissued_certificates import announce_reissues
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal
 from bevel_tui.plan.decide.steps.manual_changes import list_changes
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView
 from bevel_tui.plan.observed.node_roles import plan_stop_lanes

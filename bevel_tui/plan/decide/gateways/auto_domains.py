@@ -15,9 +15,7 @@ from typing import NoReturn
 from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import set_undecided_domains, use_recorded_domains
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.gateway_service import find_gateway_service
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each

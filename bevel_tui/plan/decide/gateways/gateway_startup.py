@@ -11,9 +11,7 @@ from dataclasses import replace
 from bevel_tui.gateways.haproxy import DAEMON_SET, SERVICE, START_WITHOUT_ADDRESS
 from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.plan.corrections import list_revisions, require_correction, revert_missing_corrections
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each
 from bevel_tui.records.objects import Workload
 from bevel_tui.records.steps import ReleaseStep, Step

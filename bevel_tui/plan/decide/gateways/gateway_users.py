@@ -10,9 +10,7 @@ from collections.abc import Collection, Iterable, Sequence
 
 from bevel_tui.kubernetes_objects.kinds import find_kind
 from bevel_tui.network.model import Network
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, UnknownKind, apply_to_each, collect_each
 from bevel_tui.plan.observed.recorded_state_loader import list_other_recorded_states
 from bevel_tui.plan.observed.release_records import release_of

@@ -5,9 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bevel_tui.plan import route_chart
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.observed.observed_state import Forbidden, UnknownKind, apply_to_each
 from bevel_tui.records.gateways.facts import GATEWAY_API
 from bevel_tui.records.gateways.listeners import find_matching_listener

@@ -7,9 +7,7 @@ from dataclasses import replace
 
 from bevel_tui.plan.decide.gateways.shared_gateways import find_source_ranges
 from bevel_tui.plan.decide.neighbour_networks import Neighbour, OtherNetworks
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.effects import make_effect
 from bevel_tui.records.errors import BevelError, Code

@@ -18,10 +18,7 @@ from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.plan.decide.keys import single_losses
 from bevel_tui.plan.decide.keys.reissued_certificates import describe_reissue
-from bevel_tui.plan.decide.proposal import (
-    DraftProposal,
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import DraftProposal, PlannedProposal
 from bevel_tui.plan.observed import cluster_identities, fingerprints, stored_records
 from bevel_tui.plan.observed.installed_values import has_values
 from bevel_tui.plan.observed.key_evidence import collect_key_evidence

@@ -9,9 +9,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.records.effects import Effect, Fact, locate_in_cluster
 from bevel_tui.records.steps import ObjectRef, Produced, ReleaseStep
 

@@ -13,10 +13,7 @@ from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.decide.keys.lost_keys import has_keys
 from bevel_tui.plan.decide.moves.placement_rules import list_misplacements
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps
-from bevel_tui.plan.decide.proposal import (
-    DraftProposal,
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import DraftProposal, PlannedProposal
 from bevel_tui.plan.observed import cluster_identities, fingerprints, stored_records
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
 from bevel_tui.plan.observed.questions import FormerCluster

@@ -19,10 +19,7 @@ from bevel_tui.plan.decide.moves.cleanup_data import CleanupData, LastCopy
 from bevel_tui.plan.decide.moves.old_nodes import list_unstopped_nodes
 from bevel_tui.plan.decide.moves.placement_rules import format_backup_command
 from bevel_tui.plan.decide.moves.replaced_clusters import select_other_sites
-from bevel_tui.plan.decide.proposal import (
-    Proposal,
-    propose_plan,
-)
+from bevel_tui.plan.decide.proposal import Proposal, propose_plan
 from bevel_tui.plan.decide.removals import decide_removals
 from bevel_tui.plan.decide.removals.lost_redundancy import describe_stopped_voters
 from bevel_tui.plan.graph import Plan

@@ -21,9 +21,7 @@ from bevel_tui.plan.decide.moves.old_nodes import (
 )
 from bevel_tui.plan.decide.moves.placement_rules import describe_cluster_problem, format_backup_command
 from bevel_tui.plan.decide.moves.replaced_clusters import Move, find_moves
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.recovery.second_ledger import OLDER_VOLUME
 from bevel_tui.plan.observed import data_origins
 from bevel_tui.plan.observed.observed_state import ObservedState, collect_each, find_named

@@ -10,9 +10,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from bevel_tui.plan.decide.gate import loss_gate
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.placement import NetworkSite, SiteStanding, Standing
 from bevel_tui.records.commands import kubectl

@@ -12,9 +12,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from bevel_tui.plan.decide.moves.old_nodes import OldCluster
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.observed import data_origins
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each, collect_each, select_each
 from bevel_tui.plan.observed.placement import NetworkSite, SiteStanding, Standing, find_standing

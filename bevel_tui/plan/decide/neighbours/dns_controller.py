@@ -11,9 +11,7 @@ from dataclasses import replace
 
 from bevel_tui.network.model import ExternalDns
 from bevel_tui.plan.decide.neighbour_networks import Neighbour, is_dns_controller, serves_domain
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.observed.questions import ReleaseValues
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.errors import BevelError, Code

@@ -11,9 +11,7 @@ from collections.abc import Iterator
 from bevel_tui.gateways import external_dns
 from bevel_tui.network.model import Cluster
 from bevel_tui.plan.decide.neighbour_networks import is_dns_controller, serves_domain
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.site_search import SiteSearch
 from bevel_tui.records.errors import BevelError, Code

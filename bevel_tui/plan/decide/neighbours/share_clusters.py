@@ -10,9 +10,7 @@ from bevel_tui.plan.decide.gateways.node_ports import compare_shared_gateways
 from bevel_tui.plan.decide.moves import cluster_rules
 from bevel_tui.plan.decide.neighbour_networks import OtherNetworks
 from bevel_tui.plan.decide.neighbours import dns_controller, dns_owners
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.step_queries import locate_release, select_releases
 from bevel_tui.platforms.common.step_ids import gateway_ready_id
 from bevel_tui.platforms.names_and_ports import p2p_range

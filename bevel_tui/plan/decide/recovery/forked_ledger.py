@@ -14,9 +14,7 @@ from bevel_tui.network.ledger_forks import find_divergences
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_ledger_nodes
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.recovery.ledger_copies import list_ledger_claims
 from bevel_tui.plan.decide.recovery.node_participation import is_taking_part
 from bevel_tui.plan.observed import fingerprints

@@ -12,9 +12,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from bevel_tui.network.membership import list_memberships
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.recovery.node_participation import is_block_overdue, is_stopped, is_taking_part
 from bevel_tui.plan.decide.start_rules.bft_rule import check_bft_start, count_fewest_validators
 from bevel_tui.plan.decide.start_rules.classify_nodes import (

@@ -20,9 +20,7 @@ from bevel_tui.plan.decide.gate.destructive_changes import (
     starts_new_ledger,
 )
 from bevel_tui.plan.decide.gateways import gateway_users
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.steps.gitops_releases import ManagingTool, applied_by, describe_gitops_releases
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, apply_to_each, pair_each, select_each
 from bevel_tui.plan.observed.questions import HasDnsRecords

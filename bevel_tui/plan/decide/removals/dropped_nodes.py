@@ -8,10 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from bevel_tui.plan.decide.proposal import (
-    DraftProposal,
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import DraftProposal, PlannedProposal
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each, select_each
 from bevel_tui.plan.step_queries import list_rendered, locate_release, select_releases
 from bevel_tui.platforms.common.membership import list_nodes, list_nodes_with_keys

@@ -7,9 +7,7 @@ from dataclasses import replace
 
 from bevel_tui.network.membership import list_memberships
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.removals.unknown_voters import list_possible_voters, list_unread_lists
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists
 from bevel_tui.plan.observed.observed_state import NoAnswer

@@ -8,9 +8,7 @@ from dataclasses import replace
 from bevel_tui.network.fatal_losses import find_critical_clusters, list_critical_clusters
 from bevel_tui.network.membership import list_absent_members, list_memberships
 from bevel_tui.network.services import list_ledger_nodes, list_services
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.effects import Effect, make_effect

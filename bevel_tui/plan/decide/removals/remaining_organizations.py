@@ -16,9 +16,7 @@ from bevel_tui.network.membership import list_memberships, needs_ledger_lists
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.plan.decide.keys.lost_keys import has_keys
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.removals.joined_validators import list_lost_validators
 from bevel_tui.plan.decide.removals.lost_redundancy import describe_stopped_voters
 from bevel_tui.plan.decide.removals.unknown_voters import list_possible_voters, list_unread_lists

@@ -7,9 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.plan.decide.proposal import (
-    ReviewedProposal,
-)
+from bevel_tui.plan.decide.proposal import ReviewedProposal
 from bevel_tui.plan.removal_order import cluster_of
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.step_ids import external_dns_id

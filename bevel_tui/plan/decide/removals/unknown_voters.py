@@ -11,9 +11,7 @@ from dataclasses import replace
 
 from bevel_tui.network.membership import list_memberships
 from bevel_tui.network.model import Organization
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists
 from bevel_tui.plan.observed.observed_state import NoAnswer
 from bevel_tui.plan.observed.other_clusters import observe_other_cluster

@@ -9,9 +9,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 from bevel_tui.plan.decide.obstacle import format_obstacle
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal
 from bevel_tui.plan.observed.observed_state import Question
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice

@@ -13,9 +13,7 @@ from dataclasses import dataclass, field, replace
 from bevel_tui.kubernetes_objects.argocd import MANAGER
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.decision import Decision
-from bevel_tui.plan.decide.proposal import (
-    ReviewedProposal,
-)
+from bevel_tui.plan.decide.proposal import ReviewedProposal
 from bevel_tui.plan.decide.repair_table import TABLE, Repair, find_situation, hooks_of
 from bevel_tui.plan.decide.steps.gitops_releases import applied_by, running_tags
 from bevel_tui.plan.masked_json import is_secret_key

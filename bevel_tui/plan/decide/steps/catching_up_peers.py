@@ -14,9 +14,7 @@ from typing import Literal
 from bevel_tui.network.private_gaps import AT_STAKE
 from bevel_tui.network.services import list_ledger_nodes, list_private_stores
 from bevel_tui.network.stop_rule import list_pauses
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal
 from bevel_tui.plan.decide.recovery.node_participation import is_stopped, is_taking_part
 from bevel_tui.plan.observed import fingerprints
 from bevel_tui.plan.observed.catch_up_records import CatchUp, CatchUpRecord, read_record

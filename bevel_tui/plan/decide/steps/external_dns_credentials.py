@@ -10,9 +10,7 @@ from dataclasses import dataclass, replace
 
 from bevel_tui.gateways import external_dns
 from bevel_tui.plan.decide.decision import pair_releases
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.platforms.common.step_ids import external_dns_id
 from bevel_tui.reachability.dns.external_dns import find_controllers

@@ -14,10 +14,7 @@ from functools import partial
 from bevel_tui.gateways.detect_running import RunningGateway, running_gateways
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.decision import pair_releases
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-    ReviewedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal, ReviewedProposal
 from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, Repair, find_situation, hooks_of
 from bevel_tui.plan.decide.steps.gitops_releases import WORKLOADS, find_gitops_tool_of
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView

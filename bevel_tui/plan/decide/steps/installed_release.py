@@ -29,9 +29,7 @@ from bevel_tui.plan.corrections import (
     takes_corrections,
 )
 from bevel_tui.plan.decide.keys.lost_keys import has_unfinished_jobs
-from bevel_tui.plan.decide.proposal import (
-    ReviewedProposal,
-)
+from bevel_tui.plan.decide.proposal import ReviewedProposal
 from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest
 from bevel_tui.plan.object_values import resolve_object_values
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView

@@ -11,10 +11,7 @@ from dataclasses import dataclass
 
 from bevel_tui.plan.decide.decision import Decision, LostResults, pair_releases
 from bevel_tui.plan.decide.keys.reissued_certificates import list_reissued
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-    ReviewedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal, ReviewedProposal
 from bevel_tui.plan.decide.recovery.ledger_copies import read_completion_times
 from bevel_tui.plan.observed.handoff_copies import find_handoff_copy
 from bevel_tui.plan.observed.mounted_objects import MountedObject, find_mounted, list_necessary_keys, read_secret_data

@@ -9,9 +9,7 @@ from dataclasses import replace
 from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.plan.decide.absence.stored_handoffs import find_stored_content, is_sender_away
 from bevel_tui.plan.decide.decision import NOTHING, Decision, will_change
-from bevel_tui.plan.decide.proposal import (
-    ReviewedProposal,
-)
+from bevel_tui.plan.decide.proposal import ReviewedProposal
 from bevel_tui.plan.observed.gateway_service import find_gateway_service, find_missing_names
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
 from bevel_tui.plan.observed.step_questions import ImportedSource, PresetSecrets, ZoneChange

@@ -6,10 +6,7 @@ from collections.abc import Mapping
 
 from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
 from bevel_tui.plan.decide.decision import pair_releases
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal, PlannedProposal
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.peer_lists import PeerListDrift
 from bevel_tui.platforms.registry import platform

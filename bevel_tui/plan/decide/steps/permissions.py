@@ -14,9 +14,7 @@ from bevel_tui.kubernetes_objects.kinds import known_resource
 from bevel_tui.network.model import Network
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.decision import Decision, will_change
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each
 from bevel_tui.plan.observed.rbac import (
     MissingPermissions,

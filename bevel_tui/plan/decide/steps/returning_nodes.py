@@ -19,9 +19,7 @@ from bevel_tui.plan.decide.decision import (
     ReturningNodes,
     pair_releases,
 )
-from bevel_tui.plan.decide.proposal import (
-    ReviewedProposal,
-)
+from bevel_tui.plan.decide.proposal import ReviewedProposal
 from bevel_tui.plan.decide.recovery import second_ledger
 from bevel_tui.plan.decide.recovery.ledger_copies import (
     CATCHING_UP,

@@ -10,9 +10,7 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal
 from bevel_tui.plan.observed import user_states
 from bevel_tui.plan.observed.observed_state import pair_each
 from bevel_tui.plan.observed.organization_certificates import OrganizationCertificates, list_own_organizations

@@ -13,9 +13,7 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
-from bevel_tui.plan.decide.proposal import (
-    ReviewedProposal,
-)
+from bevel_tui.plan.decide.proposal import ReviewedProposal
 from bevel_tui.plan.decide.steps.release_digests import LENGTH
 from bevel_tui.plan.observed.step_questions import PresetSecrets
 from bevel_tui.platforms.common.pod_policy import extend_policy, read_policy

@@ -12,9 +12,7 @@ from bevel_tui.kubernetes_objects.readiness import evaluate_readiness, has_readi
 from bevel_tui.plan.decide.absence.stored_handoffs import is_sender_away
 from bevel_tui.plan.decide.decision import NOTHING, Decision
 from bevel_tui.plan.decide.keys.lost_keys import is_failed_genesis
-from bevel_tui.plan.decide.proposal import (
-    ReviewedProposal,
-)
+from bevel_tui.plan.decide.proposal import ReviewedProposal
 from bevel_tui.plan.decide.repair_table import RERUN_GENESIS, RERUN_JOB, TABLE, Situation, find_situation, hooks_of
 from bevel_tui.plan.decide.steps import foreign_releases
 from bevel_tui.plan.decide.steps.adopted_release_values import decide_adopted_release, keeps_values

@@ -6,9 +6,7 @@ A peer that starts with a ledger keeps the orderers that it then reads, so a run
 
 from __future__ import annotations
 
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.membership import CONSENTER_JOINS
 from bevel_tui.records.effects import Effect, make_effect

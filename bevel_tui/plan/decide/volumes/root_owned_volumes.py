@@ -8,9 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.plan.decide.proposal import (
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.pod_settings import has_restricted_pods
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError

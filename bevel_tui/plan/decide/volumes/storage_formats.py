@@ -6,9 +6,7 @@ from collections.abc import Sequence
 
 from bevel_tui.plan.decide.effects.step_effects import list_changed_releases
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal
 from bevel_tui.plan.observed.node_volumes import list_volumes
 from bevel_tui.plan.observed.volume_formats import plan_format, read_format
 from bevel_tui.plan.step_queries import select_releases

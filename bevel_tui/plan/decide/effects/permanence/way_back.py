@@ -13,10 +13,7 @@ from bevel_tui.network.change_rules import list_effects
 from bevel_tui.plan.decide.gate.destructive_changes import describe_deletions, is_harmless, starts_new_ledger
 from bevel_tui.plan.decide.obsolete_releases import find_removal_steps
 from bevel_tui.plan.decide.option_effects import add_option_effects
-from bevel_tui.plan.decide.proposal import (
-    DecidedProposal,
-    PlannedProposal,
-)
+from bevel_tui.plan.decide.proposal import DecidedProposal, PlannedProposal
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.plan.unapplied_changes import list_unapplied_changes
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
