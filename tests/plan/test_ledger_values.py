@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.history import RecordedState
 from bevel_tui.plan.unapplied_changes import list_unapplied_changes
 from bevel_tui.records.errors import Code
@@ -59,3 +60,9 @@ def test_stewards_that_join_later_keep_their_address():
 def test_swapped_addresses_are_refused():
     facts = RecordedState.of(build_network(INDY, BROKER, (EAST, OLD), (WEST, NEW)))
     assert list_consents(facts, BROKER, (EAST, NEW), (WEST, OLD)) == ["genesis", "genesis"]
+
+
+def test_annotations_that_may_move_the_stewards_address_get_a_warning():
+    edited = build_network(INDY, ("clusters.1.gateway_annotations", {"metallb.io/loadBalancerIPs": NEW}))
+    effects = list_effects(RecordedState.of(build_network(INDY)), edited)
+    assert [(effect.code, effect.subject) for effect in effects] == [("ledger-keeps-address", "west")]

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.indy.names import indy_roles
 from bevel_tui.platforms.indy.settings import IndyRoles
-from bevel_tui.records.effects import GENESIS, Effect, format_value
+from bevel_tui.records.effects import GENESIS, Effect, format_value, make_effect
 from bevel_tui.records.network import Network
 
 _KEYS_ONCE = "one Job creates all of an organization's keys, and it runs only once"
@@ -40,6 +40,19 @@ def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Ef
                     GENESIS,
                     _REASONS[field],
                 )
+    yield from _warn_about_annotations(recorded_state.applied, wanted)
+
+
+def _warn_about_annotations(former: Network, wanted: Network) -> Iterator[Effect]:
+    """Warn about each edited load balancer of stewards. Only its provider knows which annotations change the address."""
+    used = {one.cluster for one in former.organizations if indy_roles(one).stewards}
+    for cluster in wanted.clusters:
+        if cluster.name in used and cluster.gateway_annotations != former.cluster(cluster.name).gateway_annotations:
+            sentence = (
+                f"the ledger keeps the address of the stewards in {cluster.name}, so nobody can reach them if the new "
+                "gateway_annotations give the gateway another one"
+            )
+            yield make_effect("ledger-keeps-address", cluster.name, sentence, "warning")
 
 
 def bound(recorded_state: PermanentFacts, organization: str) -> str | None:
