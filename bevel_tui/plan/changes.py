@@ -89,3 +89,9 @@ def list_edited_fields(before: Network, after: Network) -> list[ChangedField]:
 def add_implicit_settings(network: Network) -> Network:
     """Fill in the list entries that the ledger creates by default."""
     return network.model_copy(update={"platform": network.platform.with_implicit_entries()})
+
+
+def list_newly_closed(former: PermanentFacts, new: PermanentFacts) -> list[str]:
+    """Return the organizations that the run closes, whether because of the preset or of `bevel-tui close`."""
+    was_open = [name for name, joined in former.joined.items() if joined.exposure != "closed"]
+    return [name for name in was_open if name in new.joined and new.joined[name].exposure == "closed"]

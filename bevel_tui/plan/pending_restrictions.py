@@ -7,10 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.network.model import Network
+from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.rpc_effects import describe_remaining_clients
 from bevel_tui.plan.pod_settings import is_enabled
 from bevel_tui.plan.policy_chart import find_client_namespaces
+from bevel_tui.platforms.common.membership import list_nodes
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.step_ids import gateway_ready_id
 from bevel_tui.text.address_ranges import is_within
@@ -18,29 +19,41 @@ from bevel_tui.text.enumerations import join_names
 
 
 def describe_open_access(facts: PermanentFacts) -> dict[str, str]:
-    """Return a sentence for each organization in `facts.pending` that still admits someone whom the preset excludes."""
+    """Return a sentence for each organization that has missed changes, and so admits someone whom the preset excludes."""
     sentences = {}
-    for name, received in facts.last_states.items():
-        is_known = name in received.joined and name in facts.joined
-        openings = list(_list_openings(received, facts, name)) if is_known else []
+    for organization in facts.applied.organizations:
+        openings = "; ".join(_list_openings(facts, organization))
         if openings:
-            sentences[name] = f"{name} stays open until a deployment includes it: {'; '.join(openings)}"
+            sentences[organization.name] = f"{organization.name} stays open until a deployment includes it: {openings}"
     return sentences
 
 
-def _list_openings(received: PermanentFacts, wanted: PermanentFacts, name: str) -> Iterator[str]:
-    before = received.applied
-    after = wanted.applied
-    cluster = wanted.joined[name].cluster
-    if wanted.joined[name].exposure == "closed" and received.joined[name].exposure != "closed":
-        yield "it has not been closed"
+def is_restricted(before: Network, after: Network, cluster: str) -> bool:
+    """Return whether `after` excludes a client or a partner that `before` admits to a cluster's nodes."""
+    return any(_list_node_openings(before, after, cluster, [])) or bool(_list_dropped_ranges(before, after))
+
+
+def _list_openings(facts: PermanentFacts, organization: Organization) -> Iterator[str]:
+    cluster = organization.cluster
+    received = facts.last_states.get(organization.name)
+    if received is not None and organization.name in received.joined:
+        if facts.is_closed(organization) and received.joined[organization.name].exposure != "closed":
+            yield "it has not been closed"
+        staying = list_nodes(facts.applied)
+        dropped_nodes = ["/".join(node) for node in list_nodes(received.applied) if node not in staying]
+        yield from _list_node_openings(received.applied, facts.applied, cluster, dropped_nodes)
+    for holder, step_ids in facts.pending.items():  # a shared gateway is only pending for one of its organizations
+        ranges = _list_dropped_ranges(facts.last_states[holder].applied, facts.applied)
+        if ranges and gateway_ready_id(cluster) in step_ids:
+            yield f"the gateway in {cluster} still admits {join_names(ranges, most=3)}"
+
+
+def _list_node_openings(before: Network, after: Network, cluster: str, dropped_nodes: list[str]) -> Iterator[str]:
     if clients := describe_remaining_clients(before, after):
         yield f"{clients} can still use its JSON-RPC"
-    if gateway_ready_id(cluster) in wanted.pending[name] and (ranges := _list_dropped_ranges(before, after)):
-        yield f"the gateway in {cluster} still admits {join_names(ranges, most=3)}"
     if namespaces := _describe_dropped_namespaces(before, after, cluster):
         yield f"pods in {namespaces} can still reach its nodes"
-    if peers := before.platform.list_dropped_peers(before, after):
+    if peers := before.platform.list_dropped_peers(after.platform, dropped_nodes):
         yield f"its nodes still accept {join_names(peers, most=3)}"
 
 

@@ -62,7 +62,7 @@ class PlatformSettings(Model):
         """Whether the nodes follow a chain that others created and run."""
         return False
 
-    def list_dropped_peers(self, network: Network, wanted: Network) -> list[str]:
+    def list_dropped_peers(self, wanted: PlatformSettings, dropped_nodes: list[str]) -> list[str]:
         """Name the peers that `wanted` drops from each organization's own configuration, rather than from the ledger."""
         return []
 

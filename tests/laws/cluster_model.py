@@ -36,6 +36,7 @@ from bevel_tui.plan.observed.questions import (
     HasDnsRecords,
     ImportedBundles,
     NewestBlocks,
+    OtherCluster,
     ReleaseValues,
 )
 from bevel_tui.plan.observed.site_search import SearchedSite, SiteContents, SiteSearch
@@ -151,6 +152,13 @@ class ClusterModel:
             self._store(proposal)
         return proposal
 
+    def store_first_record(self, proposal):
+        """Leave what a run has stored before its first step."""
+        begun = build_initial_record(proposal, proposal.running, is_changing=True)
+        for name, documents in find_outdated_records(proposal, begun, None).items():
+            for document in documents:
+                self.objects_in(proposal.running.clusters[name].context)[KubeObject(document).ref] = document
+
     def stop(self, network):
         proposal = self.propose(network, "destroy")
         proposal.enforce()
@@ -251,6 +259,8 @@ class _Answers(dict):
             return BundleReports(frozenset(), {})
         if isinstance(question, ChainHeight):
             return None if self.model.height is None else ChainHead(self.model.height)
+        if isinstance(question, OtherCluster):
+            return NoAnswer(Code.CLUSTER_UNREACHABLE, "It does not respond.")
         if isinstance(question, HasDnsRecords):
             return True
         if isinstance(question, ComparedBlocks):

@@ -122,3 +122,21 @@ def test_a_shared_gateway_is_no_pending_change():
     network = sample_networks.make_network("besu")
     assert model.propose(network, left_alone=("gamma",)).pending == {}
     assert model.propose_without(network, "east", "south").error is None
+
+
+def test_a_minority_cannot_record_an_absent_organization_as_closed():
+    network = edit(sample_networks.make_network("fabric"), ("organizations.2.exposure", "open"))
+    model = ClusterModel()
+    model.deploy(network).enforce()
+    assert list_needed_names(model.propose_without(network, "east", "south", close=True)) == ["alpha", "gamma"]
+
+
+def test_a_minority_can_repair_while_a_removal_is_pending():
+    token, closed = (
+        edit(sample_networks.make_network("besu"), ("exposure", {"rpc": rpc})) for rpc in ("token", "none")
+    )
+    model = ClusterModel()
+    model.deploy(token).enforce()
+    model.deploy(closed, left_alone=("gamma",)).enforce()
+    proposal = model.propose_without(closed, "west", "south")
+    assert proposal.removals.deferred and proposal.error is None

@@ -46,7 +46,7 @@ def find_last_deployment(proposal: DraftProposal, stored: RecordedState) -> tupl
         record = replace(update_step_progress(newest, newest_steps, running), applied=stored.applied)
 
     applied_steps = newest_steps if attempted is None else plan_applied(command, record).steps
-    last_states = find_last_states(proposal, record)
+    last_states = find_last_states(proposal, replace(record, attempted=attempted))
     steps = restore_last_steps(record, applied_steps, last_states, partial(plan_applied, command))
 
     if command.goal.uses_data and attempted is None:

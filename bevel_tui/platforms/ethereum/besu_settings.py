@@ -126,16 +126,13 @@ class Besu(PlatformSettings):
         """Return the name, host and port of each entry in `external_nodes`."""
         return [(node.name, node.url.host, node.url.port) for node in self.external_nodes]
 
-    def list_dropped_peers(self, network: Network, wanted: Network) -> list[str]:
-        """Name the external nodes that `wanted` drops, and the organizations that it takes off the allowlist."""
-        if not isinstance(wanted.platform, Besu):
+    def list_dropped_peers(self, wanted: PlatformSettings, dropped_nodes: list[str]) -> list[str]:
+        """Name the external nodes that `wanted` drops, and the network's own nodes that leave the allowlist."""
+        if not isinstance(wanted, Besu):
             return []
-        keys = {node.url.key for node in wanted.platform.external_nodes}
+        keys = {node.url.key for node in wanted.external_nodes}
         peers = [f"the external node {node.name}" for node in self.external_nodes if node.url.key not in keys]
-        if wanted.platform.node_allowlist:
-            staying = {organization.name for organization in wanted.organizations}
-            peers += [f"the nodes of {one.name}" for one in network.organizations if one.name not in staying]
-        return peers
+        return [*peers, *dropped_nodes] if wanted.node_allowlist else peers
 
     def with_genesis_settings(self) -> Besu:
         """Return the settings with the consensus, chain ID and block period of the joined chain, if there is one."""

@@ -26,7 +26,10 @@ def list_items_after(proposal: Proposal) -> tuple[OpenItem, ...]:
         is_new = isinstance(step, ReleaseStep) and step.id not in proposal.existing_ids
         if is_new and step.organization and step.organization not in returning:
             backed_up.discard(step.organization)  # the release may have created keys
-    return list_open_items(proposal.network, backed_up, is_local=is_local(proposal.network))
+    items = list_open_items(proposal.network, backed_up, is_local=is_local(proposal.network))
+    if proposal.attendance.absent_names:  # the preset earns no tick for what the run has not deployed
+        return tuple(item for item in items if item.state != "ok" or item.topic == "backup")
+    return items
 
 
 def _list_returning_organizations(proposal: Proposal) -> set[str]:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Container, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import cast
 
 from bevel_tui.network.pending_names import name_pending_steps
@@ -17,7 +18,7 @@ from bevel_tui.plan.decide.absence.absent_steps import find_holder, is_absent_st
 from bevel_tui.plan.decide.decision import NOTHING
 from bevel_tui.plan.decide.proposal import DecidedProposal, DraftProposal, PlannedProposal
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.pending_restrictions import describe_open_access
+from bevel_tui.plan.pending_restrictions import describe_open_access, is_restricted
 from bevel_tui.records.effects import CHANGES_PENDING, RESTRICTION_PENDING, Effect, make_effect
 from bevel_tui.records.events import CLUSTER_ABSENT, Notice
 from bevel_tui.records.steps import HandoffStep, ReleaseStep, SecretStep, SecretValue, Step
@@ -29,11 +30,17 @@ def find_last_states(proposal: DraftProposal, recorded_state: Facts) -> dict[str
     foreign = {one.name for one in proposal.network.organizations if not one.managed}  # a bundle may list them
     stored_states = cast("Mapping[str, Facts]", recorded_state.last_states)  # mypy doesn't bind Self to a TypeVar
     last_states = {name: state for name, state in stored_states.items() if name not in foreign}
-    if recorded_state.completed is not None:  # nothing shows how far an absent cluster got with the last run
-        completed_state = replace(recorded_state, applied=recorded_state.completed)
-        for organization in recorded_state.applied.organizations:
-            if organization.cluster in proposal.attendance.skipped_clusters:
-                last_states.setdefault(organization.name, completed_state)
+    if recorded_state.completed is None:
+        return last_states
+    # Nothing shows how far an absent organization got with the unfinished run. It is taken to have missed that run,
+    # unless that would hide access which the run has opened.
+    unfinished = recorded_state.attempted or recorded_state.applied
+    for organization in recorded_state.applied.organizations:
+        if proposal.attendance.is_absent(organization.name):
+            restricts = partial(is_restricted, unfinished, cluster=organization.cluster)
+            was_opened = restricts(recorded_state.completed) and restricts(proposal.network)
+            received = unfinished if was_opened else recorded_state.completed
+            last_states.setdefault(organization.name, replace(recorded_state, applied=received, attempted=None))
     return last_states
 
 
@@ -89,13 +96,25 @@ def announce_absences(proposal: PlannedProposal) -> PlannedProposal:
         reason = "it does not respond" if name in attendance.silent_clusters else "its organizations are not selected"
         text = f"This run skips cluster {name}, because {reason}."
         notices.append(Notice(cluster=name, text=text, code=CLUSTER_ABSENT))
-    open_access = describe_open_access(proposal.new_state) if proposal.new_state else {}
+    effects = _list_pending_restrictions(proposal)
+    effects += [_describe_pending(proposal, name, step_ids) for name, step_ids in proposal.pending.items()]
+    return replace(proposal, effects=(*effects, *proposal.effects)).add_notices(notices)
+
+
+def _list_pending_restrictions(proposal: PlannedProposal) -> list[Effect]:
+    if proposal.former_state is None or proposal.new_state is None:
+        return []
+    open_access = describe_open_access(proposal.new_state)
+    # an interrupted `close` has already recorded everyone as closed
+    is_uncertain = proposal.command.close and not proposal.former_state.is_complete
     effects = []
-    for name, step_ids in proposal.pending.items():
+    for name in proposal.attendance.absent_names:
         if name in open_access:
             effects.append(make_effect(RESTRICTION_PENDING, name, open_access[name], "warning"))
-        effects.append(_describe_pending(proposal, name, step_ids))
-    return replace(proposal, effects=(*effects, *proposal.effects)).add_notices(notices)
+        elif is_uncertain:
+            sentence = f"{name} may stay open until a deployment includes it, because the last run did not finish"
+            effects.append(make_effect(RESTRICTION_PENDING, name, sentence, "warning"))
+    return effects
 
 
 def warn_about_old_secrets(proposal: DecidedProposal) -> list[Effect]:

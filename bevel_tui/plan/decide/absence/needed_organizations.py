@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping
 
 from bevel_tui.network.pending_names import name_pending_steps
 from bevel_tui.network.services import list_services
+from bevel_tui.plan.changes import list_newly_closed
 from bevel_tui.plan.corrections import has_only_jobs
 from bevel_tui.plan.decide.absence.absent_steps import find_holder, is_absent_step
 from bevel_tui.plan.decide.absence.stored_handoffs import find_stored_content, is_sender_away
@@ -20,6 +21,7 @@ from bevel_tui.plan.observed.observed_state import select_each
 from bevel_tui.plan.ownership import facts_of
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.absence import make_need
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import Service
 from bevel_tui.records.effects import CERTIFICATE, IDENTITY, USER, Effect
 from bevel_tui.records.steps import DnsStep, HandoffStep, ReleaseStep, Step
@@ -127,15 +129,20 @@ def can_change_records(proposal: PlannedProposal) -> bool:
 def _list_record_needs(proposal: PlannedProposal) -> Iterator[Effect]:
     """Yield a need for each organization that is away, if a minority of the clusters would do more than a repair."""
     facts = proposal.former_state
-    if facts is None or can_change_records(proposal):
-        return
-    attendance = proposal.attendance
-    present = [step for step in proposal.changes.steps if step.managed and not is_absent_step(attendance, step)]
-    # who manages an organization is stored apart from the preset
-    edits = [field for field in proposal.changes.unstored_edits if field.key != "organizations.managed"]
-    if edits or present or proposal.removals.steps or proposal.removals.deferred:
+    if facts is not None and not can_change_records(proposal) and not _is_repair(proposal, facts):
         reason = "too few of your clusters respond to rule out that another run has changed the network"
-        yield from (make_need(name, reason) for name in attendance.away_names)
+        yield from (make_need(name, reason) for name in proposal.attendance.away_names)
+
+
+def _is_repair(proposal: PlannedProposal, facts: PermanentFacts) -> bool:
+    """Return whether the run only restores what the records already say."""
+    changes = proposal.changes
+    # who manages an organization is stored apart from the preset
+    if any(field.key != "organizations.managed" for field in changes.unstored_edits):
+        return False
+    if list_newly_closed(facts, proposal.new_state or facts) or proposal.removals.steps:
+        return False
+    return all(not step.managed or is_absent_step(proposal.attendance, step) for step in changes.steps)
 
 
 def map_step_needs(proposal: PlannedProposal) -> dict[str, tuple[Effect, ...]]:

@@ -10,6 +10,7 @@ from collections.abc import Container, Iterator, Sequence
 from dataclasses import replace
 
 from bevel_tui.network.change_rules import list_effects
+from bevel_tui.plan.changes import list_newly_closed
 from bevel_tui.plan.decide.gate.destructive_changes import describe_deletions, is_harmless, starts_new_ledger
 from bevel_tui.plan.decide.obsolete_releases import find_removal_steps
 from bevel_tui.plan.decide.option_effects import add_option_effects
@@ -49,7 +50,7 @@ def announce_permanent_changes(proposal: DecidedProposal) -> DecidedProposal:
         each.name for each in former.deployed.organizations
     }
     effects = [mark_lasting(effect, added) for effect in proposal.effects]
-    closed = _list_closed(former, new)
+    closed = list_newly_closed(former, new)
     announcements = [_describe_closing(closed)] if closed else []
     has_run = former.is_complete or former.completed is not None
     if has_run and proposal.changes.edits:
@@ -86,12 +87,6 @@ def _propose_way_back(proposal: DecidedProposal, former: PermanentFacts) -> Plan
     removals = find_removal_steps(last.steps, reverted.plan.steps)
     way_back = reverted.as_planned(last, reverted.compare_with(last), new, removals).add_effects(effects)
     return add_option_effects(way_back)
-
-
-def _list_closed(former: PermanentFacts, new: PermanentFacts) -> list[str]:
-    """Return the organizations that the run closes, whether because of the preset or of `bevel-tui close`."""
-    was_open = [name for name, joined in former.joined.items() if joined.exposure != "closed"]
-    return [name for name in was_open if name in new.joined and new.joined[name].exposure == "closed"]
 
 
 def _describe_closing(names: Sequence[str]) -> Effect:
