@@ -30,6 +30,7 @@ from bevel_tui.plan.observed.observed_state import (
 )
 from bevel_tui.plan.observed.stored_records import founding_ref
 from bevel_tui.records.labels import HOME
+from bevel_tui.records.steps import HandoffStep
 from tests.operations.deploy.absence.outages import TRADE
 
 
@@ -44,14 +45,24 @@ def find_bank_msp(east=None, west=None, records=()):
         store = {name_material(step): copy} if copy else {}
         answers[ObjectList(cluster, "v1", "ConfigMap", HOME)] = build_parts("trade", store)
         answers[OneObject(cluster, founding_ref("trade"))] = founding
+    material = apply_rule(network, steps, answers, lambda material: material.find(step))
+    return material and material.content
+
+
+def apply_rule(network, steps, answers, rule, clusters=("east", "west")):
+    """Apply a rule to the material in clusters that contain nothing but the `answers`."""
     while True:
-        running = ObservedState("trade", {name: ObservedCluster(name) for name in ("east", "west")}, answers)
+        running = ObservedState(network.name, {name: ObservedCluster(name) for name in clusters}, answers)
         try:
-            material = HandoffMaterial(network, steps, running).find(step)
+            return rule(HandoffMaterial(network, steps, running))
         except NotObserved as missing:
-            answers |= dict.fromkeys(missing.questions)
-        else:
-            return material and material.content
+            answers |= {one: () if isinstance(one, ObjectList) else None for one in missing.questions}
+
+
+def make_helm_record(path, content):
+    release = {"chart": {"files": [{"name": path, "data": base64.b64encode(content).decode()}]}}
+    packed = base64.b64encode(base64.b64encode(gzip.compress(json.dumps(release).encode()))).decode()
+    return SimpleNamespace(stored={"kind": "Secret", "data": {"release": packed}})
 
 
 def test_large_genesis_blocks_are_spread_over_several_config_maps():
@@ -82,7 +93,63 @@ def test_a_copy_from_an_earlier_ledger_is_ignored():
 
 def test_a_whole_secret_in_a_helm_record_is_reduced_to_its_certificates():
     secret = json.dumps({"kind": "Secret", "data": {"cacerts": "Y2E=", "keystore": "a2V5"}}).encode()
-    release = {"chart": {"files": [{"name": "files/bank.json", "data": base64.b64encode(secret).decode()}]}}
-    packed = base64.b64encode(base64.b64encode(gzip.compress(json.dumps(release).encode()))).decode()
-    record = SimpleNamespace(stored={"kind": "Secret", "data": {"release": packed}})
+    record = make_helm_record("files/bank.json", secret)
     assert json.loads(find_bank_msp(records=(record,)))["data"] == {"cacerts": "Y2E="}
+
+
+def announce(**enodes):
+    return json.dumps([{"name": name, "enode": enode} for name, enode in enodes.items()]).encode()
+
+
+@pytest.mark.parametrize(
+    ("preset", "installed", "stored", "is_kept"),
+    [
+        ("fabric-two-clusters", b"renewed", b"stored", True),
+        ("fabric-two-clusters", None, b"stored", False),
+        ("besu-three-clusters", announce(first="new key"), announce(first="old key"), True),
+        ("besu-three-clusters", announce(first="key"), announce(first="key", added="key"), False),
+    ],
+)
+def test_an_installed_release_keeps_its_file_unless_it_announces_other_nodes(preset, installed, stored, is_kept):
+    network = api.load(preset)
+    steps = build(network).steps
+    files = [one for one in steps if isinstance(one, HandoffStep) and one.target_file and one.policy == "follow"]
+    step = next(one for one in files if (one.cluster, one.target_cluster) == ("east", "west"))
+    release = next(one for one in steps if one.id == step.target_step)
+    records = (make_helm_record(step.target_file, installed),) if installed else ()
+    parts = build_parts(network.name, {name_material(step): StoredMaterial(stored, 1)})
+    answers = {
+        Releases("west", release.namespace): {release.release: records},
+        ObjectList("west", "v1", "ConfigMap", HOME): parts,
+    }
+
+    def decide(material):
+        return material.find_content_to_deliver(step), material.plan_refresh()
+
+    assert apply_rule(network, (step, release), answers, decide, ("west",)) == (installed if is_kept else stored, {})
+
+
+@pytest.mark.parametrize("clusters", [("west", "north"), ("east", "west", "north")])
+def test_a_receiver_gets_its_own_peer_list_back_although_others_missed_a_removal(clusters):
+    network = api.load("besu-three-clusters")
+    steps = [one for one in build(network).steps if not isinstance(one, HandoffStep) or one.source.name == "besu-peers"]
+    west, north = (one for one in steps if isinstance(one, HandoffStep))
+    namespaces = {one.id: one.namespace for one in steps}
+    stores = {}
+
+    def refresh(west_list):
+        answers = {}
+        for cluster, namespace, peers in (
+            ("east", west.source.namespace, '["delta"]'),
+            ("west", namespaces[west.target_step], west_list),
+            ("north", namespaces[north.target_step], '["delta"]'),
+        ):
+            config_map = {"metadata": {"name": "besu-peers"}, "data": {west.key: peers}}
+            answers[ObjectList(cluster, "v1", "ConfigMap", namespace)] = (config_map,) if peers else ()
+        updates = apply_rule(network, steps, answers | stores, HandoffMaterial.plan_refresh, clusters)
+        stores.update({ObjectList(name, "v1", "ConfigMap", HOME): parts for name, parts in updates.items()})
+        return updates
+
+    assert refresh('["delta"]') and refresh("[]")
+    assert not refresh("[]") and not refresh(None)
+    assert apply_rule(network, steps, stores, lambda one: one.find(west), ("west",)) == StoredMaterial(b"[]", 2)

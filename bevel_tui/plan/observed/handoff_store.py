@@ -39,9 +39,9 @@ class StoredMaterial:
 HandoffStore = Mapping[str, StoredMaterial]
 
 
-def name_material(step: HandoffStep) -> str:
-    """Return the key of a handoff's material. Handoffs that deliver the same to different receivers share it."""
-    subject = step.id.split("/")[:2]  # on Besu, this also says how many nodes are announced
+def name_material(step: HandoffStep, *, per_receiver: bool = False) -> str:
+    """Return the key of a handoff's material. By default, all receivers of the same material share it."""
+    subject = step.id if per_receiver else step.id.split("/")[:2]  # on Besu, this includes the number of nodes
     selection = (step.key, step.keep, step.keep_base64, step.member, step.keep_fields)
     form = step.target_object.kind if step.target_object else "file"
     description = json.dumps([subject, step.source.kind, step.source.namespace, selection, form])

@@ -16,5 +16,4 @@ def is_sender_away(proposal: PlannedProposal, step: Step) -> bool:
 
 def find_stored_content(proposal: PlannedProposal, step: HandoffStep) -> bytes | None:
     """Return a handoff's chart file, or its object's data as JSON. Return None if no connected cluster has it."""
-    material = HandoffMaterial(proposal.network, proposal.plan.steps, proposal.running).find(step)
-    return None if material is None else material.content
+    return HandoffMaterial(proposal.network, proposal.plan.steps, proposal.running).find_content_to_deliver(step)
