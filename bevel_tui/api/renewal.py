@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator, Sequence
+from collections.abc import AsyncGenerator, Callable, Sequence
 from contextlib import aclosing
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.stop_pause_retry import Cancellation
     from bevel_tui.network.model import Network
+    from bevel_tui.records.events import Notice
     from bevel_tui.records.renewal import Renewal
 
 
@@ -44,13 +45,15 @@ async def renew(
     cancel: Cancellation | None = None,
     new_keys: Sequence[str] = (),
     allow_destructive: Sequence[str] = (),
+    warn: Callable[[Notice], None] = lambda notice: None,
 ) -> AsyncGenerator[Renewal, None]:
     """Renew this operator's certificates that expire in the next `within` seconds, one node at a time.
 
     A Fabric organization's CA is renewed along with them if it expires in less than 18 months, or if `authorities` is
     set. If `new_keys` lists users (``USER`` or ``ORGANIZATION/USER``), only those users get new keys, and their
     certificates are revoked. With ``ledger-pause`` in `allow_destructive`, nodes restart even if the ledger cannot spare
-    them because an organization is absent.
+    them because an organization is absent. `warn` receives ``material-not-stored`` if the new certificates cannot be
+    copied to all clusters.
 
     Raises BevelError: lease-held, interrupted (after finishing the current identity), or step-failed if a node does
     not work with its new certificates. Calling this again resumes the renewal. If a cluster does not respond, the others
@@ -63,7 +66,7 @@ async def renew(
 
     scope = RenewalScope(within, authorities, tuple(new_keys), tuple(allow_destructive))
     try:
-        async with aclosing(run(network, scope, kubeconfig, cancel)) as renewals:
+        async with aclosing(run(network, scope, kubeconfig, cancel, warn)) as renewals:
             async for renewal in renewals:
                 yield renewal
     except ApiError as error:  # for example, the login has expired

@@ -81,6 +81,7 @@ def command(
     if ca and new_keys:
         raise click.UsageError("Use either --ca or --new-key.")
     from bevel_tui.cli.output.choose_renderer import results
+    from bevel_tui.cli.output.text_stream import print_text
     from bevel_tui.platforms.registry import platform
     from bevel_tui.renewal.progress_text import describe_renewal, list_next_steps, list_renewal_pauses
 
@@ -119,6 +120,7 @@ def command(
                 kubeconfig=kubeconfig,
                 cancel=cancel,
                 allow_destructive=allow_destructive,
+                warn=lambda notice: print_text(f"Warning: {notice.text}", err=True),
             )
             renewed = []
             try:

@@ -7,7 +7,7 @@ each node must serve its new certificate and rejoin the ledger before the next o
 from __future__ import annotations
 
 import time
-from collections.abc import AsyncGenerator, AsyncIterator, Collection, Mapping, Sequence
+from collections.abc import AsyncGenerator, AsyncIterator, Callable, Collection, Mapping, Sequence
 from contextlib import aclosing, asynccontextmanager
 from dataclasses import replace
 from datetime import UTC, datetime
@@ -18,7 +18,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.operation import NetworkOperation, StopSignal
 from bevel_tui.clusters.read_answers import start_observation
-from bevel_tui.clusters.state.stored_material import write_stores
+from bevel_tui.clusters.state.stored_material import describe_store_failure, write_stores
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network
 from bevel_tui.network.stop_rule import list_stoppable_nodes
@@ -37,6 +37,7 @@ from bevel_tui.platforms.common.certificates.enrolment_records import BEFORE, Ce
 from bevel_tui.platforms.common.certificates.extend_certificate import ExtendedCertificate, lifetime
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.events import Notice
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.renewal import self_signed
 from bevel_tui.renewal.certificate_copies import replace_copies
@@ -80,7 +81,11 @@ async def find_due_renewals(
 
 
 async def renew(
-    network: Network, wanted: RenewalScope, kubeconfig: str | None = None, cancel: Cancellation | None = None
+    network: Network,
+    wanted: RenewalScope,
+    kubeconfig: str | None = None,
+    cancel: Cancellation | None = None,
+    warn: Callable[[Notice], None] = lambda notice: None,
 ) -> AsyncGenerator[Renewal, None]:
     """Renew the certificates that `find_due_renewals` lists, after finishing any interrupted renewals.
 
@@ -102,7 +107,10 @@ async def renew(
                 async for line in reports:
                     yield line
             if any(report.state == "due" for report in proposal.list_reports()):
-                await _store_renewed_material(proposal, clusters)
+                try:
+                    await _store_renewed_material(proposal, clusters)
+                except BevelError as error:
+                    warn(describe_store_failure(error))
     if not wanted.new_keys:
         require_all_clusters(network, silent)
 

@@ -77,7 +77,7 @@ async def execute(run: Run, proposal: Proposal) -> None:
         await execute_plan(run, ctx, proposal.plan.steps)
         await record_check_results(ctx, ctx.checks.pending_clusters)
         if _is_complete(run):
-            await store_material.refresh_after_deployment(run)
+            await store_material.refresh_after_deployment(run, is_complete=True)
     if _is_complete(run) and run.network.monitoring is not None:
         from bevel_tui.operations.certificates.expiry_alert import update_expiry_alerts
 
@@ -132,8 +132,8 @@ async def _change_clusters(
             await roll_back(run, ctx, previous_inventories)
             newly_marked = marked_clusters - ctx.checks.pending_clusters
             await interrupted_checks.remove_marks((ctx.clusters[name] for name in newly_marked), network)
-        elif _is_complete(run):
-            await store_material.refresh_after_deployment(run)
+        elif not run.cancel.stopping.is_set():  # a stopped run may have lost its Leases
+            await store_material.refresh_after_deployment(run, is_complete=_is_complete(run))
 
 
 def _is_complete(run: Run) -> bool:

@@ -218,7 +218,13 @@ class NetworkActions:
         self._app.push_screen(TaskScreen(title, self._name, command, work, simulated=self._simulated))
 
     async def _renew(self, task: TaskScreen, days: int, due: list[Renewal]) -> str:
-        renewing = api.renew(self._network, days * _DAY, kubeconfig=self._setup.kubeconfig, cancel=task.cancel)
+        renewing = api.renew(
+            self._network,
+            days * _DAY,
+            kubeconfig=self._setup.kubeconfig,
+            cancel=task.cancel,
+            warn=lambda notice: task.warn(notice.text),
+        )
         async with aclosing(renewing) as renewals:
             async for renewal in renewals:
                 task.tell(describe_renewal(renewal))

@@ -13,10 +13,12 @@ from bevel_tui.network.ownership import seen_by
 from bevel_tui.plan.observed.handoff_store import parse_store, select_parts
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.views.network_state import evaluate_networks
 from tests.deployed import with_deployed_copy
 from tests.operations.deploy.absence.outages import (
     TRADE,
+    deploy,
     deploy_successfully,
     edit,
     expect_refusal,
@@ -198,3 +200,72 @@ async def test_a_stored_genesis_does_not_start_a_second_ledger(deployed):
     assert refusal.error.startswith(
         "The deployment could fork the ledger, because a quorum would start without its newest blocks."
     )
+
+
+@pytest.mark.repeated
+@with_deployed_copy(TRADE)
+async def test_a_rejected_store_only_blocks_a_partial_stop_without_consent(deployed):
+    network = deployed.network
+    async with connect(deployed, "west") as client:
+        (part,) = await read_parts(deployed, "west")
+        await client.patch(ObjectRef("v1", "ConfigMap", part.name, HOME), {"data": None, "immutable": True})
+    before = await read_store(deployed, "north")
+    warnings = []
+    renewals = api.renew(network, 0, authorities=True, kubeconfig=deployed.options.kubeconfig, warn=warnings.append)
+    assert [one async for one in renewals]
+    assert [one.code for one in warnings] == ["material-not-stored"]
+    assert await read_store(deployed, "north") != before
+    events = [event async for event in api.destroy(seen_by(network, ["carrier"]), deployed.options)]
+    assert events[-1].exit_code and events[-1].remedy.endswith("--allow-destructive no-resume")
+    for selected, consents in ((["carrier"], ("no-resume",)), ((), ())):
+        options = replace(deployed.options, allow_destructive=consents)
+        events = [event async for event in api.destroy(seen_by(network, selected), options)]
+        assert events[-1].exit_code == 0, events[-1].error
+        assert "material-not-stored" in [event.code for event in events if event.type == "notice"]
+        async with connect(deployed, "north") as client:
+            await client.patch(ObjectRef("v1", "ConfigMap", part.name, HOME), {"data": None, "immutable": True})
+
+
+@pytest.mark.repeated
+@with_deployed_copy(BESU)
+async def test_a_failed_deployment_refreshes_the_store_unless_it_starts_a_new_ledger(deployed):
+    def reject_releases(request):
+        if request.method == "POST" and request.path.endswith("/secrets"):
+            raise ApiRefusal(403, "exceeded quota", reason="Forbidden")
+
+    before = await read_store(deployed, "north")
+    await delete_stores(deployed)
+    faults = deployed.sandbox.clusters[deployed.network.cluster("west").context].faults
+    faults.append(reject_releases)
+    assert (await deploy(deployed, edit(deployed.network, ("organizations.1.besu.members", 2))))[-1].exit_code
+    after = await read_store(deployed, "north")
+    assert after and after.items() <= before.items()  # some handoffs only exist in the first deployment
+    wanted = edit(deployed.network, ("platform.chain_id", 987654))
+    assert (await deploy(deployed, wanted, allow_destructive=("genesis",)))[-1].exit_code
+    assert not await read_store(deployed, "north")
+    faults.remove(reject_releases)
+    await deploy_successfully(deployed, wanted, allow_destructive=("genesis",))
+    (genesis,) = (one for name, one in (await read_store(deployed, "north")).items() if ".besu-genesis." in name)
+    assert b"987654" in genesis.content and genesis.revision == 1
+
+
+@pytest.mark.repeated
+@with_deployed_copy(BESU)
+async def test_a_removed_organization_stays_off_the_allowlist_after_a_resumption(deployed):
+    async def is_listed():
+        async with connect(deployed, "west") as client:
+            peers = await client.get(ObjectRef("v1", "ConfigMap", "besu-peers", "carrier-bes"))
+        return "insurer" in peers["data"]["static-nodes.json"]
+
+    network = edit(deployed.network, ("platform.node_allowlist", True))
+    present = [one.name for one in network.organizations[1:]]
+    await deploy_successfully(deployed, add_insurer(network, besu={"validators": 0, "members": 1}))
+    assert await is_listed()
+    async with simulate_outage(deployed, "east"):
+        await deploy_successfully(deployed, network, allow_destructive=("insurer",))
+        await stop(deployed, network, *present)
+        await deploy_successfully(deployed, network)
+        assert not await is_listed()
+        await stop(deployed, network, *present)
+    await deploy_successfully(deployed, network)
+    assert not await is_listed(), "founder back"
