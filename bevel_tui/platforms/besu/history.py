@@ -18,7 +18,7 @@ from bevel_tui.platforms.besu import observed_rules
 from bevel_tui.platforms.besu.chain_rules import CONFIRMATION, ChainRules, RuleChange, State, choose_rollout_seconds
 from bevel_tui.platforms.besu.founding import can_share_genesis
 from bevel_tui.platforms.besu.versions import read_settings
-from bevel_tui.platforms.besu.voted_out import explain_rerun, list_leavers, list_voted_out
+from bevel_tui.platforms.besu.voted_out import explain_rerun, list_leavers, list_missing_validators, list_voted_out
 from bevel_tui.platforms.common.history_hooks import HistoryHooks
 from bevel_tui.platforms.common.membership import Member, list_nodes
 from bevel_tui.platforms.common.organizations import founder, namespace_of
@@ -158,8 +158,8 @@ def name_compared_lists(recorded_state: PermanentFacts) -> dict[str, str]:
 
 
 def has_outside_changes(recorded_state: PermanentFacts, network: Network) -> bool:
-    """Return whether a validator of `network` was voted out."""
-    return bool(list_voted_out(recorded_state, network))
+    """Return whether a validator of `network` is missing from the ledger."""
+    return bool(list_missing_validators(recorded_state, network))
 
 
 def settle(recorded_state: PermanentFacts, installed: Mapping[str, Installed]) -> BesuHistory:

@@ -13,20 +13,24 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.steps import ReleaseStep
 
 
-def list_voted_out(recorded_state: PermanentFacts, wanted: Network) -> list[tuple[str, str]]:
-    """Return the (organization, release) of each validator that the ledger does not list, although no preset removed it."""
+def list_missing_validators(recorded_state: PermanentFacts, wanted: Network) -> list[tuple[str, str]]:
+    """Return the (organization, release) of each wanted validator that has a key which the ledger does not list."""
     listed = recorded_state.listed.members.get(VALIDATORS)
     if not listed or not (recorded_state.is_complete or recorded_state.completed):
         return []
     keys = recorded_state.listed.node_keys
+    return [node for node in list_nodes(wanted, "validator") if node in keys and keys[node] not in listed]
+
+
+def list_voted_out(recorded_state: PermanentFacts, wanted: Network) -> list[tuple[str, str]]:
+    """Return the missing validators that no preset has removed."""
+    missing = list_missing_validators(recorded_state, wanted)
+    if not missing:
+        return []
     earlier = set(list_nodes(recorded_state.deployed, "validator")) & set(
         list_nodes(recorded_state.applied, "validator")
     )
-    return [
-        node
-        for node in list_nodes(wanted, "validator")
-        if node in earlier and node in keys and keys[node] not in listed
-    ]
+    return [node for node in missing if node in earlier]
 
 
 def list_leavers(recorded_state: PermanentFacts, wanted: Network, recorded: Mapping[str, str]) -> dict[str, str]:
@@ -50,7 +54,7 @@ def list_leavers(recorded_state: PermanentFacts, wanted: Network, recorded: Mapp
 
 def explain_rerun(recorded_state: PermanentFacts, wanted: Network, step: ReleaseStep) -> str:
     """Return why an unchanged release's Job must vote again, or "" if it need not."""
-    if step.release == "admit-validators" and can_vote_back(wanted) and list_voted_out(recorded_state, wanted):
+    if step.release == "admit-validators" and can_vote_back(wanted) and list_missing_validators(recorded_state, wanted):
         return "the ledger no longer has all the validators that its Job voted for"
     return ""
 
