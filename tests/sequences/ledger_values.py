@@ -14,20 +14,49 @@ from bevel_tui.sandbox.workloads.shared_state import World
 Document = dict[str, Any]
 
 LAW = "exit 0 means that the ledger has the preset's values, or that the output names what is pending"
-_LEAVES_OPEN = r"pending for|although the preset has|remains? (in|a consenter)|is not a validator|as failed"
+_KEEPS = r" keeps [^,]*{}.*, although the preset has"
+_CHAINCODE = r"pending for .* of chaincode {subject}(?![\w-])"
+_DEFINITION = _CHAINCODE + "|{subject} on channel {channel}"
+_VOTES = r"pending for .*validator|is not a validator|as failed"
+#: for each setting, the lines of output that leave it open
+_LEAVES_OPEN = {
+    "existence": r"pending for .*\b{channel}\b",
+    "timeout": "channel {channel}" + _KEEPS.format("batch timeout"),
+    "max_messages": "channel {channel}" + _KEEPS.format("transactions per block"),
+    "preferred_kib": "channel {channel}" + _KEEPS.format("preferred block size"),
+    "membership": r"{subject} remains in channel {channel}\b|channel {channel} keeps members .*{subject}",
+    "anchor peers": (
+        r"{subject} remains in channel {channel}\b|channel {channel} keeps (members .*{subject}|{subject}'s anchor peers)"
+        r"|pending for {subject}: .*(peer0-{channel}|{channel}-peer0)\b"
+    ),
+    "consenters": r"{subject}/\S+ remains a consenter|channel {channel} keeps consenters .*{subject}",
+    "endpoints": r"{subject}/\S+ remains a consenter|channel {channel} keeps (consenters .*{subject}|{subject}'s orderer endpoints)",
+    "commit": _CHAINCODE,
+    "version": _DEFINITION + _KEEPS.format("version"),
+    "policy": _DEFINITION + _KEEPS.format("endorsement policy"),
+    "collections": _DEFINITION + _KEEPS.format("collections"),
+    "initialized sequence": _DEFINITION + _KEEPS.format("(version|initialization)"),
+    "vote": _VOTES,
+    "count": _VOTES,
+}
 
 
 class Difference(NamedTuple):
-    """`subject` is the word by which the output has to name it."""
+    """The output has to name its `subject`, its `setting` and, on Fabric, its `channel`."""
 
     subject: str
+    setting: str
     fact: str
+    channel: str = ""
+
+    def is_named(self, output: str) -> bool:
+        pattern = _LEAVES_OPEN[self.setting].format(subject=re.escape(self.subject), channel=re.escape(self.channel))
+        return re.search(pattern, re.sub(r"\n {13,}", " ", output)) is not None
 
 
 def list_unnamed_differences(world: World, preset: Document, output: str = "") -> list[str]:
     """The ways in which the ledger differs from the preset, except those that a line of `output` leaves open."""
-    lines = [line for line in re.sub(r"\n {13,}", " ", output).splitlines() if re.search(_LEAVES_OPEN, line)]
-    return [one.fact for one in _list_differences(world, preset) if not any(one.subject in line for line in lines)]
+    return [one.fact for one in _list_differences(world, preset) if not one.is_named(output)]
 
 
 def _list_differences(world: World, preset: Document) -> Iterator[Difference]:
@@ -38,18 +67,20 @@ def _list_differences(world: World, preset: Document) -> Iterator[Difference]:
     for wanted in channels:
         channel = world.ledger(Ledgers).channels.get(wanted["name"])
         if channel is None:
-            yield Difference(wanted["name"], f"channel {wanted['name']} does not exist")
+            yield Difference(wanted["name"], "existence", f"channel {wanted['name']} does not exist", wanted["name"])
             continue
-        yield from _compare_batch(channel, wanted.get("batch") or {})
-        yield from _compare_organizations(channel, wanted.get("participants"), preset["organizations"])
+        differences = list(_compare_batch(channel, wanted.get("batch") or {}))
+        differences += _list_former_members(channel, preset["organizations"])
+        differences += _compare_organizations(channel, wanted.get("participants"), preset["organizations"])
         for chaincode in platform.get("chaincodes", ()):
             if channel.name in (chaincode.get("channels") or [chaincode.get("channel", channels[0]["name"])]):
-                yield from _compare_chaincode(channel, chaincode)
+                differences += _compare_chaincode(channel, chaincode)
+        yield from (one._replace(channel=channel.name) for one in differences)
 
 
 def _compare(subject: str, setting: str, actual: object, wanted: object) -> Iterator[Difference]:
     if wanted is not None and actual != wanted:
-        yield Difference(subject, f"{subject} has {setting} {actual} instead of {wanted}")
+        yield Difference(subject, setting, f"{subject} has {setting} {actual} instead of {wanted}")
 
 
 def _compare_batch(channel: SimulatedChannel, batch: Document) -> Iterator[Difference]:
@@ -60,13 +91,27 @@ def _compare_batch(channel: SimulatedChannel, batch: Document) -> Iterator[Diffe
     yield from _compare(channel.name, "preferred_kib", kib, batch.get("preferred_kib"))
 
 
+def _get_msp(organization: Document) -> str:
+    return organization.get("fabric", {}).get("msp_id", f"{organization['name']}MSP")
+
+
+def _list_former_members(channel: SimulatedChannel, organizations: list[Document]) -> Iterator[Difference]:
+    """Members from outside, such as those added by hand, have no administrator in the sandbox and may stay."""
+    staying = channel.members.keys() & set(map(_get_msp, organizations))
+    if not channel.allows("Admins", staying):
+        return  # nobody may be left to sign the removal, and only the run that drops a member says so
+    for msp, administrator in channel.members.items():
+        if administrator and msp not in staying:
+            yield from _compare(msp.removesuffix("MSP"), "membership", True, False)
+
+
 def _compare_organizations(
     channel: SimulatedChannel, participants: list[str] | None, organizations: list[Document]
 ) -> Iterator[Difference]:
     for organization in organizations:
         name = organization["name"]
         nodes = organization.get("fabric", {})
-        msp = nodes.get("msp_id", f"{name}MSP")
+        msp = _get_msp(organization)
         is_member = name in participants if participants else nodes.get("peers") != 0
         yield from _compare(name, "membership", msp in channel.members, is_member)
         yield from _compare(name, "anchor peers", f"Application/{msp}/AnchorPeers" in channel.addresses, is_member)
@@ -80,7 +125,7 @@ def _compare_chaincode(channel: SimulatedChannel, chaincode: Document) -> Iterat
     name = chaincode["name"]
     definition = channel.committed.get(name)
     if definition is None:
-        yield Difference(name, f"{name} is not committed on {channel.name}")
+        yield Difference(name, "commit", f"{name} is not committed on {channel.name}")
         return
     if "source" not in chaincode:
         yield from _compare(name, "version", definition.version, str(chaincode.get("version", "1")))
@@ -100,7 +145,7 @@ def _compare_validators(world: World, organizations: list[Document]) -> Iterator
     for node in nodes:
         pod = node.pod["metadata"]["name"]
         if "validator" in pod and node.key.address not in chains.current(node.genesis):
-            yield Difference("validator", f"{pod} is not a validator")
+            yield Difference("validator", "vote", f"{pod} is not a validator")
     counts = [one.get("besu", {}).get("validators") for one in organizations]
     if nodes and counts[0] is not None:
         yield from _compare("validator", "count", len(chains.current(nodes[0].genesis)), sum(filter(None, counts)))
