@@ -24,6 +24,7 @@ from bevel_tui.plan.decide.steps.lost_objects import list_repairs
 from bevel_tui.plan.decide.steps.object_actions import list_terminating
 from bevel_tui.plan.decide.steps.peer_lists import warn_about_unknown_peers
 from bevel_tui.plan.decide.steps.permissions import check_deploy_permissions
+from bevel_tui.plan.decide.steps.postponed_jobs import announce_postponed
 from bevel_tui.plan.decide.steps.returning_nodes import plan_returns
 from bevel_tui.plan.decide.steps.revocations import plan_revocations
 from bevel_tui.plan.decide.steps.step_actions import choose_actions
@@ -87,6 +88,7 @@ def _apply_rules(reviewed: ReviewedProposal, rules: _RuleCache) -> Proposal:
 
     decided = reviewed.as_decided(decisions, skipped, returning)
     decided = _warn_about_skipped(rules.apply(require_step_needs, decided))
+    decided = decided.add_notices(announce_postponed(decided, decisions))
     decided = decided.add_effects(warn_about_old_secrets(decided))
     decided = rules.apply(warn_about_unknown_peers, decided).add_effects(starts)
 

@@ -18,6 +18,20 @@ if TYPE_CHECKING:
     HeadReader: TypeAlias = Callable[[], ChainHead | None]
 
 
+@dataclass(frozen=True, slots=True)
+class CompletedJobs:
+    """Releases whose joint result the records show as done. Repeating them takes all the `organizations`."""
+
+    #: in the order in which their Jobs run
+    steps: tuple[ReleaseStep, ...]
+    organizations: frozenset[str]
+
+    @property
+    def can_wait(self) -> bool:
+        """Whether the result is on the ledger. The records prove nothing about a result on one node's volume."""
+        return not any(step.stores_in for step in self.steps)
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class HistoryHooks:
     """The `HOOKS` of a `history` module. All of them are pure."""
@@ -36,6 +50,10 @@ class HistoryHooks:
     has_outside_changes: Callable[[PermanentFacts, Network], bool] = lambda facts, network: False
     #: (facts, wanted network, an unchanged release) -> why its Job must put its result on the ledger again, or ""
     explain_rerun: Callable[[PermanentFacts, Network, ReleaseStep], str] = lambda facts, network, step: ""
+    #: (facts, wanted network, planned releases) -> those that have done their work, and may need other organizations
+    list_completed_jobs: Callable[[PermanentFacts, Network, Sequence[ReleaseStep]], Sequence[CompletedJobs]] = (
+        lambda facts, network, releases: ()
+    )
     #: the history as if its changes were unfinished, so that a plan has all the waits for them
     reopen_updates: Callable[[PermanentFacts], object] = lambda facts: facts.ledger
     #: (a release's last deployed, newest and earlier objects, its namespace's Secrets) -> whether a rollback to the

@@ -8,11 +8,11 @@ that is removed from the preset stays in the record, since it still exists on th
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from bevel_tui.platforms.common.history_hooks import HistoryHooks
+from bevel_tui.platforms.common.history_hooks import CompletedJobs, HistoryHooks
 from bevel_tui.platforms.common.organizations import founder, identify_release
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
@@ -31,6 +31,7 @@ from bevel_tui.platforms.fabric.channel_members import (
     owner_of,
     withdraw_update,
 )
+from bevel_tui.platforms.fabric.configuration.completed_jobs import group_updates, list_orderer_clients
 from bevel_tui.platforms.fabric.configuration.outside_changes import OutsideChanges, find_outside_changes
 from bevel_tui.platforms.fabric.configuration.stale_jobs import (
     explain_stale_init,
@@ -299,6 +300,20 @@ def explain_rerun(recorded_state: PermanentFacts, network: Network, step: Releas
         definitions = read_facts(recorded_state).definitions
         return explain_stale_init(recorded_state, definitions, step, compare_with_ledger(recorded_state, network))
     return ""
+
+
+def list_completed_jobs(
+    recorded_state: PermanentFacts, network: Network, releases: Sequence[ReleaseStep]
+) -> list[CompletedJobs]:
+    """Return the Jobs among `releases` whose result is on the ledger, as far as is known. See `completed_jobs`."""
+    established = list_established_channels(recorded_state)
+    updates = [step for step in releases if "update" in step.values]
+    done = {update.release for update in read_facts(recorded_state).updates if update.state == "done"}
+    groups = [
+        *group_updates(network, updates, established, done),
+        *list_orderer_clients(recorded_state.deployed, network, releases, established),
+    ]
+    return [jobs for jobs in groups if not explain_rerun(recorded_state, network, jobs.steps[0])]
 
 
 def find_manual_changes(recorded_state: PermanentFacts, network: Network) -> dict[str, ManualChanges]:
@@ -622,5 +637,6 @@ HOOKS = HistoryHooks(
     name_compared_lists=name_compared_lists,
     has_outside_changes=has_outside_changes,
     explain_rerun=explain_rerun,
+    list_completed_jobs=list_completed_jobs,
     reopen_updates=reopen_updates,
 )

@@ -14,6 +14,7 @@ from bevel_tui.plan.observed.observed_state import pair_each
 from bevel_tui.plan.observed.operators import find_own_names
 from bevel_tui.plan.ownership import facts_of
 from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.steps import Step
 
@@ -39,6 +40,12 @@ def list_irreversible_stops(proposal: PlannedProposal, removed: Sequence[Step]) 
     releases = [step for step in planned if step.id in removed_ids]
     material = HandoffMaterial(proposal.network, proposal.former_steps, running)
     reasons = dict(_list_missing_inputs(material, releases, {one.cluster for one in absent}))
+    hooks = platform(record.applied.platform.type).history_hooks()
+    for jobs in hooks.list_completed_jobs(record, record.applied, list(select_releases(releases))):
+        if not jobs.can_wait:
+            job = f"{jobs.steps[0].organization}/{jobs.steps[0].release}"
+            needed = [one for one in absent if one.name in jobs.organizations]
+            reasons |= {one.cluster: f"the Job of {job} needs {one.name}'s nodes" for one in needed}
     joint_change = record.describe_joint_change()
     if joint_change and releases:
         reasons |= {one.cluster: f"all organizations must finish {joint_change} together" for one in absent}

@@ -70,6 +70,11 @@ def plan_returns(proposal: ReviewedProposal, decisions: Mapping[str, Decision]) 
     return returning, second_ledger.announce_starts(proposal, starts)
 
 
+def is_rewinding(proposal: ReviewedProposal) -> bool:
+    """Return whether this run or an interrupted one takes a channel back to a backup."""
+    return bool(_find_rewind_time(proposal, second_ledger.find_voter_starts(proposal).verdicts))
+
+
 def _find_undone_jobs(
     proposal: ReviewedProposal, decisions: Mapping[str, Decision], backup_time: str
 ) -> dict[str, tuple[str, ...]]:

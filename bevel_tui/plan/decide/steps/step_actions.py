@@ -26,6 +26,7 @@ from bevel_tui.plan.decide.steps.object_actions import (
     defer_for_sources,
     read_followed_files,
 )
+from bevel_tui.plan.decide.steps.postponed_jobs import POSTPONED, list_postponed_ids
 from bevel_tui.plan.decide.steps.secret_variables import has_old_secrets
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView
 from bevel_tui.plan.observed.observed_state import Question, pair_each
@@ -60,6 +61,7 @@ def choose_actions(
     reachable_ids = {step.id for step in select_reachable(wanted, proposal.running.clusters)}
     steps = [step for step in wanted if step.id in reachable_ids or is_sender_away(proposal, step)]
     kept = {name: decision for name, decision in earlier.items() if only not in (None, name)}
+    postponed_ids = list_postponed_ids(proposal)
     decisions = _decide_steps(proposal, steps, kept)
     skipped = set()
     for step in steps:
@@ -69,6 +71,8 @@ def choose_actions(
             if decisions[step.id].changes:
                 skipped.add(step.id)
             decisions[step.id] = NOTHING
+        elif step.id in postponed_ids:
+            decisions[step.id] = POSTPONED
     return decisions, frozenset(skipped)
 
 

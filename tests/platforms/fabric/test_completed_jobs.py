@@ -1,0 +1,46 @@
+"""Which Jobs a resumption postpones, and which make a stop irreversible."""
+
+import pytest
+
+from bevel_tui.network.load import load
+from bevel_tui.plan.decide.removals.irreversible_stops import list_irreversible_stops
+from bevel_tui.plan.decide.steps.postponed_jobs import list_postponed_ids
+from tests.laws.cluster_model import ClusterModel
+from tests.operations.deploy.absence.outages import TRADE, edit
+
+BATCH = "platform.channels.0.batch"
+INSURER = ("organizations.3", {"name": "insurer", "cluster": "west", "fabric": {"orderers": 0, "peers": 1}})
+
+
+def deploy(*changes):
+    network = edit(load(TRADE), *changes)
+    model = ClusterModel()
+    model.deploy(network).enforce()
+    return model, network
+
+
+def list_postponed(model, network, cluster):
+    step_ids = list_postponed_ids(model.propose_without(network, cluster))
+    return sorted(step_id.split("/")[1] for step_id in step_ids)
+
+
+def test_only_an_uninstalled_and_unchanged_batch_update_waits_for_its_signer():
+    model, network = deploy((BATCH, {"timeout": "1s"}))
+    assert not list_postponed(model, network, "east")
+    model.stop(network)
+    for cluster in ("east", "west"):
+        assert list_postponed(model, network, cluster) == ["carrier-net", "maker-net", "update"]
+    assert not list_postponed(model, network, "north")
+    assert not list_postponed(model, edit(network, (BATCH, {"timeout": "3s"})), "east")
+
+
+@pytest.mark.parametrize(("version", "is_needed"), [("2.2.2", True), ("2.5.4", False)])
+def test_a_join_job_that_needs_the_founder_makes_a_stop_irreversible(version, is_needed):
+    model, network = deploy(INSURER, ("platform.version", version), ("platform.chaincodes", []))
+    proposal = model.propose_without(network, "east")
+    effects = list_irreversible_stops(proposal, [one for one in proposal.plan.steps if one.organization == "insurer"])
+    sentence = (
+        "the stopped nodes cannot start again without cluster east, "
+        "because the Job of insurer/peer0-orders needs maker's nodes"
+    )
+    assert (sentence in [one.reason for one in effects if one.code == "no-resume"]) == is_needed
