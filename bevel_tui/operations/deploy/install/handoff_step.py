@@ -14,7 +14,7 @@ from bevel_tui.operations.deploy.install.object_steps import replace_data
 from bevel_tui.operations.deploy.install.wait_for_bundle import wait_for_content
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
-from bevel_tui.plan.decide.absence.stored_handoffs import find_stored_content, is_sender_away
+from bevel_tui.plan.decide.absence.stored_handoffs import find_stored_content, is_sender_away, is_source_outdated
 from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.ownership import senders
 from bevel_tui.plan.private_material_filter import Material, extract, recode_data
@@ -56,11 +56,11 @@ async def perform(ctx: RunContext, step: HandoffStep) -> Result:
     return Result("ok")
 
 
-async def _read_stored_copy(ctx: RunContext, step: HandoffStep) -> tuple[Material, str] | Result:
-    """Return the material that the other clusters keep for a sender that is away, or a failure if they have none."""
+async def _read_stored_copy(ctx: RunContext, step: HandoffStep) -> tuple[Material, str] | None:
+    """Return the material that the connected clusters keep, and a description of its origin."""
     content = await ctx.evaluate(lambda now: find_stored_content(now, step))
     if content is None:
-        return Result.failed(f"Cluster {step.cluster} is away, and no other cluster has a copy of {step.source.name}.")
+        return None
     target = step.target_object
     data = {} if target is None else recode_data(json.loads(content), target.kind, step.source.kind)
     return Material(content, data), f"the stored copy of {_describe_location(step.cluster, step.source)}"
@@ -93,7 +93,10 @@ async def _get_material(ctx: RunContext, step: HandoffStep) -> tuple[Material, s
         if own_copy is not None:
             return extract(step, own_copy, private), "the existing copy"
     if is_sender_away(ctx.proposal, step):
-        return await _read_stored_copy(ctx, step)
+        missing = f"Cluster {step.cluster} is away, and no other cluster has a copy of {step.source.name}."
+        return await _read_stored_copy(ctx, step) or Result.failed(missing)
+    if is_source_outdated(ctx.proposal, step) and (stored := await _read_stored_copy(ctx, step)):
+        return stored
     if step.crossing == "import":
         return await _wait_for_bundle(ctx, step, private)
     if step.log is not None:
