@@ -311,7 +311,7 @@ def list_completed_jobs(
     done = {update.release for update in read_facts(recorded_state).updates if update.state == "done"}
     groups = [
         *group_updates(network, updates, established, done),
-        *list_orderer_clients(recorded_state.deployed, network, releases, established),
+        *list_orderer_clients(recorded_state, network, releases, established),
     ]
     return [jobs for jobs in groups if not explain_rerun(recorded_state, network, jobs.steps[0])]
 

@@ -44,3 +44,11 @@ def test_a_join_job_that_needs_the_founder_makes_a_stop_irreversible(version, is
         "because the Job of insurer/peer0-orders needs maker's nodes"
     )
     assert (sentence in [one.reason for one in effects if one.code == "no-resume"]) == is_needed
+
+
+def test_only_an_unchanged_approval_waits_for_the_orderer_that_its_job_uses():
+    model, network = deploy(INSURER)
+    model.stop(network)
+    assert list_postponed(model, network, "east") == ["insurer-net"]
+    assert not list_postponed(model, network, "north")
+    assert not list_postponed(model, edit(network, ("platform.chaincodes.0.version", "2")), "east")

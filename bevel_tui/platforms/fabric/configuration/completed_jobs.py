@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator, Sequence
 
 from bevel_tui.platforms.common.history_hooks import CompletedJobs
 from bevel_tui.platforms.common.organizations import founder
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric.definitions.committed import list_places
 from bevel_tui.platforms.fabric.names import fabric_roles, has_system_channel
 from bevel_tui.records.network import Network
@@ -35,11 +36,13 @@ def group_updates(
 
 
 def list_orderer_clients(
-    deployed: Network, wanted: Network, releases: Sequence[ReleaseStep], channels: Collection[str]
+    facts: PermanentFacts, wanted: Network, releases: Sequence[ReleaseStep], channels: Collection[str]
 ) -> Iterator[CompletedJobs]:
     """Yield the other Jobs on the `channels` that connect to an orderer even if they have nothing to submit."""
+    established = {one.name for one in facts.deployed.organizations}
     for step in releases:
-        if _find_repeated_channel(deployed, wanted, step) in channels:
+        has_run = step.organization in established and step.id not in facts.pending.get(str(step.organization), ())
+        if has_run and _find_repeated_channel(facts.deployed, wanted, step) in channels:
             yield _add_organizations(wanted, [step])
 
 
@@ -48,7 +51,7 @@ def _find_repeated_channel(deployed: Network, wanted: Network, step: ReleaseStep
         return step.release
     if step.chart == "fabric-channel-join" and has_system_channel(wanted) and step.files:  # it sets an anchor peer
         return str(step.values["peer"]["channelName"])
-    if step.chart == "fabric-chaincode-invoke":
+    if step.chart in ("fabric-chaincode-approve", "fabric-chaincode-commit", "fabric-chaincode-invoke"):
         channel = str(step.values["channel"]["name"])
         place = f"{step.values['chaincode']['name']}/{channel}"
         return channel if dict(list_places(deployed)).get(place) == dict(list_places(wanted))[place] else ""

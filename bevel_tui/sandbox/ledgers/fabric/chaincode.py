@@ -173,7 +173,7 @@ def _find_channel(context: PodContext, *peers: str) -> SimulatedChannel:
     return channel
 
 
-def _read_definition(context: PodContext, channel: SimulatedChannel) -> SimulatedDefinition:
+async def _read_definition(context: PodContext, channel: SimulatedChannel) -> SimulatedDefinition:
     policy = context.env.get("ENDORSEMENT_POLICIES", "")
     if policy and not re.fullmatch(r'"[^"]*"', policy):
         # The script passes its command to eval, so the policy must carry its own quotes.
@@ -192,6 +192,8 @@ def _read_definition(context: PodContext, channel: SimulatedChannel) -> Simulate
     current = channel.committed.get(context.env.get("CHAINCODE_NAME", ""))
     if current is None:
         return wanted
+    if current.version == wanted.version:
+        await _connect_orderer(context)  # the script compares the definitions with a command that needs the connection
     return (
         current
         if replace(wanted, sequence=current.sequence) == current
@@ -209,7 +211,7 @@ async def approve(context: PodContext) -> None:
     label = _get_package_label(context)
     peer = await _connect_own_peer(context)
     channel = _find_channel(context, peer)
-    definition = _read_definition(context, channel)
+    definition = await _read_definition(context, channel)
     approvals = channel.approvals.setdefault((name, definition.sequence), {})
     member = context.env.get("CORE_PEER_LOCALMSPID", "")
     old_approval = approvals.get(member)
@@ -325,7 +327,7 @@ async def commit(context: PodContext) -> None:
     name = context.env.get("CHAINCODE_NAME", "")
     peer = await _connect_own_peer(context)
     channel = _find_channel(context, peer)
-    definition = _read_definition(context, channel)
+    definition = await _read_definition(context, channel)
     if channel.committed.get(name) == definition:
         context.log(
             f"chaincode {name} with version {definition.version} and sequence {definition.sequence} is committed in "
