@@ -136,8 +136,9 @@ def _print_state(printer: TextStream, network: NetworkFacts, state: NetworkState
 def _print_causes(printer: TextStream, diagnosis: Diagnosis, label: str = "Cause") -> None:
     """Print the first root cause, further errors and pending work on one line each, so that no fault hides behind another."""
     groups = group_by_cause(diagnosis.roots)
-    others = [group for group in groups[1:] if group[0].severity == "error" or group[0].code == "CHANGES-PENDING"]
-    shown = [*groups[:1], *others][:_MAX_CAUSES]
+    errors = [group for group in groups[1:] if group[0].severity == "error"]
+    shown = [*groups[:1], *errors][:_MAX_CAUSES]
+    shown += [group for group in groups[1:] if group[0].code == "CHANGES-PENDING"]  # it may say who stays open
     hidden = len(groups) - len(shown)
     for group in shown:
         heading = label if group is shown[0] else ""

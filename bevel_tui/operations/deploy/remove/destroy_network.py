@@ -74,7 +74,10 @@ async def execute(run: Run, proposal: Proposal) -> None:
         run.warn(text)
     changing = {cluster_of(step) for step in proposal.removed} | set(_list_emptied_clusters(proposal))
     if not changing and not proposal.staying:
-        run.emit(Notice(text="No part of this network is installed.", code=NOTHING_INSTALLED))
+        text = "No part of this network is installed."
+        if proposal.other_names:
+            text = "Nothing is installed for the selected organizations."
+        run.emit(Notice(text=text, code=NOTHING_INSTALLED))
         await _report_ledger_data(run, steps)
         return
     secrets = Secrets.resolve([step for step in proposal.removed if isinstance(step, DnsStep)])
