@@ -233,8 +233,9 @@ def _order_items(items: list[object], order: list[object], key: str | None, old:
 
     patch_order = [identity(item) for item in order]
     old_order = [identity(item) for item in old]
-    items_by_identity = {identity(item): item for item in items if identity(item) in patch_order}
-    ordered_items = [items_by_identity[i] for i in dict.fromkeys(patch_order) if i in items_by_identity]
+    # items can share a key, such as a Service's TCP and UDP ports with the same number
+    ordered_items = [item for item in items if identity(item) in patch_order]
+    ordered_items.sort(key=lambda item: patch_order.index(identity(item)))
     other_items = [item for item in items if identity(item) not in patch_order]
     result = []
     while other_items and ordered_items:

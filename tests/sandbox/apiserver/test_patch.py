@@ -163,3 +163,13 @@ def test_an_item_without_its_merge_key_is_refused() -> None:
     with pytest.raises(ApiRefusal) as caught:
         strategic_merge_patch(_pod({"name": "a"}), _pod({"image": "x"}), POD)
     assert "merge key: name" in caught.value.message
+
+
+def test_strategic_merge_keeps_a_tcp_and_a_udp_port_with_the_same_number() -> None:
+    ports = [{"containerPort": 30303, "protocol": "TCP"}, {"containerPort": 30303, "protocol": "UDP"}]
+    added = {"containerPort": 8549}
+    order = [{"containerPort": 30303}, {"containerPort": 30303}, added]
+    live = {"spec": {"containers": [{"name": "node", "ports": ports}]}}
+    patch = {"spec": {"containers": [{"name": "node", "$setElementOrder/ports": order, "ports": [added]}]}}
+    merged = strategic_merge_patch(live, patch, POD)
+    assert merged == {"spec": {"containers": [{"name": "node", "ports": [*ports, added]}]}}
