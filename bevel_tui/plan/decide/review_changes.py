@@ -1,0 +1,111 @@
+"""The rules that `decide` applies only to commands that install or remove releases, up to the loss gate."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from bevel_tui.kubernetes_objects.permit import Permit
+from bevel_tui.network.model import Network
+from bevel_tui.plan.decide import network_state
+from bevel_tui.plan.decide.absence.missed_changes import announce_absences
+from bevel_tui.plan.decide.absence.needed_organizations import list_needs
+from bevel_tui.plan.decide.command import Command
+from bevel_tui.plan.decide.departures.review_departures import review_departures
+from bevel_tui.plan.decide.effects.removed_objects import add_removal_effects
+from bevel_tui.plan.decide.final_plan import plan_command
+from bevel_tui.plan.decide.gate import loss_gate
+from bevel_tui.plan.decide.gateways.gateway_startup import correct_stuck_gateways
+from bevel_tui.plan.decide.gateways.listener_names import name_listeners
+from bevel_tui.plan.decide.moves import cluster_rules
+from bevel_tui.plan.decide.neighbours.share_clusters import share_clusters
+from bevel_tui.plan.decide.option_effects import add_option_effects
+from bevel_tui.plan.decide.proposal import PlannedProposal, Proposal, ReviewedProposal
+from bevel_tui.plan.decide.recovery.forked_ledger import list_additions_to_forks
+from bevel_tui.plan.decide.removals import decide_removals, remaining_organizations
+from bevel_tui.plan.decide.removals.decide_removals import describe_staying_releases
+from bevel_tui.plan.decide.removals.dropped_nodes import warn_about_dropped_nodes
+from bevel_tui.plan.decide.removals.irreversible_stops import list_irreversible_stops
+from bevel_tui.plan.decide.removals.joined_validators import list_replaced_validators
+from bevel_tui.plan.decide.removals.lost_redundancy import warn_about_critical_clusters
+from bevel_tui.plan.decide.removals.unknown_voters import list_unverified_removals
+from bevel_tui.plan.decide.removals.unrecorded_nodes import list_forgotten_nodes
+from bevel_tui.plan.decide.single_node_clusters import relax_budgets
+from bevel_tui.plan.decide.steps.stopped_peers import check_stopped_peers
+from bevel_tui.plan.decide.volumes.root_owned_volumes import warn_about_root_owned_volumes
+from bevel_tui.plan.observed.observed_state import ObservedState
+from bevel_tui.plan.removal_order import removal_order
+from bevel_tui.records.effects import Effect
+from bevel_tui.records.steps import ReleaseStep, Step
+
+
+def plan_deployment(network: Network, running: ObservedState, command: Command) -> PlannedProposal:
+    """Return the final plan of a deployment, with what it leaves to absent organizations and what it needs from them."""
+    proposal = correct_stuck_gateways(share_clusters(plan_command(network, running, command)))
+    return announce_absences(proposal).add_effects(list_needs(proposal))
+
+
+def review_deployment(proposal: PlannedProposal) -> ReviewedProposal:
+    """Collect what a deployment risks and removes, and pass that through the loss gate."""
+    proposal = add_option_effects(name_listeners(relax_budgets(proposal)))
+    proposal = proposal.add_effects(remaining_organizations.warn_about_stopped_services(proposal))
+    present = decide_removals.select_present(proposal, proposal.removals.steps, purge=True)
+    proposal = proposal.add_effects(list_unverified_removals(proposal, present))
+    proposal = proposal.add_effects(list_replaced_validators(proposal))
+    proposal = proposal.add_effects(warn_about_dropped_nodes(proposal, present))
+    proposal = proposal.add_effects(warn_about_critical_clusters(proposal))
+    proposal = proposal.add_effects(check_stopped_peers(proposal))
+    proposal = review_departures(proposal, present)
+    effects = [
+        *network_state.list_state_effects(proposal),
+        Effect(action="use-data", steps=tuple(step.id for step in proposal.plan.steps)),
+        *proposal.effects,
+        *decide_removals.list_for_deployment(proposal, present),
+        *remaining_organizations.list_partial_changes(proposal),
+        *list_forgotten_nodes(proposal),
+        *list_additions_to_forks(proposal),
+    ]
+    proposal = proposal.evaluate(effects)
+    kept_ids = loss_gate.list_kept_steps(proposal.refusals)
+    removed = [step for step in present if step.id not in kept_ids]
+    existing_ids = [step.id for step in proposal.former_steps if _is_existing(proposal.running, step)]
+    proposal = proposal.add_notices(warn_about_root_owned_volumes(proposal))
+    return proposal.as_reviewed(_issue_permit(proposal, effects), removed, staying=(), existing_ids=existing_ids)
+
+
+def _is_existing(running: ObservedState, step: Step) -> bool:
+    """Return whether a step's result already exists.
+
+    This is only used for display, so it triggers no extra reads: any step other than a ledger release is assumed to
+    exist if the network is running.
+    """
+    if isinstance(step, ReleaseStep) and step.origin == "ledger" and step.managed and step.cluster in running.clusters:
+        return any(record.status in ("deployed", "superseded") for record in running.revisions(step))
+    return running.has_inventory
+
+
+def decide_destroy(proposal: PlannedProposal) -> Proposal:
+    """Decide what a stop or a purge removes, and whether it may."""
+    present = decide_removals.select_present(proposal, removal_order(proposal.all_steps), purge=proposal.command.purge)
+    other_ledger = cluster_rules.list_other_ledger(proposal)
+    if other_ledger:
+        return proposal.evaluate(other_ledger).conclude()
+    effects = (
+        *decide_removals.warn_about_unlisted_organizations(proposal, present),
+        *remaining_organizations.list_departure_effects(proposal),
+        *list_irreversible_stops(proposal, present),
+    )
+    gated_effects = [*effects, *decide_removals.list_for_destroy(proposal, present)]
+    proposal = replace(proposal, effects=effects).evaluate(gated_effects)
+    shared_ids = loss_gate.list_kept_steps(proposal.refusals, ["share"])
+    removed = [step for step in present if step.id not in shared_ids]
+    reviewed = proposal.as_reviewed(_issue_permit(proposal, gated_effects), removed, staying=(), existing_ids=())
+    if proposal.command.scope == "plan" or proposal.error is not None:
+        return reviewed.conclude()
+    releases = describe_staying_releases(proposal, removal_order(proposal.all_steps))
+    staying = (*releases, *loss_gate.describe_kept(proposal.refusals))
+    return add_removal_effects(replace(reviewed, staying=staying)).conclude()
+
+
+def _issue_permit(proposal: PlannedProposal, effects: Sequence[Effect]) -> Permit:
+    return loss_gate.issue_permit(effects, proposal.command.allowed) if proposal.error is None else Permit()
