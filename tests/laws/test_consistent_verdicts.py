@@ -78,8 +78,8 @@ async def ask_check_and_stop_rule(world, clusters):
     network = world.shape.network
     plan = plan_network(world.network.document)
     records = {"new_state": None, "former_state": None}
-    command = SimpleNamespace(silent=())
-    proposal = SimpleNamespace(network=network, reachable_network=network, command=command, plan=plan, **records)
+    attendance = SimpleNamespace(silent_clusters=())
+    proposal = SimpleNamespace(network=network, reachable_network=network, attendance=attendance, plan=plan, **records)
     line = await ledger_health.check_ledger_health(proposal, clusters, (), print, 0.0)
     stops = NodeStops(network, plan.steps, clusters)
     voters = [node for node in world.quorum.parts if node.cluster in clusters]

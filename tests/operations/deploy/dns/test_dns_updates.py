@@ -158,7 +158,7 @@ async def test_old_domain_is_removed_after_the_new_one_works(updating: Any, monk
         domain = network.cluster("east").domain
         return updating.plan.changed("east/dns", domain=domain, hosts=(f"v1rpc.{domain}",))
 
-    monkeypatch.setattr("bevel_tui.plan.decide.proposal.build", planner)
+    monkeypatch.setattr("bevel_tui.plan.decide.command.build", planner)
     options = RunOptions(allow_destructive=("genesis",))
 
     def network(domain: str) -> Network:

@@ -354,7 +354,7 @@ async def test_removed_domain_is_deleted_while_external_dns_still_runs(
         domain = network.cluster("east").domain
         return edge.plan.changed("east/dns", domain=domain, hosts=(f"v1rpc.{domain}",))
 
-    monkeypatch.setattr("bevel_tui.plan.decide.proposal.build", planner)
+    monkeypatch.setattr("bevel_tui.plan.decide.command.build", planner)
 
     async def run(domain: str) -> list[Any]:
         document = edge.network.model_dump(mode="json", by_alias=True, exclude_none=True)

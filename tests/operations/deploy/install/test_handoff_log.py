@@ -10,9 +10,13 @@ import pytest
 from bevel_tui.operations.deploy.install import handoff_step as handoff
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.step_results import Progress
+from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.decision import NOTHING
+from bevel_tui.plan.decide.proposal import propose_plan
+from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef
+from tests.laws.sample_networks import make_network
 from tests.operations.deploy.conftest import MemoryCluster
 
 ID = "12D3KooWEyoppNCUx8Yx66oV9fJnriXwCcXwDDUA2kj6vnc6iDEp"
@@ -38,7 +42,7 @@ class Context:
         self.decisions: dict[str, Any] = {}
         self.progress = Progress()
         self.plan = SimpleNamespace(network_name="net", steps=())
-        self.proposal = SimpleNamespace(command=SimpleNamespace(away=()))
+        self.proposal = propose_plan(Command("deploy"), ObservedState("net"), make_network("substrate"), self.plan)
         self.events: list[Any] = []
         self.emit = self.events.append
         namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "beta"}}
