@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bevel_tui.platforms.common.membership import list_nodes
+from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.corda.names import read_settings
 from bevel_tui.platforms.corda.settings import Corda
@@ -18,7 +19,8 @@ PASSWORD = "password"  # noqa: S105
 def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Yield the effects of adding or removing the password and of adding notaries."""
     yield from _list_password_effects(recorded_state, wanted)
-    yield from _list_notary_effects(recorded_state, wanted)
+    if founder(wanted).name == founder(recorded_state.founding).name:  # a new ledger starts with all of its notaries
+        yield from _list_notary_effects(recorded_state, wanted)
 
 
 def _list_notary_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
