@@ -65,4 +65,4 @@ def test_a_member_can_replace_its_only_orderer_after_losing_its_key():
     model = deploy(make_preset(2, 0), make_preset(2, 1))
     del model.objects_in("east")[ObjectRef("v1", "Secret", "orderer-bank-1-tls", "bank-net")]
     refused = model.propose(make_preset(2, 1))
-    assert "voter-replaceable" in {loss.code for loss in refused.losses}
+    assert "voter-replaceable" in {loss.code for loss in refused.last.losses}

@@ -55,7 +55,8 @@ def list_uninstalled(proposal):
 
 
 def list_codes(proposal):
-    return [notice.code for notice in proposal.notices]
+    """Return the notices' codes, except for the one that every model gets because it has no ledger to read."""
+    return [notice.code for notice in proposal.notices if notice.code != "settings-unverified"]
 
 
 # ---------------------------------------------------------------- external-dns

@@ -22,7 +22,7 @@ changed-rules:
   rollback: not applicable
   put-back: not applicable
   force-rollback: not applicable
-  revert-preset: 'uninstalls in: alpha-net'
+  revert-preset: 'effects: setting-kept; uninstalls in: alpha-net'
   drop-organization: 'refused: destructive-change; rules: delete-data(beta)'
   purge-namesake: 'refused: destructive-change; rules: use-ledger()'
   restore-oldest: exit 0
@@ -82,7 +82,7 @@ stopped:
   rollback: not applicable
   put-back: not applicable
   force-rollback: not applicable
-  revert-preset: 'applies releases in: alpha-net beta-net; effects: nodes-resume'
+  revert-preset: 'applies releases in: alpha-net beta-net; effects: nodes-resume setting-kept'
   drop-organization: 'refused: destructive-change; rules: delete-data(beta)'
   purge-namesake: 'refused: destructive-change; rules: use-ledger()'
   restore-oldest: exit 0
@@ -112,7 +112,7 @@ restored:
   rollback: not applicable
   put-back: not applicable
   force-rollback: not applicable
-  revert-preset: 'applies releases in: beta-net; effects: nodes-add; uninstalls in: alpha-net'
+  revert-preset: 'applies releases in: beta-net; effects: nodes-add setting-kept; uninstalls in: alpha-net'
   drop-organization: 'refused: destructive-change; rules: delete-data(beta)'
   purge-namesake: 'refused: destructive-change; rules: use-ledger()'
   restore-oldest: exit 0
