@@ -19,13 +19,11 @@ from bevel_tui.network.load import load, parse
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.network.save import dump
-from bevel_tui.plan.build import build
 from bevel_tui.platforms.besu import chain_rules, history
 from bevel_tui.records.chain_head import ChainHead
 from bevel_tui.text.shell import read_script
-from tests.platforms.networks import besu
+from tests.platforms.besu.chain_records import NOW, begin, chain, complete, observe, plan_steps
 
-NOW = 1_800_000_000
 OLD = {"evm_version": "london", "block_period": 10}
 NEW = {"evm_version": "osaka", "block_period": 2}
 READY = {
@@ -34,32 +32,6 @@ READY = {
     "spec": {"replicas": 1},
     "status": {"observedGeneration": 1, "replicas": 1, "readyReplicas": 1, "updatedReplicas": 1},
 }
-
-
-def chain(validators=(3, 1), **settings):
-    organizations = [
-        {"name": name, "cluster": cluster, "besu": {"validators": count, "members": 1}}
-        for name, cluster, count in zip(("mint", "buyer"), ("east", "west"), validators, strict=True)
-    ]
-    return besu(platform=settings, organizations=organizations)
-
-
-def observe(recorded_state, wanted, now=NOW, read=lambda cluster, ref: None):
-    return replace(recorded_state, ledger=history.observe(recorded_state, wanted, now, read))
-
-
-def begin(recorded_state, wanted, now=NOW):
-    """The past that a run stores before its first step, as the next run reads it."""
-    begun = observe(recorded_state, wanted, now).after(wanted).as_begun(recorded_state)
-    return of_data(to_data(begun), begun.applied)
-
-
-def complete(recorded_state, wanted, now=NOW):
-    return begin(recorded_state, wanted, now).settle({}, "complete")
-
-
-def plan_steps(recorded_state):
-    return {step.id: step for step in build(recorded_state.applied, recorded_state).steps}
 
 
 def evaluate(recorded_state, wanted):

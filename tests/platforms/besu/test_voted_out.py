@@ -10,7 +10,7 @@ from bevel_tui.platforms.besu.voted_out import describe_voted_out
 from bevel_tui.platforms.common.membership import list_nodes
 from bevel_tui.platforms.common.permanent_facts import LedgerLists
 from bevel_tui.platforms.ethereum.members import VALIDATORS
-from tests.platforms.besu.test_chain_rules import begin, chain, complete, plan_steps
+from tests.platforms.besu.chain_records import begin, chain, complete, plan_steps
 
 
 @pytest.mark.parametrize("is_voted_out", [True, False])

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from bevel_tui.network.history import RecordedState, of_data, to_data
+from bevel_tui.network.history import RecordedState
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.gate.destructive_changes import is_harmless
@@ -16,40 +16,10 @@ from bevel_tui.platforms.common.permanent_facts import Installed, LedgerLists
 from bevel_tui.platforms.fabric.history import plan_changes
 from bevel_tui.platforms.fabric.members import list_memberships
 from bevel_tui.platforms.fabric.steps.ordering_changes import RESTART_VARIABLE
-from bevel_tui.records.steps import ReleaseStep
-
-
-def make_network(members: tuple[str, ...] = (), timeout: str = "", **orderers: int) -> Network:
-    channel = {"name": "orders", "participants": list(members), **({"batch": {"timeout": timeout}} if timeout else {})}
-    organizations = [
-        {"name": name, "cluster": "east", "fabric": {"orderers": count, "peers": 1}} for name, count in orderers.items()
-    ]
-    return Network.model_validate(
-        {
-            "apiVersion": "bevel-tui/v1",
-            "kind": "Network",
-            "name": "trade",
-            "platform": {"type": "fabric", "channels": [channel]},
-            "gateway": {"type": "none"},
-            "clusters": [{"name": "east", "context": "east"}],
-            "organizations": organizations,
-        }
-    )
-
+from tests.platforms.fabric.ordering_records import deploy, make_network, plan_releases, store
 
 CENTRAL = make_network(maker=3, carrier=0, bank=0)
 SPREAD = make_network(maker=1, carrier=1, bank=1)
-
-
-def store(state: RecordedState) -> RecordedState:
-    return of_data(to_data(state), state.applied)
-
-
-def deploy(*networks: Network) -> RecordedState:
-    state = RecordedState.of(networks[0])
-    for network in networks:
-        state = store(state.after(network).settle({}, "complete"))
-    return state
 
 
 def interrupt(state: RecordedState, wanted: Network, *, done: int) -> RecordedState:
@@ -68,11 +38,6 @@ def interrupt(state: RecordedState, wanted: Network, *, done: int) -> RecordedSt
 def list_changes(state: RecordedState, wanted: Network) -> list[str]:
     updates = (update for update in state.after(wanted).ledger.updates if update.state == "planned")
     return [f"{'+' if one.joins else '-'}{one.kind} {one.orderer or one.organization}" for one in updates]
-
-
-def plan_releases(state: RecordedState, wanted: Network) -> dict[str, ReleaseStep]:
-    steps = select_releases(build(wanted, state.after(wanted)).steps)
-    return {f"{step.organization}/{step.release}": step for step in steps}
 
 
 def test_admissions_precede_additions_and_endpoints_go_before_consenters() -> None:

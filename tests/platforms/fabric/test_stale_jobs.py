@@ -8,7 +8,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.platforms.common.permanent_facts import LedgerLists
 from bevel_tui.platforms.fabric.configuration.channel_settings import BATCH_TIMEOUT
 from bevel_tui.platforms.fabric.history import explain_rerun
-from tests.platforms.fabric.test_ordering_plan import deploy, make_network, plan_releases
+from tests.platforms.fabric.ordering_records import deploy, make_network, plan_releases
 
 FAST = make_network(timeout="500ms", maker=1, carrier=1, bank=1)
 SLOW = make_network(timeout="1s", maker=1, carrier=1, bank=1)

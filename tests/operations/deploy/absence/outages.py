@@ -74,3 +74,13 @@ def render(events):
 
 async def preview(deployed, wanted):
     return await preview_deployment(wanted, options=deployed.options)
+
+
+def add_insurer(network, **nodes):
+    return edit(network, ("organizations.3", {"name": "insurer", "cluster": "west", **nodes}))
+
+
+async def stop(deployed, network, *selected, exit_code=0, **options):
+    events = [event async for event in api.destroy(seen_by(network, selected), replace(deployed.options, **options))]
+    assert events[-1].exit_code == exit_code, events[-1].error
+    return events[-1]

@@ -3,8 +3,16 @@
 import pytest
 
 from tests.deployed import with_deployed_copy
-from tests.operations.deploy.absence.outages import TRADE, deploy, deploy_successfully, edit, preview, simulate_outage
-from tests.operations.deploy.absence.test_stop_and_resume import add_insurer, stop
+from tests.operations.deploy.absence.outages import (
+    TRADE,
+    add_insurer,
+    deploy,
+    deploy_successfully,
+    edit,
+    preview,
+    simulate_outage,
+    stop,
+)
 
 pytestmark = pytest.mark.timeout(600)
 

@@ -18,12 +18,14 @@ from bevel_tui.views.network_state import evaluate_networks
 from tests.deployed import with_deployed_copy
 from tests.operations.deploy.absence.outages import (
     TRADE,
+    add_insurer,
     deploy,
     deploy_successfully,
     edit,
     expect_refusal,
     preview,
     simulate_outage,
+    stop,
 )
 
 pytestmark = pytest.mark.timeout(600)
@@ -54,12 +56,6 @@ async def delete_stores(deployed):
             await delete_store(client, deployed.network.name)
 
 
-async def stop(deployed, network, *selected, exit_code=0, **options):
-    events = [event async for event in api.destroy(seen_by(network, selected), replace(deployed.options, **options))]
-    assert events[-1].exit_code == exit_code, events[-1].error
-    return events[-1]
-
-
 async def deploy_clusters(deployed, network, *selected, **options):
     """Deploy, and return the clusters in which releases have changed."""
     changed, _ = await deploy_successfully(deployed, network, *selected, **options)
@@ -86,10 +82,6 @@ async def stop_twice_without(deployed, cluster):
             await stop(deployed, network, *present)
             assert await deploy_clusters(deployed, network, *selected) == {"east", "west", "north"} - {cluster}
     assert not await deploy_clusters(deployed, network)
-
-
-def add_insurer(network, **nodes):
-    return edit(network, ("organizations.3", {"name": "insurer", "cluster": "west", **nodes}))
 
 
 @pytest.mark.parametrize("cluster", ["east", pytest.param("north", marks=pytest.mark.repeated)])
