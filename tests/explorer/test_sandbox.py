@@ -65,9 +65,9 @@ async def test_network_with_a_token_serves_screens_and_client(tmp_path):
             assert "bevel-tui contract invoke assets CreateAsset a1 'dark blue' 5" in read_screen(pilot.app)
             await wait_for_text(pilot, "assets: CreateAsset")
 
-        await write_files(network, tmp_path / "public", kubeconfig)
+        await write_files(network, api.plan(network), tmp_path / "public", kubeconfig)
         assert list((tmp_path / "public").glob("*.key")) == []
-        await write_files(network, tmp_path / "own", kubeconfig, identity="carrier")
+        await write_files(network, api.plan(network), tmp_path / "own", kubeconfig, identity="carrier")
         assert stat.S_IMODE((tmp_path / "own" / "carrier.key").stat().st_mode) == 0o600
         has_web3 = importlib.util.find_spec("web3") is not None
         for arguments in ((), ("assets", "CreateAsset", "a2", "red", "7")) if has_web3 else ():
