@@ -39,6 +39,7 @@ def finish_finding(
         blames=draft.blames,
         caused_by=draft.caused_by,
         trace=draft.trace,
+        differences=draft.differences,
     )
     facts = replace(facts, quotation=mask(facts.quotation), problem=mask(problem), details=details)
     facts = replace(facts, log_meaning=mask(facts.log_meaning))

@@ -10,6 +10,7 @@ from pydantic import BaseModel, ConfigDict, PrivateAttr
 
 from bevel_tui.records.advised_record import AdvisedRecord
 from bevel_tui.records.commands import CommandEffect, ShellCommand
+from bevel_tui.records.node_traits import Difference
 from bevel_tui.records.remedy import Basis, Remedy, choose_remedy, make_remedy
 from bevel_tui.records.trace import HopOutcome, PathTrace
 
@@ -107,6 +108,7 @@ class FindingDraft:
     blames: tuple[str, ...] = ()
     caused_by: str | None = None
     trace: PathTrace | None = None
+    differences: tuple[Difference, ...] = ()
 
     @property
     def id(self) -> str:
@@ -147,6 +149,7 @@ class Finding(AdvisedRecord):
     - `blames`: the objects that have this problem (``Kind/namespace/name``, ``Host//name``).
     - `caused_by`: the `id` of the finding that describes the cause of this problem.
     - `trace`: the trace of the failed request that the finding is about, or that it explains.
+    - `differences`: how the failing nodes differ from their working siblings. Suspects come first, the newest on top.
     - The ``info`` severity indicates an expected wait. These findings are shown only as part of a chain of causes.
     """
 
@@ -165,6 +168,7 @@ class Finding(AdvisedRecord):
     blames: tuple[str, ...] = ()
     caused_by: str | None = None
     trace: PathTrace | None = None
+    differences: tuple[Difference, ...] = ()
     _facts: Facts = PrivateAttr(default_factory=Facts)
 
     @property

@@ -37,6 +37,7 @@ from dataclasses import KW_ONLY, dataclass, replace
 from typing import TYPE_CHECKING, Literal
 
 if TYPE_CHECKING:
+    from bevel_tui.records.node_traits import Difference
     from bevel_tui.records.trace import PathTrace
 
 Severity = Literal["error", "warning", "info"]
@@ -75,6 +76,8 @@ class Problem:
     step: str = ""
     #: the hops of a failed request
     trace: PathTrace | None = None
+    #: how the failing nodes differ from their working siblings
+    differences: tuple[Difference, ...] = ()
 
     @property
     def is_certain(self) -> bool:

@@ -19,6 +19,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.client_trials import ClientTrial
 from bevel_tui.records.ledger_configuration import LedgerConfiguration
 from bevel_tui.records.measurements import Measurements
+from bevel_tui.records.node_traits import PodReading
 from bevel_tui.records.objects import (
     KubeEvent,
     KubeObject,
@@ -186,6 +187,8 @@ class ClusterSnapshot:
     kubeconfig: str = ""
     #: empty unless this cluster is involved in a ledger outage
     measurements: Measurements = field(default_factory=Measurements)
+    #: what was read from the ledger nodes' pods in order to compare them, by the pod's UID
+    readings: Mapping[str, PodReading] = field(default_factory=dict)
     #: a cache for values derived from this snapshot, such as indexes and findings
     memo: dict[Any, Any] = field(default_factory=dict, init=False, compare=False, repr=False)
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import replace
-from itertools import accumulate
+from itertools import accumulate, starmap
 from typing import TYPE_CHECKING, NamedTuple
 
 from bevel_tui.records.problem import Problem
@@ -37,11 +37,12 @@ class Labels(NamedTuple):
     command: str
     reading: str
     path: str
+    differences: str
 
 
-_ALIGNED = Labels("Changed  ", "Affects  ", "Fix      ", "Run      ", "Inspect  ", "Path     ")
+_ALIGNED = Labels("Changed  ", "Affects  ", "Fix      ", "Run      ", "Inspect  ", "Path     ", "Differs  ")
 #: scripts look for these labels in errors and in the output of `-o plain`
-PLAIN = Labels("change: ", "where:  ", "remedy: ", "  $ ", "inspect: ", "path:   ")
+PLAIN = Labels("change: ", "where:  ", "remedy: ", "  $ ", "inspect: ", "path:   ", "differs: ")
 
 
 class Paragraph(NamedTuple):
@@ -77,6 +78,7 @@ def from_finding(finding: Finding, place: str | None = None) -> Problem:
         effect=finding.effect or "",
         is_final=finding.terminal,
         trace=finding.trace,
+        differences=finding.differences,
     )
 
 
@@ -163,6 +165,11 @@ def list_paragraphs(
     paragraphs += _list_trace_paragraphs(problem, margin + labels.path, unicode=unicode)
     for name, text in ((labels.change, problem.change), (labels.places, _describe_affected(problem))):
         paragraphs += [Paragraph(((margin + name, "dim"), (text, "")), hang)] if text else []
+    if problem.differences:
+        from bevel_tui.views.findings.difference_table import draw_differences
+
+        table = draw_differences(problem.differences, margin + labels.differences, is_brief=not evidence)
+        paragraphs += starmap(Paragraph, table)
     label = margin + labels.remedy
     for line in problem.remedy.splitlines():
         paragraphs.append(Paragraph(((label, "dim"), (line.strip(), "")), hang))
