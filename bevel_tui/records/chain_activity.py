@@ -108,6 +108,8 @@ class ChainActivity:
     - `pool`: the senders of transactions that a block has passed over. `overdue` counts these transactions.
     - `hashes`: the hashes of the blocks that are compared between nodes, by number.
     - `untested`: what could not be read and why, each as a phrase for the user.
+    - `facts`: what the node says about itself, such as "version", "genesis hash" and "rules.FIELD". A fact that could
+      not be read is left out. Different versions may list different rules for the same genesis.
     """
 
     asked: float
@@ -123,3 +125,4 @@ class ChainActivity:
     overdue: int = 0
     hashes: Mapping[int, str] = field(default_factory=dict, hash=False)
     untested: tuple[str, ...] = ()
+    facts: Mapping[str, str] = field(default_factory=dict, hash=False)

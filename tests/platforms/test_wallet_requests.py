@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 import pytest
 from aiohttp import web
@@ -27,6 +27,7 @@ def make_header(number, validators, vote=(), round_number=0):
     extra = encode([bytes(32), addresses, vote, round_number, [bytes(65)] * 2])
     return {
         "number": hex(number),
+        "hash": f"0x{number:064x}",
         "timestamp": hex(number),
         "miner": validators[number % 2],
         "extraData": f"0x{extra.hex()}",
@@ -40,6 +41,8 @@ class FakeNode:
     decided: int = 1234
     largest_batch: int = 1024
     broken_method: str = ""
+    error: str = "Internal error"
+    results: dict = field(default_factory=dict)
     network = api.load("besu-one-cluster")
     node = LedgerNode("bank", "east", "bank-bes", "member-1", "member")
     earlier = NodeReply()
@@ -59,7 +62,9 @@ class FakeNode:
     def reply(self, call):
         method = call["method"]
         if method == self.broken_method:
-            return {"id": call["id"], "error": {"code": -32603, "message": "Internal error"}}
+            return {"id": call["id"], "error": {"code": -32603, "message": self.error}}
+        if method in self.results:
+            return {"id": call["id"], "result": self.results[method]}
         if method.startswith("txpool"):
             return {"id": call["id"], "error": {"code": -32604, "message": "Method not enabled"}}
         is_block = method == "eth_getBlockByNumber"
@@ -104,6 +109,25 @@ async def test_a_vote_without_a_majority_is_open():
 async def test_a_pool_that_cannot_be_read_is_untested():
     activity = (await ask(FakeNode())).activity
     assert (activity.pool, activity.untested) == (None, ("the transaction pool, because the TXPOOL API is off",))
+
+
+async def test_a_node_reports_the_facts_that_can_be_read():
+    results = {
+        "web3_clientVersion": "besu/validator-1/v25.1.0/linux-aarch_64/openjdk-java-21",
+        "net_version": "7",
+        "net_listening": True,
+        "admin_nodeInfo": {"protocols": {"eth": {"config": {"qbft": {"blockPeriodSeconds": 5}}}}},
+    }
+    activity = (await ask(FakeNode(broken_method="miner_getMinGasPrice", results=results))).activity
+    assert activity.facts == {
+        "version": "v25.1.0",
+        "chain ID": "1337",
+        "network ID": "7",
+        "genesis hash": "0x" + "0" * 64,
+        "syncing": "false",
+        "listening": "true",
+        "rules.qbft.blockPeriodSeconds": "5",
+    }
 
 
 async def test_a_failing_gas_estimate_is_a_refusal():

@@ -15,6 +15,7 @@ from bevel_tui.masking.redaction import mask_text
 from bevel_tui.platforms.common.node_questions import NodeReply, NotAskedError, QuestionSession
 from bevel_tui.platforms.ethereum.activity import pool_sample, wallet_calls
 from bevel_tui.platforms.ethereum.activity.headers import parse_address
+from bevel_tui.platforms.ethereum.activity.node_facts import list_fact_calls, read_node_facts
 from bevel_tui.platforms.ethereum.activity.recent_blocks import BlockReader, request_block
 from bevel_tui.platforms.ethereum.activity.rpc_connection import RpcCall, RpcConnection, RpcReply, parse_number
 from bevel_tui.platforms.ethereum.besu_settings import Besu
@@ -83,7 +84,7 @@ class _NodeInterview:
         self._activity: ChainActivity | None = None
 
     async def ask(self) -> None:
-        replies = await self._call_as_wallet()
+        replies, facts = await self._call_as_wallet()
         newest = self._blocks.summarize(replies[_NEWEST_BLOCK[0]].result)
         if newest is None:
             return
@@ -93,6 +94,7 @@ class _NodeInterview:
             gas_price=wallet_calls.read_gas_price(replies),
             is_syncing=wallet_calls.is_syncing(replies),
             blocks=(newest,),
+            facts=facts,
         )
         figures = await self._session.read_figures()
         self._activity = await self._add_details(self._activity, replies, figures)
@@ -129,18 +131,20 @@ class _NodeInterview:
             trial = replace(trial, refusals=2 + sum(earlier.refusals for earlier in self._session.earlier.trials))
         return NodeReply((trial,), self._activity)
 
-    async def _call_as_wallet(self) -> dict[str, RpcReply]:
-        """Make the wallet's calls, twice if the node refuses them, along with the first requests about the chain."""
+    async def _call_as_wallet(self) -> tuple[dict[str, RpcReply], dict[str, str]]:
+        """Make the wallet's calls, twice if the node refuses them. Return the replies by method, and its facts."""
         calls = [*wallet_calls.REQUIRED_CALLS, *wallet_calls.OPTIONAL_CALLS, _NEWEST_BLOCK]
         calls += [("net_enode", []), pool_sample.COUNT_POOL] if self._is_besu else [("eth_coinbase", [])]
         serves_clients = self._session.node.role == "member"
+        fact_calls = list_fact_calls(is_besu=self._is_besu)
         for _ in range(2):
-            replies = dict(zip((method for method, _ in calls), await self._connection.call(calls), strict=True))
+            batch = await self._connection.call([*calls, *fact_calls])
+            replies = _index_by_method(calls, batch[: len(calls)])
             trial = wallet_calls.judge_replies(replies, self._chain_id, serves_clients=serves_clients)
             if trial.outcome != "refused":
                 break
         self._trial = trial
-        return replies
+        return replies, read_node_facts(replies | _index_by_method(fact_calls, batch[len(calls) :]))
 
     async def _add_details(
         self, activity: ChainActivity, replies: Mapping[str, RpcReply], figures: Sequence[LedgerMetrics]
@@ -178,6 +182,10 @@ class _NodeInterview:
         if earlier is not None and earlier.changes and earlier.changes[-1].after == activity.validators:
             return replace(activity, changes=earlier.changes)
         return replace(activity, changes=tuple(await self._blocks.find_earlier_changes(activity.blocks[0])))
+
+
+def _index_by_method(calls: Sequence[RpcCall], replies: Sequence[RpcReply]) -> dict[str, RpcReply]:
+    return dict(zip((method for method, _ in calls), replies, strict=True))
 
 
 def _are_full(blocks: Sequence[BlockSummary]) -> bool:
