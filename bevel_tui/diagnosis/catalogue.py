@@ -32,6 +32,7 @@ CodeRole = Literal[
     "blocks-connections",  # keeps nodes from connecting although the link between them works
     "slowness",  # may result from a shortage of CPU or memory
     "symptom",  # shows which link is broken, but not why
+    "open-cause",  # has many possible causes, so a difference from working siblings is the first suspect
     "failing-client",  # a server may have logged the reason
     "fails-in-rollout",  # expected while the pod behind it is being replaced
     "quotes-log",  # quotes a container's log, from which a remedy may be derived

@@ -1,4 +1,4 @@
-"""The diagnosis pipeline: apply the rules, collect clues, link causes and finish the findings.
+"""The diagnosis pipeline: apply the rules, collect clues, link causes, compare siblings and finish the findings.
 
 To keep rules small, each looks at only one kind of object, and reports drafts. Other evidence is added as a `Clue`,
 whose remedy is only a candidate until `finish_finding` chooses.
@@ -24,6 +24,7 @@ from bevel_tui.diagnosis.finding import Pending, find_access
 from bevel_tui.diagnosis.finish import finish_finding
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
+from bevel_tui.diagnosis.relations.network_presence import is_run_active
 from bevel_tui.diagnosis.relations.rollouts import downgrade_rollout_crashes, is_transient
 from bevel_tui.diagnosis.remedies.lost_cluster_remedies import explain_lost_cluster
 from bevel_tui.diagnosis.rules.all_rules import MULTI_CLUSTER_RULES, collect_findings
@@ -33,8 +34,10 @@ from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
 from bevel_tui.diagnosis.rules.fallback_rules import report_unrecognized_problems
 from bevel_tui.diagnosis.rules.not_yet_created import find_pending_objects
 from bevel_tui.diagnosis.rules.running_logs import report_unrecognized_log_errors
+from bevel_tui.diagnosis.siblings.agreement import list_disagreements
+from bevel_tui.diagnosis.siblings.replicas import list_replicas
 from bevel_tui.records.findings import Diagnosis, FindingDraft
-from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
 
 
 def diagnose(snapshot: Snapshot, kubeconfig: str | None = None) -> Diagnosis:
@@ -76,9 +79,27 @@ def _apply_rules(snapshot: Snapshot) -> list[FindingDraft]:
     merged = merge_identical_changes(snapshot, linked)
     if len(merged) < len(linked):
         merged = _order(snapshot, merged)
-    explained = explain_paths(snapshot, _add_shared_causes(snapshot, tuple(merged)), findings)
+    explained = explain_paths(snapshot, _add_shared_causes(snapshot, tuple(merged)))
     others = list(report_unexplained_faults(snapshot, explained))
-    return _order(snapshot, [*explained, *others]) if others else explained
+    problems = _order(snapshot, [*explained, *others]) if others else explained
+    for network in snapshot.networks:
+        problems = _compare_siblings(snapshot, network, problems)
+    return problems
+
+
+def _compare_siblings(snapshot: Snapshot, network: NetworkFacts, findings: list[FindingDraft]) -> list[FindingDraft]:
+    replicas = list_replicas(snapshot, network)
+    # A deployment changes one node after the other, and an absent organization follows later.
+    current = [replica for replica in replicas if replica.node.organization not in network.pending]
+    disagreements = [] if is_run_active(snapshot, network.name) else list_disagreements(current)
+    if not disagreements and not (findings and replicas):
+        return findings
+    from bevel_tui.diagnosis.siblings.first_suspects import SiblingComparison  # a healthy network does not need it
+
+    comparison = SiblingComparison(network, evaluate_health(snapshot, network), replicas, findings)
+    comparison.explain(disagreements)
+    compared = list(comparison.findings.values())
+    return _order(snapshot, compared) if len(compared) > len(findings) else compared
 
 
 @cache_in_snapshot

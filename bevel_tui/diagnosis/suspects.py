@@ -12,12 +12,25 @@ from typing import NamedTuple
 from bevel_tui.diagnosis.causes.involved_pods import find_involved_pods, find_pods_behind
 from bevel_tui.diagnosis.diagnose import find_problems
 from bevel_tui.diagnosis.health.broken_path import PathPod, list_all_path_pods
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
 from bevel_tui.diagnosis.rules.reachability import find_lagging_nodes
+from bevel_tui.diagnosis.siblings.replicas import Replica, list_replicas, list_working_siblings, select_failing
 from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import Pod
-from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+
+#: how many failing nodes of a network are read in full
+_MAX_FAILING = 8
+
+
+class ComparedPod(NamedTuple):
+    """A node's pod that is compared with its siblings. Unless `is_read_in_full`, only its genesis is needed."""
+
+    network: NetworkFacts
+    replica: Replica
+    is_read_in_full: bool
 
 
 class Suspects(NamedTuple):
@@ -57,6 +70,18 @@ def find_suspects(snapshot: Snapshot) -> dict[str, Suspects]:
             tuple(own), namespaces, tuple(pods_by_cluster.get(cluster, ())), tuple(path_pods.get(cluster, ()))
         )
     return suspects
+
+
+def list_compared_pods(snapshot: Snapshot, network: NetworkFacts) -> Iterator[ComparedPod]:
+    """Yield the failing nodes' pods, those of their working siblings, and all that mount a genesis."""
+    replicas = list_replicas(snapshot, network)
+    failing = select_failing(evaluate_health(snapshot, network), replicas, find_problems(snapshot))
+    compared = set(failing[:_MAX_FAILING])
+    for replica in failing[:_MAX_FAILING]:
+        compared.update(list_working_siblings(replica, replicas, failing))
+    for replica in replicas:
+        if replica in compared or replica.genesis_config_map:
+            yield ComparedPod(network, replica, replica in compared)
 
 
 def _list_namespaces(snapshot: Snapshot, cluster: str, findings: list[FindingDraft]) -> Iterator[str]:

@@ -27,6 +27,7 @@ CREATED = "(created)"
 #: suffixes for field names
 ADDED = " (added)"
 REMOVED = " (removed)"
+REFORMATTED = " (formatting)"
 #: maximum number of lines or items to show for a value
 _SHOWN_PARTS = 4
 #: the fields that are used to display a list item; any other field may contain secrets
@@ -35,16 +36,50 @@ _SHOWN_FIELDS = ("value", "port", "containerPort", "host", "name")
 CONTAINER_FIELD = re.compile(
     r"template\.spec\.(initContainers|containers)\[[^]]+\](\.image|\.command|\.args)?( \(removed\))?"
 )
+#: a list index, an account's address, or words with at most one number
+_FIELD_NAME = re.compile(r"\[\d+\]|(?:0x)?[0-9a-fA-F]{40}|\[?[A-Za-z_.-]{1,60}(?:\d{1,5}[A-Za-z_.-]{0,40})?\]?")
 _OPTION = re.compile(r"--X?[a-z][a-z0-9]*(?:[.-][a-z0-9]+)*")
 
 
 def record_changes(blank: ChangedObject, changes: Sequence[FieldChange]) -> ChangedObject:
     """Return a copy of `blank`, which identifies an object and its release, with the changes filled in."""
-    values = {_format_field_name(change): _describe_values(blank.kind, change) for change in changes}
+    fields = [field for change in changes for field in _split_file(blank.kind, change)]
+    values = {_format_field_name(field): _describe_values(blank.kind, field) for field in fields}
     last = max(changes, key=lambda change: (change.time, change.manager))
     undo = list_undo_operations(changes)
     patch = json.dumps(undo, separators=(",", ":")) if undo else ""
     return replace(blank, fields=tuple(values), by=last.manager, when=last.time, values=values, undo=patch)
+
+
+def _split_file(kind: str, change: FieldChange) -> list[FieldChange]:
+    """Return a change to a structured file as the changes to its fields."""
+    if kind != "ConfigMap" or not (isinstance(change.old, str) and isinstance(change.new, str)):
+        return [change]
+    from bevel_tui.text.structured_files import read_fields
+
+    old = read_fields(change.path[-1], change.old)
+    new = read_fields(change.path[-1], change.new)
+    if old is None or new is None:
+        return [change]
+    paths = [path for path in {**old, **new} if old.get(path) != new.get(path)]
+    # Only Helm can restore a field of a file, so none of them counts as added.
+    fields = [FieldChange((*change.path, *mask_field_names(one)), old.get(one, ""), new.get(one, "")) for one in paths]
+    return fields or [FieldChange((*change.path[:-1], change.path[-1] + REFORMATTED), "", "")]
+
+
+def mask_field_names(path: tuple[str, ...]) -> tuple[str, ...]:
+    """Mask the keys in a file's field path that are data instead of names, because a token can be a key too."""
+    return tuple(name if _FIELD_NAME.fullmatch(name) else MASK for name in path)
+
+
+def show_value(path: tuple[str, ...], value: str) -> str:
+    """Return a field's value as one line that is safe to display."""
+    return _describe_values("", FieldChange(path, None, value or None))[1]
+
+
+def name_field(field: str) -> str:
+    """Return the short name of an entry of `ChangedObject.fields`."""
+    return _shorten_field(field).removesuffix(ADDED).removesuffix(REMOVED).removesuffix(".value")
 
 
 def list_undo_operations(changes: Sequence[FieldChange]) -> list[Object]:
@@ -73,7 +108,7 @@ def describe_edit(change: ChangedObject, field: str) -> str:
     Use this when offering to undo the change. There, the ``old -> new`` format of `describe_field` could be mistaken
     for what the undo will do.
     """
-    name = _shorten_field(field).removesuffix(ADDED).removesuffix(REMOVED).removesuffix(".value")
+    name = name_field(field)
     value = change.values.get(field, ("", ""))[1]
     if field.endswith(REMOVED):
         return f"{name} was removed"

@@ -23,6 +23,8 @@ WITHOUT_HELM_RECORDS = "type!=helm.sh/release.v1"
 NAMESPACE_LABEL = "kubernetes.io/metadata.name"
 #: where the ServiceAccount token is mounted in a container
 TOKEN_FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount"  # noqa: S105 - a path
+#: the containers that service meshes add to a pod
+MESH_PROXIES = frozenset({"consul-dataplane", "istio-proxy", "kuma-sidecar", "linkerd-proxy"})
 
 WorkloadKind = Literal["Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Job"]
 Value = TypeVar("Value")

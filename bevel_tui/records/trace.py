@@ -106,6 +106,8 @@ class PathFacts:
     probe_namespace: str = ""
     probe_machine: str = ""
     resolver_machines: tuple[str, ...] = ()
+    #: the probe pod's DNS search domains that no pod has which gets the right address
+    search_domains: tuple[str, ...] = ()
     #: whether HTTP requests to the same address get status 400, which is how a gateway rejects a PROXY header
     is_http_rejected: bool = False
     #: whether only the pods of the gateway's own cluster fail to connect

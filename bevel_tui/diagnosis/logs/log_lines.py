@@ -407,7 +407,7 @@ _RECOVERY = LazyRegex(r"Server (?P<backend>[^\s/]+)/\S+ is UP")
 
 
 def select_problem_lines(
-    lines: Iterable[str], ignored: Collection[str] = (), mentions: Collection[str] = ()
+    lines: Iterable[str], ignored: Collection[str] = (), mentions: Collection[str] = (), limit: int = COMPLAINTS
 ) -> dict[str, str]:
     """Return the distinct warnings and errors in a running program's log, each as its last occurrence with a repeat
     count.
@@ -423,7 +423,7 @@ def select_problem_lines(
         counted = _add_count(text, count)
         if is_problem_line(counted):
             complaints.append((key, counted))
-    return dict(complaints[-COMPLAINTS:])
+    return dict(complaints[-limit:])
 
 
 def _count_problem_lines(entries: list[str]) -> dict[str, tuple[str, int]]:

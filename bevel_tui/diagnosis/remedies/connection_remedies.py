@@ -14,7 +14,7 @@ from bevel_tui.diagnosis.object_fields import find_service, is_external, list_cl
 from bevel_tui.diagnosis.rules.cluster_rules import count_ready_addresses
 from bevel_tui.kubernetes_objects.cluster_dns import strip_service_suffix
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.objects import KubeService
+from bevel_tui.records.objects import MESH_PROXIES, KubeService
 from bevel_tui.records.remedy import Remedy
 
 #: host and port, as in `10.0.0.1:80`, `orderer:7050`, `('10.0.0.1', 9000)`, `db/10.0.0.1:5432`, `/10.0.0.1:5432`, `node port 443`
@@ -28,7 +28,6 @@ NO_HOST = LazyRegex(
 )
 
 
-_MESH_PROXIES = frozenset({"consul-dataplane", "istio-proxy", "kuma-sidecar", "linkerd-proxy"})
 #: a request to the API server [client-go: rest]. Other servers, such as Fabric's CA, also have paths below /api/v1
 _API = LazyRegex(
     r"https://(?P<server>\[?[\w.:-]+?\]?:\d+)/(?:apis/|api/v1(?:\?|/(?:namespaces|nodes|pods|services|endpoints|secrets|configmaps|events|persistentvolume)))"
@@ -40,7 +39,7 @@ def derive_mesh(quotation: QuotedMessage) -> Remedy | None:
     if quotation.pod.phase != "Pending" or not states_failed_connection(quotation.text):
         return None
     for container in quotation.pod.pod_spec.containers:
-        if container.name in _MESH_PROXIES:
+        if container.name in MESH_PROXIES:
             return Remedy(
                 f"The service mesh sends the pod's traffic to {container.name}, which only starts after the init containers. Run the "
                 "proxy as a native sidecar, exclude this port from the mesh, or disable sidecar injection for the pod."

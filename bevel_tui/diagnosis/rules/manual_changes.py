@@ -21,6 +21,7 @@ from bevel_tui.kubernetes_objects.changed_objects import (
     ADDED,
     CREATED,
     DELETED,
+    REFORMATTED,
     WORKLOADS,
     describe_field,
     describe_fields,
@@ -30,6 +31,7 @@ from bevel_tui.records.commands import ShellCommand, build_rollback, kubectl
 from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import Pod, matches_selector, parse_time
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot, NetworkFacts, Snapshot
 from bevel_tui.text.quantities import number
 from bevel_tui.text.shell import quoted
@@ -81,6 +83,22 @@ def _report_change(snapshot: ClusterSnapshot, change: ChangedObject) -> FindingD
         ),
         evidence=(*fields, f"{change.by or 'somebody'} {change.when}".strip()),
     )
+
+
+def advise_on_change(snapshot: ClusterSnapshot, change: ChangedObject) -> Remedy:
+    """Return the remedy that undoes a change."""
+    return _report_change(snapshot, change).advice
+
+
+def list_own_changes(cluster: ClusterSnapshot, release: str, pod: Pod) -> list[ChangedObject]:
+    """Return the changes to a node's workload and configuration that can affect how it runs."""
+    changes = _list_node_changes(cluster, pod.namespace or "", release, [pod]) if cluster.changed else ()
+    return [change for change in changes if change.kind != "Service" and _is_suspect(cluster, change)]
+
+
+def _is_suspect(cluster: ClusterSnapshot, change: ChangedObject) -> bool:
+    is_ignored = _has_own_rule(cluster, change) or _is_harmless_limit_increase(cluster, change)
+    return _is_significant(change) and not is_ignored
 
 
 def build_repair_command(snapshot: ClusterSnapshot, change: ChangedObject) -> ShellCommand:
@@ -164,8 +182,7 @@ def list_suspects(
         changes += _list_node_changes(observed, namespace, release, pods)
     else:
         changes += _list_route_changes(snapshot, observed, namespace, release)
-    suspects = [change for change in changes if _is_significant(change) and not _has_own_rule(observed, change)]
-    suspects = [change for change in suspects if not _is_harmless_limit_increase(observed, change)]
+    suspects = [change for change in changes if _is_suspect(observed, change)]
     suspects.sort(key=lambda change: change.when, reverse=True)
     return list(dict.fromkeys(_report_change(observed, change).id for change in suspects))
 
@@ -216,9 +233,9 @@ def _is_on_route(change: ChangedObject, release: str) -> bool:
 
 
 def _is_significant(change: ChangedObject) -> bool:
-    """Return whether a change involves more than labels and purely informational annotations."""
+    """Return whether a change involves more than formatting, labels and purely informational annotations."""
     harmless = ("labels.",) if change.kind in _ROUTING_KINDS else ("labels.", "annotations.")
-    return not all(field.startswith(harmless) for field in change.fields)
+    return not all(field.startswith(harmless) or field.endswith(REFORMATTED) for field in change.fields)
 
 
 def _selects_any(cluster: ClusterSnapshot, change: ChangedObject, pods: Sequence[Pod]) -> bool:

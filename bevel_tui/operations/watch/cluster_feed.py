@@ -24,7 +24,7 @@ from bevel_tui.diagnosis.health.broken_path import PathPod
 from bevel_tui.diagnosis.relations.awaited_controllers import PROGRAMS, has_stopped_serving
 from bevel_tui.diagnosis.relations.ledger_nodes import is_on_dead_machine
 from bevel_tui.diagnosis.rules.dependencies import ROUTES
-from bevel_tui.diagnosis.suspects import Suspects
+from bevel_tui.diagnosis.suspects import ComparedPod, Suspects
 from bevel_tui.operations.watch import container_logs, release_and_vault_details
 from bevel_tui.operations.watch.api_access import describe_unusable_access, measure_access
 from bevel_tui.operations.watch.investigation import FurtherEvidence, investigate
@@ -40,6 +40,7 @@ from bevel_tui.plan.observed.stored_records import StoredHistory, group_records
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.measurements import Measurements
+from bevel_tui.records.node_traits import PodReading
 from bevel_tui.records.objects import KubeObject, MutableObject, Object, Pod, Workload
 from bevel_tui.records.snapshot import Access, CertificateFacts, ChangedObject, ClusterSnapshot, VaultHealth
 from bevel_tui.tasks import gather_or_stop, run_tasks
@@ -119,6 +120,7 @@ class ClusterFeed:
         self._changes: tuple[ChangedObject, ...] = ()
         self._evidence = FurtherEvidence()
         self._measurements = Measurements()
+        self._readings: dict[str, PodReading] = {}
         self._measured_uids: set[str] = set()
         self._measured_at = 0.0
         self._snapshot: ClusterSnapshot | None = None
@@ -163,6 +165,7 @@ class ClusterFeed:
             self._changes,
             self.own_kubeconfig,
             self._measurements,
+            self._readings,
         )
 
     def _log_lines(self) -> dict[str, tuple[str, ...]]:
@@ -219,6 +222,17 @@ class ClusterFeed:
         evidence = await investigate(client, self.snapshot(aged=60.0), suspects.findings, suspects.pods)
         if evidence != self._evidence:
             self._evidence = evidence
+            self._report_change()
+
+    async def read_compared_pods(self, pods: Sequence[ComparedPod]) -> None:
+        """Replace the snapshot's readings with those of `pods`."""
+        if self.client is None or not (pods or self._readings):
+            return
+        from bevel_tui.operations.watch.pod_readings import read_pods
+
+        readings = await read_pods(self.client, pods)
+        if readings != self._readings:
+            self._readings = readings
             self._report_change()
 
     async def measure(self, pods: Sequence[PathPod]) -> None:

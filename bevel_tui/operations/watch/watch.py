@@ -31,7 +31,7 @@ from bevel_tui.clusters.stop_pause_retry import limit_time
 from bevel_tui.diagnosis.relations.merged_metrics import merge_metrics
 from bevel_tui.diagnosis.relations.network_presence import is_run_active, is_stopped
 from bevel_tui.diagnosis.rules.flux import KUSTOMIZE_API
-from bevel_tui.diagnosis.suspects import Suspects, find_suspects
+from bevel_tui.diagnosis.suspects import Suspects, find_suspects, list_compared_pods
 from bevel_tui.network.context_option import use_operator_settings
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
@@ -331,11 +331,14 @@ class Watching:
         """
         snapshot = self.now()
         suspects = find_suspects(snapshot)
+        compared = [pod for network in snapshot.networks for pod in list_compared_pods(snapshot, network)]
         has_problems = any(one.has_problems for one in suspects.values())
         async with limit_time(within), asyncio.TaskGroup() as group:
             for feed in self._list_shown_feeds():
                 feed_suspects = suspects.get(feed.name, Suspects())
                 group.create_task(feed.investigate(feed_suspects))
+                own_pods = [pod for pod in compared if pod.replica.cluster.cluster == feed.name]
+                group.create_task(feed.read_compared_pods(own_pods))
                 namespaces = set(feed_suspects.namespaces)
                 if has_problems:  # the cause may be a change to another network
                     namespaces |= self._list_unchecked_namespaces(snapshot, feed.name)

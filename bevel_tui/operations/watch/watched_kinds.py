@@ -261,7 +261,7 @@ def _reduce_container(container: MutableObject, *, is_unready: bool) -> None:
 def _reduce_pod_status(status: MutableObject) -> None:
     _keep_fields(status, _POD_STATUS)
     for entry in _list_mutable(status, "containerStatuses", "initContainerStatuses"):
-        _keep_fields(entry, ("name", "image", "state", "lastState", "ready", "started", "restartCount"))
+        _keep_fields(entry, ("name", "image", "imageID", "state", "lastState", "ready", "started", "restartCount"))
     for condition in _list_mutable(status, "conditions"):
         _keep_fields(condition, ("type", "status", "reason", "message", "lastTransitionTime"))
         condition["type"] = intern(str(condition.get("type")))

@@ -150,6 +150,7 @@ def _build_trace(link: Link, report: PodReport) -> PathTrace:
         probe_namespace=report.namespace,
         probe_machine=report.probe_log.machine if report.probe_log else "",
         resolver_machines=report.resolver_machines,
+        search_domains=report.list_own_search_domains(),
         is_hairpin=link.fault == "link-hairpin",
         blocked_addresses=link.addresses,
         blocked_ports=link.ports,

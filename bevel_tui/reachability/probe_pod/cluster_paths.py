@@ -19,6 +19,7 @@ from bevel_tui.reachability.dns_records import is_ip, normalize_addresses
 from bevel_tui.reachability.probe_pod.host_facts import describe_hosts
 from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostProbe, ProbeLog, Try
 from bevel_tui.reachability.protocols.address_families import name_family
+from bevel_tui.reachability.trace.resolvers import select_added_domains
 from bevel_tui.records.checks import FORWARDED_FACT, HOST_FACT, SOURCE_RANGES_FACT, CheckResult, split_target
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
@@ -235,6 +236,12 @@ class PodReport:
         """The reason why the pod produced no result, or "" if it produced one."""
         return self.problem.cause if self.problem is not None else ""
 
+    def list_own_search_domains(self, working: Iterable[PodReport] = ()) -> tuple[str, ...]:
+        """Return the search domains that the pod got from its machine, except those that a `working` pod has too."""
+        shared = {domain for other in working for domain in other.list_own_search_domains()}
+        domains = select_added_domains(self.probe_log.search_list) if self.probe_log else ()
+        return tuple(domain for domain in domains if domain not in shared)
+
 
 def evaluate(
     reports: Sequence[PodReport],
@@ -265,7 +272,9 @@ def evaluate(
                 verdict = replace(verdict, facts=untested | facts)
             result = _make_result(PATH, to, f"{report.cluster} -> {to}", report, verdict)
             if result.code in ("path-inside", "path-hairpin"):
-                result = _add_trace(result, report, failures_by_path[report.cluster, to][0], local)
+                failing = {origin for (origin, _), (failures, _) in failures_by_path.items() if failures}
+                working = [other for other in reports if other.cluster not in failing]
+                result = _add_trace(result, report, failures_by_path[report.cluster, to][0], local, working)
             paths.append(result)
     return [*(_evaluate_pod(report) for report in selected_reports), *paths]
 
@@ -394,7 +403,13 @@ def _describe_failure(
     return f"pods in {cluster} cannot reach {to}, but this machine can ({first}{also})"
 
 
-def _add_trace(result: CheckResult, report: PodReport, wrong: Sequence[PodFailure], here: LocalResults) -> CheckResult:
+def _add_trace(
+    result: CheckResult,
+    report: PodReport,
+    wrong: Sequence[PodFailure],
+    here: LocalResults,
+    working: Sequence[PodReport],
+) -> CheckResult:
     """Combine the pod's first two hops with this machine's results for the rest of the path."""
     from bevel_tui.reachability.trace.explain import attach_trace  # a healthy `status` does not need these
     from bevel_tui.reachability.trace.hops import evaluate_hop
@@ -422,6 +437,7 @@ def _add_trace(result: CheckResult, report: PodReport, wrong: Sequence[PodFailur
         probe_namespace=report.namespace,
         probe_machine=report.probe_log.machine,
         resolver_machines=report.resolver_machines,
+        search_domains=report.list_own_search_domains(working),
         is_hairpin=result.code == "path-hairpin",
         blocked_addresses=tuple(dict.fromkeys(address for address, _ in closed)),
         blocked_ports=tuple(sorted({int(port) for _, port in closed})),

@@ -224,6 +224,7 @@ test_link() {
   wait
 }
 [ -z "${PROBE_MACHINE:-}" ] || say machine "$PROBE_MACHINE"
+say search "$(sed -n 's/^search//p' /etc/resolv.conf 2>/dev/null)"
 if [ -r /proc/net/route ]; then
   grep -qv '^Iface' /proc/net/route || say missing IPv4
   # the fourth column is the scope, which is 00 unless the address is loopback or link-local

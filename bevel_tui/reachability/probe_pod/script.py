@@ -159,6 +159,7 @@ class ProbeLog:
     - `machine` is the Kubernetes node that ran the pod.
     - `untested` holds the addresses of dual-stack hosts whose family the pod cannot use. They have no results.
     - `links` holds the results of the `LinkProbe`s by (host, port), and then by address.
+    - `search_list` holds the pod's DNS search domains.
     """
 
     names: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
@@ -171,6 +172,7 @@ class ProbeLog:
     machine: str = ""
     untested: frozenset[str] = frozenset()
     links: Mapping[tuple[str, int], Mapping[str, PortReading]] = field(default_factory=dict)
+    search_list: tuple[str, ...] = ()
 
     def answers(self, host: str, port: int) -> list[str]:
         """Return the responses in `health` from all addresses of a host on the given port."""
@@ -189,6 +191,7 @@ def read(lines: Iterable[str]) -> ProbeLog:
     links: dict[tuple[str, int], dict[str, PortReading]] = {}
     missing_families: set[str] = set()
     machine = ""
+    search_list: tuple[str, ...] = ()
     complete = False
     for line in lines:
         words = line.split()
@@ -215,11 +218,15 @@ def read(lines: Iterable[str]) -> ProbeLog:
                 resolver_failures[host] = outcomes[outcome]
             case ["machine", name]:
                 machine = name
+            case ["search", *domains]:
+                search_list = tuple(domains)
             case ["missing", family]:
                 missing_families.add(family)
             case ["end", _]:
                 complete = True
-    log = ProbeLog(names, tcp, tls, complete, health, hops, resolver_failures, machine, links=links)
+    log = ProbeLog(
+        names, tcp, tls, complete, health, hops, resolver_failures, machine, links=links, search_list=search_list
+    )
     return _omit_family(log, missing_families.pop()) if len(missing_families) == 1 else log
 
 

@@ -11,7 +11,7 @@ from dataclasses import replace
 
 from bevel_tui.reachability.trace.elimination import HERE, is_before_address
 from bevel_tui.reachability.trace.hops import find_stop, list_traced_suspects
-from bevel_tui.reachability.trace.resolvers import advise_on_upstream, advise_on_wrong_address
+from bevel_tui.reachability.trace.resolvers import advise_on_search_domain, advise_on_upstream, advise_on_wrong_address
 from bevel_tui.reachability.trace.suspects import describe_other_suspects
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.commands import CommandAccess, kubectl
@@ -401,6 +401,11 @@ def _explain_pod_lookup(trace: PathTrace) -> Explanation:
         address = split_target(trace.get_hop("address").name)[0]
         cause = f"Pods in {trace.origin} resolve {trace.host} to {address}, which does not lead to the gateway in {trace.cluster}."
         remedy = advise_on_wrong_address(trace.origin, address)
+        related = [one for one in trace.facts.search_domains if one.split(".")[-2:] == trace.host.split(".")[-2:]]
+        if related:
+            remedy = f"These pods search {_join(related)}. {advise_on_search_domain(trace.origin)} Otherwise: {remedy}"
+        elif trace.facts.search_domains:
+            remedy += f" Also check {_join(trace.facts.search_domains)}, which these pods search, for wildcard records."
     elif domain:
         remedy = f"The resolver in {trace.origin} returns no address. {address_names.advise_resolution(domain)}"
     return _explain(cause, remedy, "kube-system", "get configmap coredns -o yaml")

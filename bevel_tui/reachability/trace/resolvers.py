@@ -24,3 +24,22 @@ def advise_on_wrong_address(cluster: str, address: str) -> str:
         "rewrite, forward), a private zone, or the pods' hostAliases. Then restart any node that keeps using it. "
         f"If {address} is meant to lead to the gateway, check that it still does."
     )
+
+
+def select_added_domains(search_list: Sequence[str]) -> list[str]:
+    """Return the search domains of a pod without those of its cluster, such as ``svc.cluster.local``."""
+    cluster_domain = next((one.removeprefix("svc.") for one in search_list if one.startswith("svc.")), "cluster.local")
+    return [domain.rstrip(".") for domain in search_list if not f".{domain}".endswith(f".{cluster_domain}")]
+
+
+def is_shadowing(search_domain: str, domain: str) -> bool:
+    """Return whether a wildcard record for `domain` or a parent could answer the names that get `search_domain`."""
+    return f".{search_domain}".endswith(f".{domain}") or domain.endswith(f".{search_domain}")
+
+
+def advise_on_search_domain(cluster: str) -> str:
+    """Return the remedy for a search domain whose wildcard record answers for other names."""
+    return (
+        "Pods append a search domain to a name before they try the name itself, so a wildcard record there answers "
+        f"first. Remove the domain from the resolv.conf of the kubelets in {cluster}. Then recreate the nodes' pods."
+    )

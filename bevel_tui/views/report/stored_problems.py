@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import fields
+from dataclasses import asdict, fields
 from functools import cache
 from typing import Any
 
 from pydantic import TypeAdapter
 
+from bevel_tui.records.node_traits import Difference
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.trace import PathTrace
 
@@ -21,6 +22,7 @@ def dump_problem(problem: Problem) -> dict[str, object]:
         stored[field.name] = list(value) if isinstance(value, tuple) else value
     if problem.trace is not None:
         stored["trace"] = _make_trace_adapter().dump_python(problem.trace, mode="json")
+    stored["differences"] = [{**asdict(row), "others": list(row.others)} for row in problem.differences]
     return stored
 
 
@@ -29,6 +31,8 @@ def load_problem(stored: Mapping[str, Any]) -> Problem:
     values: dict[str, Any] = {name: tuple(one) if isinstance(one, list) else one for name, one in stored.items()}
     if stored.get("trace") is not None:
         values["trace"] = _make_trace_adapter().validate_python(stored["trace"])
+    rows = stored.get("differences", ())
+    values["differences"] = tuple(Difference(**{**row, "others": tuple(row["others"])}) for row in rows)
     return Problem(**values)
 
 

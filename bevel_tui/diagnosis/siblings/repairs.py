@@ -1,0 +1,75 @@
+"""Say how to make a node like its siblings again. The repair depends only on where the difference comes from."""
+
+from __future__ import annotations
+
+from bevel_tui.diagnosis.rules.manual_changes import advise_on_change
+from bevel_tui.diagnosis.siblings.compare import Deviation
+from bevel_tui.diagnosis.siblings.replicas import Replica
+from bevel_tui.reachability.trace.resolvers import advise_on_search_domain
+from bevel_tui.records.commands import kubectl
+from bevel_tui.records.objects import KubeObject, matches_selector
+from bevel_tui.records.remedy import Remedy
+from bevel_tui.records.snapshot import ChangedObject
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.shell import quoted
+
+
+def advise_on_deviation(deviation: Deviation) -> Remedy:
+    """Return the remedy that removes a difference."""
+    replica = deviation.replica
+    trait = deviation.trait
+    restart = replica.item.kubectl("delete")
+    kind, _, name = trait.origin.partition("/")
+    if change := find_change(deviation):
+        return advise_on_change(replica.cluster, change)
+    if trait.source == "image":
+        return _advise_on_image(deviation)
+    if trait.source == "pod":
+        return Remedy(f"The pod's template does not say so. {_name_admission(replica)} Then recreate the pod.", restart)
+    if trait.source == "resolver":
+        return Remedy(advise_on_search_domain(replica.cluster.cluster), restart)
+    if trait.source == "edit":
+        return Remedy(f"Undo that change to {kind} {name}, or restore it from a backup. Then restart the pod.", restart)
+    if kind == "ConfigMap":
+        edit = kubectl(replica.node.namespace, f"edit configmap {quoted(name)}")
+        return Remedy(f"Give ConfigMap {name} the other nodes' values, and restart the pod.", edit.and_then(restart))
+    return Remedy("Recreate the pod, which resets what was changed in the running node and keeps its data.", restart)
+
+
+def find_change(deviation: Deviation) -> ChangedObject | None:
+    """Return the manual change to a release's object that a difference comes from, if it does."""
+    for change in deviation.replica.cluster.changed:
+        is_in_namespace = change.namespace == deviation.replica.node.namespace
+        if is_in_namespace and f"{change.kind}/{change.name}" == deviation.trait.origin:
+            return change
+    return None
+
+
+def _advise_on_image(deviation: Deviation) -> Remedy:
+    replica = deviation.replica
+    container = next(one for one in replica.pod.pod_spec.containers if one.name == deviation.trait.origin)
+    digest = (deviation.usual or deviation.trait).identity.split()[0]
+    kind, namespace, workload = replica.state.workloads[0].split("/")
+    assignment = quoted(f"{container.name}={container.image}@{digest}")
+    return Remedy(
+        "The tag was pushed again, and any restart can pull it. Run the other nodes' image here now. Then push the "
+        "image that you want under a new tag, and deploy that.",
+        kubectl(namespace, f"set image {kind.lower()}/{workload} {assignment}"),
+    )
+
+
+def _name_admission(replica: Replica) -> str:
+    """Return a sentence about what may have changed the pod, with the newest webhooks that apply to it."""
+    cluster = replica.cluster
+    labels = KubeObject(cluster.find("Namespace", None, replica.node.namespace)).labels
+    names = []
+    for configuration in sorted(cluster.of("MutatingWebhookConfiguration"), key=lambda one: -(one.created_at or 0.0)):
+        for hook in configuration.parts("webhooks"):
+            resources = {resource for rule in hook.parts("rules") for resource in rule.texts("resources")}
+            is_selected = matches_selector(hook.part("objectSelector"), replica.pod.labels)
+            if resources & {"pods", "*"} and is_selected and matches_selector(hook.part("namespaceSelector"), labels):
+                names.append(configuration.name)
+    if names:
+        webhooks = join_names(dict.fromkeys(names), most=3)
+        return f"Exempt the pod from the admission webhook that changes it (candidates: {webhooks})."
+    return "If a LimitRange, an admission policy or an autoscaler has changed the pod, exempt the pod from it."
