@@ -12,6 +12,7 @@ _STRICT = ConfigDict(extra="forbid")
 TraitSource = Literal[
     "image",  # the digest that a container runs
     "release",  # a field of the workload or its configuration that differs from the Helm release
+    "revision",  # such a field that ``helm upgrade`` has changed outside a deployment
     "pod",  # a field of the admitted pod that differs from its template
     "genesis",  # a field of the genesis file
     "file",  # a field of another mounted file

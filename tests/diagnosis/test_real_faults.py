@@ -52,6 +52,8 @@ FIRST_CAUSES = {
     "certificate-expired": "TLS-EXPIRED nodes carrier/peer0",
     "couchdb-disk-full": "PVC-FULL nodes carrier/peer0",
     "drain": "POD-SCHED-CPU nodes supplychain/peer1",
+    "fabric-harmless-changes": None,
+    "fabric-tag-pushed-again": "LEDGER-DISAGREES nodes carrier/cc-assets",
     "fabric-absent-endorser": "LEDGER-REQUESTS nodes supplychain/peer0",
     "fabric-approved-wrong-package": "LEDGER-REQUESTS nodes carrier/peer0",
     "fabric-blocked-port": "NET-ANSWER nodes carrier/peer0",

@@ -11,7 +11,7 @@ from bevel_tui.masking.redaction import mask_text
 from bevel_tui.records.node_traits import Difference, PodReading, Trait, TraitSource
 
 #: Traits from these sources are deviations from the node's own release, so they need no sibling to be compared with.
-_DEVIATIONS: frozenset[TraitSource] = frozenset({"release", "pod", "edit", "resolver", "process", "log"})
+_DEVIATIONS: frozenset[TraitSource] = frozenset({"release", "revision", "pod", "edit", "resolver", "process", "log"})
 #: A trait that is missing from these sources is unknown. In all others, it is not set.
 _INCOMPLETE: frozenset[TraitSource] = frozenset({"image", "ledger"})
 

@@ -122,7 +122,7 @@ def _is_stated(root: FindingDraft, deviation: Deviation) -> bool:
 def _report_suspect(symptom: FindingDraft, deviations: Sequence[Deviation]) -> FindingDraft:
     first = deviations[0]
     row = first.publish()
-    others = join_names(row.others, most=2) or "its release"
+    others = join_names(row.others, most=2) or "what was deployed"
     cause = f"{row.node} differs from {others}: {row.name}."
     remedy = advise_on_deviation(first)
     finding = _report(DIFFERS, first, cause, remedy)

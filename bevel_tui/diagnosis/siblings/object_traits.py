@@ -48,20 +48,21 @@ def describe_admission(replica: Replica, pod: Pod, owner: Workload) -> Iterator[
         image = show_value(("image",), container.image)
         is_suspect = not (is_mesh or is_outdated)
         yield Trait("pod", f"container {container.name}", image, since=pod.created_at, is_suspect=is_suspect)
-    planned = _read_pod_fields(owner.template, owner.template)
-    admitted = _read_pod_fields(pod, owner.template)
+    planned = read_pod_fields(owner.template, owner.template)
+    admitted = read_pod_fields(pod, owner.template)
     added_items = {(f"[{container.name}]",) for container in added}
     for path in {**planned, **admitted}:
         field = join_path(path)
         if planned.get(path) == admitted.get(path) or path[1:2] in added_items or _AUTOMATIC_FIELD.match(field):
             continue
         if not (has_mesh and _MESH_FIELD.search(field)):
-            trait = _make_trait("pod", replica.generalize(_name_pod_field(path)), path, admitted.get(path, ""))
+            trait = make_trait("pod", replica.generalize(name_pod_field(path)), path, admitted.get(path, ""))
             before = show_value(path, planned.get(path, ""))
             yield replace(trait, planned=before, since=pod.created_at, is_suspect=not is_outdated)
 
 
-def _read_pod_fields(pod: Pod, template: Pod) -> dict[FieldPath, str]:
+def read_pod_fields(pod: Pod, template: Pod) -> dict[FieldPath, str]:
+    """Return the fields that affect how a pod runs. Of its labels, only those that `template` has count."""
     labels = {name: pod.labels.get(name) for name in template.labels}
     annotations = {name: pod.annotations.get(name) for name in _LIMITING_ANNOTATIONS}
     fields = {}
@@ -73,7 +74,8 @@ def _read_pod_fields(pod: Pod, template: Pod) -> dict[FieldPath, str]:
     return fields
 
 
-def _name_pod_field(path: FieldPath) -> str:
+def name_pod_field(path: FieldPath) -> str:
+    """Return a name such as ``env[GOGC] in container peer0``."""
     if not path[0].endswith("ontainers"):
         return f"pod field {join_path(path)}"
     field = join_path(path[2:]).removesuffix(".value")
@@ -88,7 +90,7 @@ def describe_files(config_map: KubeObject) -> Iterator[Trait]:
         source: TraitSource = "genesis" if file_name == GENESIS_FILE else "file"
         fields = read_fields(file_name, text) or {}
         for path, value in fields.items():
-            trait = _make_trait(
+            trait = make_trait(
                 source, f"{join_path(mask_field_names(path))} in {file_name}", ("data", file_name, *path), value
             )
             yield replace(
@@ -111,7 +113,7 @@ def describe_edit(replica: Replica, kind: str, obj: KubeObject) -> Iterator[Trai
     if edited_at > max(filter(None, moments), default=edited_at):
         name = replica.generalize(f"{kind} {obj.name}")
         value = f"written with {editor}"
-        yield Trait("edit", name, value, planned="as deployed", origin=f"{kind}/{obj.name}", since=edited_at)
+        yield Trait("edit", name, value, planned="unchanged", origin=f"{kind}/{obj.name}", since=edited_at)
 
 
 def _find_last_edit(obj: KubeObject) -> tuple[float | None, str]:
@@ -120,7 +122,8 @@ def _find_last_edit(obj: KubeObject) -> tuple[float | None, str]:
     return parse_time(time), manager
 
 
-def _make_trait(source: TraitSource, name: str, path: FieldPath, value: str) -> Trait:
+def make_trait(source: TraitSource, name: str, path: FieldPath, value: str) -> Trait:
+    """Return a trait for the field at `path`. A value that must be masked is compared by its fingerprint."""
     shown = show_value(path, value)
     if shown == value:
         return Trait(source, name, value)

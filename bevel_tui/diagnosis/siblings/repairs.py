@@ -6,7 +6,7 @@ from bevel_tui.diagnosis.rules.manual_changes import advise_on_change
 from bevel_tui.diagnosis.siblings.compare import Deviation
 from bevel_tui.diagnosis.siblings.replicas import Replica
 from bevel_tui.reachability.trace.resolvers import advise_on_search_domain
-from bevel_tui.records.commands import kubectl
+from bevel_tui.records.commands import build_rollback, kubectl
 from bevel_tui.records.objects import KubeObject, matches_selector
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ChangedObject
@@ -24,6 +24,11 @@ def advise_on_deviation(deviation: Deviation) -> Remedy:
         return advise_on_change(replica.cluster, change)
     if trait.source == "image":
         return _advise_on_image(deviation)
+    if trait.source == "revision":
+        release = replica.node.release
+        rollback = build_rollback(release, replica.node.namespace, int(name))
+        text = f"Release {release} was upgraded outside bevel-tui. Roll it back, and restart the pod."
+        return Remedy(text, rollback.and_then(replica.item.kubectl("delete --ignore-not-found")))
     if trait.source == "pod":
         return Remedy(f"The pod's template does not say so. {_name_admission(replica)} Then recreate the pod.", restart)
     if trait.source == "resolver":

@@ -16,7 +16,9 @@ from bevel_tui.diagnosis.relations.ledger_nodes import is_on_dead_machine
 from bevel_tui.diagnosis.rules.manual_changes import list_read_objects
 from bevel_tui.diagnosis.siblings.object_traits import describe_admission, describe_edit, describe_files
 from bevel_tui.diagnosis.siblings.process_traits import READ_SURROUNDINGS, describe_surroundings, describe_warnings
+from bevel_tui.diagnosis.siblings.revision_traits import describe_upgrade, find_compared_records
 from bevel_tui.diagnosis.suspects import ComparedPod
+from bevel_tui.plan.observed.release_records import decode
 from bevel_tui.records.node_traits import PodReading, Trait, TraitSource
 from bevel_tui.records.objects import KubeObject, Pod, Workload
 from bevel_tui.records.steps import ObjectRef
@@ -54,7 +56,7 @@ class _PodReader:
     async def read(self) -> None:
         reads = [self._read_genesis()]
         if self._compared.is_read_in_full:
-            reads += (self._read_pod(), self._read_configuration(), self._read_logs())
+            reads += (self._read_pod(), self._read_configuration(), self._read_revisions(), self._read_logs())
         await gather_or_stop(*map(_run_optional, reads))
 
     def _record(self, traits: Iterable[Trait], *sources: TraitSource) -> None:
@@ -119,6 +121,13 @@ class _PodReader:
         """Return the Secrets that are named after the node. Fabric's pods fetch these instead of mounting them."""
         secrets = (one for one in self._replica.cluster.of("Secret") if one.namespace == self._namespace)
         return [("Secret", one.name) for one in secrets if one.name.rpartition("-")[0] == self._replica.node.release]
+
+    async def _read_revisions(self) -> None:
+        names = find_compared_records(self._replica)
+        if names:
+            planned, current = await gather_or_stop(*(self._get("v1", "Secret", name) for name in names))
+            with suppress(ValueError):  # a record is damaged, or has just been deleted
+                self._record(describe_upgrade(self._replica, decode(planned), decode(current)), "revision")
 
     async def _read_logs(self) -> None:
         traits: list[Trait] = []

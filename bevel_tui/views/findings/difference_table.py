@@ -35,6 +35,6 @@ def draw_differences(differences: Sequence[Difference], label: str, *, is_brief:
 
 
 def _name_others(difference: Difference) -> str:
-    names = ", ".join(difference.others) or "its release"
+    names = ", ".join(difference.others) or "as deployed"
     is_too_long = len(names) > _NAMES_WIDTH and len(difference.others) > 1
     return plural(len(difference.others), "other node") if is_too_long else names

@@ -11,6 +11,7 @@ from bevel_tui.reachability.ledger_agreement import compare_ledgers
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport, evaluate, questions, results_by_cluster
 from bevel_tui.reachability.probe_pod.job import job, longest_duration
 from bevel_tui.reachability.probe_pod.script import MARK, TIMED_OUT, HostProbe, ProbeLog, read
+from bevel_tui.reachability.trace.resolvers import advise_on_search_domain
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
@@ -161,6 +162,15 @@ def test_network_policies_are_named_as_the_likely_cause():
     cells = matrix(with_tcp("timeout", "west"), well(), policies=("deny-all",))
     assert "NetworkPolicy deny-all" in (cells["east -> west"].remedy or "")
     assert cells["east -> west"].command == "kubectl --context kind-east -n n describe networkpolicy deny-all"
+
+
+@pytest.mark.parametrize(("working", "suspects"), [((), ("west.test",)), (("west.test",), ())])
+def test_a_search_domain_is_a_suspect_unless_a_working_pod_has_it(working, suspects):
+    own = ("n.svc.corp.local", "svc.corp.local", "corp.local")
+    east = replace(with_names("west", "10.9.9.9", word="timeout"), search_list=(*own, "west.test"))
+    result = matrix(east, replace(well(), search_list=working))["east -> west"]
+    assert result.trace.facts.search_domains == suspects
+    assert (advise_on_search_domain("east") in result.remedy) == bool(suspects)
 
 
 def test_closed_port_is_reported_once():
