@@ -79,7 +79,7 @@ def _apply_rules(snapshot: Snapshot) -> list[FindingDraft]:
     merged = merge_identical_changes(snapshot, linked)
     if len(merged) < len(linked):
         merged = _order(snapshot, merged)
-    explained = explain_paths(snapshot, _add_shared_causes(snapshot, tuple(merged)))
+    explained = explain_paths(snapshot, _add_shared_causes(snapshot, tuple(merged)), findings)
     others = list(report_unexplained_faults(snapshot, explained))
     problems = _order(snapshot, [*explained, *others]) if others else explained
     for network in snapshot.networks:

@@ -74,7 +74,7 @@ def mask_field_names(path: tuple[str, ...]) -> tuple[str, ...]:
 
 def show_value(path: tuple[str, ...], value: str) -> str:
     """Return a field's value as one line that is safe to display."""
-    return _describe_values("", FieldChange(path, None, value or None))[1]
+    return _describe_values("", FieldChange(path, None, value))[1] if value else ""
 
 
 def name_field(field: str) -> str:

@@ -23,14 +23,23 @@ from bevel_tui.records.remedy import Basis
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.enumerations import join_names
 
+#: maximum number of unrecognized log messages that a finding quotes
+_QUOTED_LOGS = 4
 _SUGGEST_TRACE = " To find out whether the load balancer, kube-proxy or the gateway is at fault, run `bevel-tui check`."
 
 
-def explain_paths(snapshot: Snapshot, findings: Sequence[FindingDraft]) -> list[FindingDraft]:
-    """Return the findings, with detail added to the root causes on broken paths."""
+def explain_paths(
+    snapshot: Snapshot, findings: Sequence[FindingDraft], candidates: Sequence[FindingDraft]
+) -> list[FindingDraft]:
+    """Return the findings, with detail added to the root causes on broken paths.
+
+    Findings in `candidates` that quote unrecognized log lines are added as evidence to each network's first broken link
+    that has no explanation.
+    """
     by_id = {finding.id: finding for finding in findings}
     needs_sorting = False
     for ledger in list_ledger_causes(DependencyGraph(snapshot), by_id):
+        logs = [log for log in candidates if ledger.is_unknown_log(log)]
         roots = ledger.list_path_causes(findings)
         lost_connections = []
         for root in roots:
@@ -40,7 +49,8 @@ def explain_paths(snapshot: Snapshot, findings: Sequence[FindingDraft]) -> list[
             if root.code == OUTAGE:
                 explained = explained.add(explain_hairpin(explained, ledger.health.faults))
             if is_symptom(root) and not located and not (root.trace and root.trace.cause):
-                explained = explained.add(_list_exclusions(ledger, explained))
+                explained = explained.add(_list_exclusions(ledger, explained)).add(_quote_logs(ledger, logs))
+                logs = []
             by_id[root.id] = explained
             if located:
                 lost_connections.append(root.id)
@@ -141,3 +151,9 @@ def _combine(outcomes: Sequence[bool | None]) -> bool | None:
     if False in outcomes:
         return False
     return None if None in outcomes else True
+
+
+def _quote_logs(ledger: LedgerCauses, logs: Sequence[FindingDraft]) -> Clue:
+    on_path = {one.item for one in ledger.pods}
+    nearest_first = sorted(logs, key=lambda log: locate_finding(log) not in on_path)
+    return Clue(evidence=tuple(f"{log.name}: {log.evidence[-1]}" for log in nearest_first[:_QUOTED_LOGS]))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -25,6 +26,8 @@ DIFFERS = "LEDGER-DIFFERS"
 DISAGREES = "LEDGER-DISAGREES"
 _MAX_ROWS = 12
 _MAX_WARNINGS = 2
+#: a hostname, an IP address or an image, which is too specific to be in a message by chance
+_ADDRESS = re.compile(r"\w[\w-]*(?:[./:@][\w-]+){2,}")
 
 
 class SiblingComparison:
@@ -92,16 +95,30 @@ class SiblingComparison:
     def _explain_root(self, root: FindingDraft, subjects: Sequence[Replica]) -> None:
         deviations = sort_deviations(one for subject in subjects for one in self._compare(subject))
         deviations = [one for one in deviations if not _is_stated(root, one)]
+        deviations.sort(key=lambda one: not _is_quoted(root, one))
         disagreement = next((self._disagreements[one] for one in subjects if one in self._disagreements), None)
         if disagreement and (_is_unexplained(root) or root.advice.command == disagreement.advice.command):
             self.findings[root.id] = replace(root, caused_by=disagreement.id)
-        elif deviations and deviations[0].trait.is_suspect and _is_unexplained(root):
+        elif deviations and _is_first_suspect(root, deviations[0]):
             suspect = _report_suspect(root, deviations)
             self.findings.setdefault(suspect.id, suspect)
             self.findings[root.id] = replace(root, caused_by=suspect.id)
         elif deviations:
             explained = root.add(_advise_on_warnings(root, deviations))
             self.findings[root.id] = replace(explained, differences=_make_table(deviations))
+
+
+def _is_first_suspect(root: FindingDraft, deviation: Deviation) -> bool:
+    return _is_quoted(root, deviation) or (deviation.trait.is_suspect and _is_unexplained(root))
+
+
+def _is_quoted(root: FindingDraft, deviation: Deviation) -> bool:
+    """Return whether the error behind a cause has the differing value, such as an image or a proxy's address."""
+    trait = deviation.trait
+    if not trait.is_suspect or trait.source not in {"pod", "revision", "process"}:
+        return False
+    value = trait.value.rpartition("://")[2].rstrip("/")
+    return value in _ADDRESS.findall(root.facts.quotation)
 
 
 def _is_unexplained(root: FindingDraft) -> bool:

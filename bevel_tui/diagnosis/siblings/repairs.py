@@ -28,7 +28,7 @@ def advise_on_deviation(deviation: Deviation) -> Remedy:
         release = replica.node.release
         rollback = build_rollback(release, replica.node.namespace, int(name))
         text = f"Release {release} was upgraded outside bevel-tui. Roll it back, and restart the pod."
-        return Remedy(text, rollback.and_then(replica.item.kubectl("delete --ignore-not-found")))
+        return Remedy(text, rollback.and_then(replica.item.kubectl("delete", "--ignore-not-found")))
     if trait.source == "pod":
         return Remedy(f"The pod's template does not say so. {_name_admission(replica)} Then recreate the pod.", restart)
     if trait.source == "resolver":
