@@ -4,7 +4,6 @@ import json
 import shlex
 from pathlib import Path
 
-from bevel_tui.plan.observed.release_records import SECRET_PREFIX, unpacked
 from bevel_tui.sandbox.faults.inject import activate_fault
 from tests.deployed import with_deployed_copy
 from tests.remedies.user import User
@@ -42,14 +41,11 @@ async def test_the_founder_is_blamed_for_its_own_edit(deployed):
 
 async def upgrade_by_hand(user, release, old, new):
     """Run `helm upgrade` with a chart that renders the release's manifest with one text replaced."""
-    record = unpacked(user.site.view.get("Secret", user.namespace, f"{SECRET_PREFIX}{release}.v1"))
-    assert old in record["manifest"]
     chart = Path(user.options.kubeconfig).parent / "edited-chart"
     (chart / "templates").mkdir(parents=True, exist_ok=True)
     (chart / "Chart.yaml").write_text("apiVersion: v2\nname: edited\nversion: 1.0.0\n")
-    (chart / "manifest").write_text(record["manifest"].replace(old, new))
     (chart / "templates" / "all.yaml").write_text('{{ .Files.Get "manifest" }}')
-    await user.run(f"h upgrade {release} {chart}")
+    await user.run(f"h get manifest {release} | sed 's|{old}|{new}|' > {chart}/manifest; h upgrade {release} {chart}")
 
 
 @with_deployed_copy("fabric-two-clusters")
