@@ -36,8 +36,9 @@ _SHOWN_FIELDS = ("value", "port", "containerPort", "host", "name")
 CONTAINER_FIELD = re.compile(
     r"template\.spec\.(initContainers|containers)\[[^]]+\](\.image|\.command|\.args)?( \(removed\))?"
 )
-#: a list index, an account's address, or words with at most one number
-_FIELD_NAME = re.compile(r"\[\d+\]|(?:0x)?[0-9a-fA-F]{40}|\[?[A-Za-z_.-]{1,60}(?:\d{1,5}[A-Za-z_.-]{0,40})?\]?")
+_ACCOUNT = re.compile(r"(?:0x)?[0-9a-fA-F]{40}")
+#: a list index, or words with at most one number
+_FIELD_NAME = re.compile(r"\[\d+\]|\[?[A-Za-z_.-]{1,60}(?:\d{1,5}[A-Za-z_.-]{0,40})?\]?")
 _OPTION = re.compile(r"--X?[a-z][a-z0-9]*(?:[.-][a-z0-9]+)*")
 
 
@@ -69,7 +70,12 @@ def _split_file(kind: str, change: FieldChange) -> list[FieldChange]:
 
 def mask_field_names(path: tuple[str, ...]) -> tuple[str, ...]:
     """Mask the keys in a file's field path that are data instead of names, because a token can be a key too."""
-    return tuple(name if _FIELD_NAME.fullmatch(name) else MASK for name in path)
+    names = []
+    for depth, name in enumerate(path):
+        is_account = path[:depth] == ("alloc",) and _ACCOUNT.fullmatch(name)
+        is_name = _FIELD_NAME.fullmatch(name) and not is_secret_field(path[:depth])
+        names.append(name if is_account or is_name else MASK)
+    return tuple(names)
 
 
 def show_value(path: tuple[str, ...], value: str) -> str:

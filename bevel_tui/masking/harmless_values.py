@@ -28,7 +28,7 @@ _FORMS = {
     "version": r"v?\d{1,4}(?:\.\d{1,4}){1,2}(?:-(?i:alpha|beta|rc)[.\d]{0,4})?",
     "address or range": r"\d{1,3}(?:\.\d{1,3}){3}(?:/\d{1,2}|:\d{1,5})?",
     "host and port": rf"{_HOST}:\d{{1,5}}",
-    "URL without a path": rf"https?://(?:{_HOST}|[\d.]{{7,15}})(?::\d{{1,5}})?/?",
+    "scheme, host and port": rf"https?://(?:{_HOST}|[\d.]{{7,15}}):\d{{1,5}}/?",
     "hexadecimal number": r"0x[0-9a-fA-F]{1,14}",
     "image": rf"{_HOST}(?::\d{{1,5}})?(?:/[a-z0-9._-]+)+(?::(?:latest|v?\d+(?:\.\d+)+[a-z0-9.-]*)|@sha256:[0-9a-f]{{64}})",
     "package ID": r"[A-Za-z0-9][\w.+-]*:[0-9a-f]{64}",

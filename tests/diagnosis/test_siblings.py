@@ -99,6 +99,18 @@ def test_files_differ_in_the_fields_on_which_the_others_agree(peers, name, own, 
     assert (row.name, row.value, row.usual) == (f"pool.size in {name}", "5", "2")
 
 
+def test_a_cloud_identity_is_no_suspect(peers):
+    assert [one.is_suspect for one in admit(peers[0], env=[("AWS_REGION", "eu-west-1")])] == [False]
+
+
+@pytest.mark.parametrize(("limit", "count"), [("0xff", 0), (255, 0), ("0xfe", 1)])
+def test_the_spelling_of_a_genesis_is_no_difference(peers, limit, count):
+    own = {"gasLimit": "0xFF", "nonce": "0x0", "config": {"chainId": 1, "discovery": {"bootnodes": ["enode://a"]}}}
+    usual = {"gaslimit": limit, "config": {"chainid": 1}}
+    files = [describe_files(KubeObject({"data": {"genesis.json": json.dumps(one)}})) for one in (own, usual)]
+    assert len(compare(peers, "genesis", *files)) == count
+
+
 def test_the_newest_difference_comes_first(peers):
     now = peers[0].cluster.now
     traits = [

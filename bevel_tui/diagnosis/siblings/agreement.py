@@ -38,7 +38,7 @@ def _compare_genesis(replicas: Sequence[Replica]) -> Iterator[Deviation]:
         reading = replica.cluster.readings.get(replica.pod.uid, PodReading())
         fields = [trait for trait in reading.traits if trait.source == "genesis"]
         if fields:
-            files[replica] = {one.name: replace(one, is_expected=False) if edits else one for one in fields}
+            files[replica] = {one.name: replace(one, is_expected=not edits) for one in fields}
         else:
             yield from (Deviation(replica, edit) for edit in edits)
     for name in dict.fromkeys(name for file in files.values() for name in file):
@@ -50,9 +50,9 @@ def _compare_genesis(replicas: Sequence[Replica]) -> Iterator[Deviation]:
 
 
 def _list_dissenters(holders: Sequence[_Holder]) -> Iterator[Deviation]:
-    """Yield the nodes outside the leading group, unless their own releases give them their values.
+    """Yield the nodes outside the leading group.
 
-    The leading value is one that a release sets, or else that of the most organizations, or else the oldest.
+    The leading value is one that is not known to be an edit, or else that of the most organizations, or else the oldest.
     """
     groups: list[list[_Holder]] = []
     for replica, trait in holders:
@@ -66,8 +66,7 @@ def _list_dissenters(holders: Sequence[_Holder]) -> Iterator[Deviation]:
     leading, *others = sorted(groups, key=_rank_group)
     references = tuple(replica for replica, _ in leading)
     for group in others:
-        if not any(trait.is_expected for _, trait in group):
-            yield from (Deviation(replica, trait, references, leading[0][1]) for replica, trait in group)
+        yield from (Deviation(replica, trait, references, leading[0][1]) for replica, trait in group)
 
 
 def _rank_group(group: Sequence[_Holder]) -> tuple[bool, int, float]:

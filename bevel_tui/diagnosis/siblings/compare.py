@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.object_fields import age, quote
@@ -25,6 +26,10 @@ class Deviation(NamedTuple):
     trait: Trait
     others: tuple[Replica, ...] = ()
     usual: Trait | None = None
+
+    def acquit(self) -> Deviation:
+        """Return the deviation as one that is shown, but not blamed."""
+        return self._replace(trait=replace(self.trait, is_suspect=False))
 
     def publish(self) -> Difference:
         """Return the row of the table."""
@@ -52,7 +57,9 @@ def list_deviations(replica: Replica, others: Sequence[Replica], descriptions: D
             if trait.source in _DEVIATIONS and (trait.is_suspect or (trait.source == "log" and not others)):
                 yield Deviation(replica, trait)
         elif not any(is_same(trait, one) for one in theirs) and all(is_same(theirs[0], one) for one in theirs):
-            yield Deviation(replica, trait, tuple(known), theirs[0])
+            may_be_own = len(known) == 1 and theirs[0] is not None and trait.source in {"pod", "file"}
+            deviation = Deviation(replica, trait, tuple(known), theirs[0])
+            yield deviation.acquit() if may_be_own else deviation
 
 
 def is_same(first: Trait | None, second: Trait | None) -> bool:

@@ -26,6 +26,8 @@ DIFFERS = "LEDGER-DIFFERS"
 DISAGREES = "LEDGER-DISAGREES"
 _MAX_ROWS = 12
 _MAX_WARNINGS = 2
+#: a node has probably worked with a difference that is older than this many seconds
+_MAX_SUSPECT_AGE = 24 * 3600
 #: a hostname, an IP address or an image, which is too specific to be in a message by chance
 _ADDRESS = re.compile(r"\w[\w-]*(?:[./:@][\w-]+){2,}")
 
@@ -81,16 +83,14 @@ class SiblingComparison:
         return add_chaincode_servers(subjects, self._replicas)
 
     def _compare(self, replica: Replica) -> list[Deviation]:
-        """Compare a node with its working siblings. If none works, find what sets it apart from the other failing
-        ones, or else compare it with its release.
-        """
+        """Compare a node with its working siblings, or else with its release. What all failing ones share is no suspect."""
         working = list_working_siblings(replica, self._replicas, [replica, *self._failing])
+        deviations = list(list_deviations(replica, working, self._descriptions))
         siblings = [one for one in self._replicas if one.job == replica.job and one is not replica]
-        if not working and len(siblings) > 1:
-            peculiar = list(list_deviations(replica, siblings, self._descriptions))
-            if any(one.trait.is_suspect for one in peculiar):
-                return peculiar
-        return list(list_deviations(replica, working, self._descriptions))
+        if working or not siblings:
+            return deviations
+        peculiar = {one.trait.name: one for one in list_deviations(replica, siblings, self._descriptions)}
+        return [*peculiar.values(), *(one.acquit() for one in deviations if one.trait.name not in peculiar)]
 
     def _explain_root(self, root: FindingDraft, subjects: Sequence[Replica]) -> None:
         deviations = sort_deviations(one for subject in subjects for one in self._compare(subject))
@@ -109,7 +109,8 @@ class SiblingComparison:
 
 
 def _is_first_suspect(root: FindingDraft, deviation: Deviation) -> bool:
-    return _is_quoted(root, deviation) or (deviation.trait.is_suspect and _is_unexplained(root))
+    is_recent = (deviation.publish().age or 0) <= _MAX_SUSPECT_AGE
+    return _is_quoted(root, deviation) or (deviation.trait.is_suspect and is_recent and _is_unexplained(root))
 
 
 def _is_quoted(root: FindingDraft, deviation: Deviation) -> bool:

@@ -30,6 +30,10 @@ _AUTOMATIC_FIELD = re.compile(
 _MESH_FIELD = re.compile(r"istio|linkerd|kuma|consul|Probe\.|fsGroup")
 #: the annotations with which network plugins limit a pod; they record per-pod state in most others
 _LIMITING_ANNOTATIONS = ("kubernetes.io/ingress-bandwidth", "kubernetes.io/egress-bandwidth")
+#: what registry mirrors, cloud identities and monitoring agents routinely change
+_PLATFORM_FIELD = re.compile(r"\.image(PullPolicy)?$|env\[(AWS|AZURE|GOOGLE|DD|OTEL|KUBERNETES)_|\[/var/run/secrets/")
+_LOCAL_GENESIS_FIELD = re.compile(r"discovery|checkpoint|comment|priv(ate)?.?key")
+_HEX_NUMBER = re.compile(r"0x0*[0-9a-f]{1,32}", re.IGNORECASE)
 _EMPTY_VALUES = frozenset({"", "null", "[]", "{}", "false"})
 _HELM_RELEASE = "meta.helm.sh/release-name"
 
@@ -58,7 +62,8 @@ def describe_admission(replica: Replica, pod: Pod, owner: Workload) -> Iterator[
         if not (has_mesh and _MESH_FIELD.search(field)):
             trait = make_trait("pod", replica.generalize(name_pod_field(path)), path, admitted.get(path, ""))
             before = show_value(path, planned.get(path, ""))
-            yield replace(trait, planned=before, since=pod.created_at, is_suspect=not is_outdated)
+            is_suspect = not (is_outdated or _PLATFORM_FIELD.search(field))
+            yield replace(trait, planned=before, since=pod.created_at, is_suspect=is_suspect)
 
 
 def read_pod_fields(pod: Pod, template: Pod) -> dict[FieldPath, str]:
@@ -84,27 +89,36 @@ def name_pod_field(path: FieldPath) -> str:
 
 
 def describe_files(config_map: KubeObject) -> Iterator[Trait]:
-    """Yield the fields of a ConfigMap's structured files. If a release has the ConfigMap, they are as planned."""
+    """Yield the fields of a ConfigMap's structured files. Those of a release are as planned, except in a genesis."""
     edited_at, _ = _find_last_edit(config_map)
     for file_name, text in config_map.data.items():
         source: TraitSource = "genesis" if file_name == GENESIS_FILE else "file"
         fields = read_fields(file_name, text) or {}
+        if source == "genesis":
+            fields = _normalize_genesis(fields)
+        is_planned = source == "file" and _HELM_RELEASE in config_map.annotations
         for path, value in fields.items():
-            trait = make_trait(
-                source, f"{join_path(mask_field_names(path))} in {file_name}", ("data", file_name, *path), value
-            )
-            yield replace(
-                trait,
-                origin=f"ConfigMap/{config_map.name}",
-                since=edited_at,
-                is_expected=_HELM_RELEASE in config_map.annotations,
-            )
+            name = f"{join_path(mask_field_names(path))} in {file_name}"
+            trait = make_trait(source, name, ("data", file_name, *path), value)
+            yield replace(trait, origin=f"ConfigMap/{config_map.name}", since=edited_at, is_expected=is_planned)
+
+
+def _normalize_genesis(fields: dict[FieldPath, str]) -> dict[FieldPath, str]:
+    """Return the fields that nodes must agree on, in one spelling. Outside ``config``, zero is the default."""
+    normalized = {}
+    for path, value in fields.items():
+        keys = tuple(key.lower().removeprefix("0x") for key in path)
+        text = str(int(value, 16)) if _HEX_NUMBER.fullmatch(value) else value.lower()
+        if not any(map(_LOCAL_GENESIS_FIELD.search, keys)) and (text != "0" or "config" in keys):
+            normalized[keys] = text
+    return normalized
 
 
 def describe_edit(replica: Replica, kind: str, obj: KubeObject) -> Iterator[Trait]:
     """Yield a trait if a Secret or ConfigMap that a Job has created was written after the last deployment."""
     edited_at, editor = _find_last_edit(obj)
-    if edited_at is None or editor == "bevel-tui" or _HELM_RELEASE in obj.annotations:
+    is_automated = bool(obj.owner) or editor.startswith(("bevel-tui", "cert-manager", "velero"))
+    if edited_at is None or is_automated or _HELM_RELEASE in obj.annotations:
         return
     moments = [release.modified for release in replica.cluster.releases if release.namespace == obj.namespace]
     moments += (

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.logs.log_lines import (
@@ -26,6 +27,7 @@ from bevel_tui.records.snapshot import NetworkFacts
 READ_SURROUNDINGS = (
     "grep -s '' /etc/resolv.conf /etc/hosts /proc/1/mounts /sys/class/net/eth0/mtu /proc/[0-9]*/limits; true"
 )
+NAME_SERVER = "name server"
 _LIMIT = re.compile(r"Max (?P<resource>open files|processes|file size|address space) +(?P<soft>\d+)")
 #: Runtimes differ in their default limits, but none of those is as low as this.
 _TIGHT_LIMITS = {"open files": 1 << 12, "processes": 1 << 12, "file size": 1 << 40, "address space": 1 << 40}
@@ -42,10 +44,14 @@ _MAX_MESSAGES = 100
 def describe_surroundings(
     replica: Replica, container: ContainerSpec, output: str, domains: Iterable[str]
 ) -> Iterator[Trait]:
-    """Yield the traits in the output of `READ_SURROUNDINGS`. `domains` are those of the network's clusters."""
+    """Yield the traits in the output of `READ_SURROUNDINGS`. `domains` are those of the network's clusters.
+
+    `replica` must have its complete pod, because what the pod declares is left out.
+    """
     lines = (line.partition(":") for line in output.splitlines())
     files = group_pairs((path.rpartition("/")[2], text) for path, _, text in lines)
-    yield from _describe_resolver(replica, files.get("resolv.conf", ()), list(domains))
+    if not {"nameservers", "searches"} & replica.pod.spec.part("dnsConfig").keys():
+        yield from _describe_resolver(replica, files.get("resolv.conf", ()), list(domains))
     yield from _describe_hosts(replica, files.get("hosts", ()))
     yield from _describe_limits(replica.generalize(container.name), files.get("limits", ()))
     yield from _describe_mounts(replica, container, files.get("mounts", ()))
@@ -64,15 +70,16 @@ def _describe_resolver(replica: Replica, lines: Sequence[str], domains: Sequence
                 yield Trait("resolver", name, "in use", since=replica.pod.created_at, is_suspect=is_suspect)
         elif keyword == "nameserver" and cluster_servers and cluster_servers.isdisjoint(values):
             address = quote(" ".join(values))
-            is_node_cache = address.startswith("169.254.")
-            yield Trait("process", "name server", address, planned="the cluster's DNS", is_suspect=not is_node_cache)
+            trait = Trait("resolver", NAME_SERVER, address, planned="the cluster's DNS", since=replica.pod.created_at)
+            yield replace(trait, is_suspect=not address.startswith("169.254."))  # that is the machine's own cache
 
 
 def _describe_hosts(replica: Replica, lines: Sequence[str]) -> Iterator[Trait]:
+    declared = {name for alias in replica.pod.spec.parts("hostAliases") for name in alias.texts("hostnames")}
     for line in lines:
         address, *names = line.partition("#")[0].split() or [""]
         for name in names:
-            if not name.startswith(("localhost", "ip6-", replica.pod.name[:60])):
+            if name not in declared and not name.startswith(("localhost", "ip6-", replica.pod.name[:60])):
                 yield Trait("process", f"/etc/hosts entry for {quote(name)}", quote(address))
 
 

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from bevel_tui.diagnosis.rules.manual_changes import advise_on_change
 from bevel_tui.diagnosis.siblings.compare import Deviation
+from bevel_tui.diagnosis.siblings.process_traits import NAME_SERVER
 from bevel_tui.diagnosis.siblings.replicas import Replica
 from bevel_tui.reachability.trace.resolvers import advise_on_search_domain
-from bevel_tui.records.commands import build_rollback, kubectl
+from bevel_tui.records.commands import ShellCommand, build_rollback, kubectl
 from bevel_tui.records.objects import KubeObject, matches_selector
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ChangedObject
@@ -25,12 +26,13 @@ def advise_on_deviation(deviation: Deviation) -> Remedy:
     if trait.source == "image":
         return _advise_on_image(deviation)
     if trait.source == "revision":
-        release = replica.node.release
-        rollback = build_rollback(release, replica.node.namespace, int(name))
-        text = f"Release {release} was upgraded outside bevel-tui. Roll it back, and restart the pod."
-        return Remedy(text, rollback.and_then(replica.item.kubectl("delete", "--ignore-not-found")))
+        return _advise_on_revision(replica, int(name))
     if trait.source == "pod":
         return Remedy(f"The pod's template does not say so. {_name_admission(replica)} Then recreate the pod.", restart)
+    if (trait.source, trait.name) == ("resolver", NAME_SERVER):
+        return Remedy(
+            "Recreate the pod. If it gets the same name server again, check the kubelet's clusterDNS.", restart
+        )
     if trait.source == "resolver":
         return Remedy(advise_on_search_domain(replica.cluster.cluster), restart)
     if trait.source == "edit":
@@ -50,8 +52,27 @@ def find_change(deviation: Deviation) -> ChangedObject | None:
     return None
 
 
+def _advise_on_revision(replica: Replica, planned: int) -> Remedy:
+    release = replica.node.release
+    text = f"Release {release} was changed with Helm after revision {planned}, although the preset is the same."
+    traits = replica.cluster.readings[replica.pod.uid].traits
+    has_new_image = any(trait.source == "revision" and trait.name.startswith("image ") for trait in traits)
+    if has_new_image and all(status.text("imageID") for status in replica.pod.statuses):
+        history = ShellCommand("helm", ("history", quoted(release)), replica.node.namespace)
+        return Remedy(f"{text} Its new image may have migrated the data, so back it up before you roll back.", history)
+    rollback = build_rollback(release, replica.node.namespace, planned)
+    restart = replica.item.kubectl("delete", "--ignore-not-found")
+    return Remedy(f"{text} Roll it back, and restart the pod.", rollback.and_then(restart))
+
+
 def _advise_on_image(deviation: Deviation) -> Remedy:
     replica = deviation.replica
+    if all((replica.started_at or 0.0) < (other.started_at or 0.0) for other in deviation.others):
+        return Remedy(
+            "The tag was pushed again, and the other nodes have pulled it since this one started. Decide which image is "
+            "right, push it under a new tag, and deploy that.",
+            replica.item.kubectl("describe"),
+        )
     container = next(one for one in replica.pod.pod_spec.containers if one.name == deviation.trait.origin)
     digest = (deviation.usual or deviation.trait).identity.split()[0]
     kind, namespace, workload = replica.state.workloads[0].split("/")

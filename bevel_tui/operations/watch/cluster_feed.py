@@ -54,6 +54,8 @@ _CONNECT_TIMEOUT_SECONDS = 8.0
 _RECHECK_INTERVAL = 10.0
 #: how many seconds a pod's measurements remain valid
 _MEASUREMENT_TTL = 8.0
+#: the same for what is read to compare failing nodes, which runs commands in their pods
+_READING_TTL = 100.0
 #: concurrent list requests per cluster; each extra connection needs a TLS handshake, which takes longer than most lists
 _LISTS_AT_ONCE = 8
 _SYSTEM = "kube-system"
@@ -121,6 +123,8 @@ class ClusterFeed:
         self._evidence = FurtherEvidence()
         self._measurements = Measurements()
         self._readings: dict[str, PodReading] = {}
+        self._read_starts: set[tuple[str, float | None]] = set()
+        self._read_at = 0.0
         self._measured_uids: set[str] = set()
         self._measured_at = 0.0
         self._snapshot: ClusterSnapshot | None = None
@@ -225,12 +229,21 @@ class ClusterFeed:
             self._report_change()
 
     async def read_compared_pods(self, pods: Sequence[ComparedPod]) -> None:
-        """Replace the snapshot's readings with those of `pods`."""
+        """Replace the snapshot's readings with those of `pods`. The same failing pods are only read now and then."""
         if self.client is None or not (pods or self._readings):
             return
         from bevel_tui.operations.watch.pod_readings import read_pods
 
-        readings = await read_pods(self.client, pods)
+        starts = {(one.replica.pod.uid, one.replica.started_at) for one in pods if one.is_read_in_full}
+        now = asyncio.get_running_loop().time()
+        if starts and starts == self._read_starts and now - self._read_at < _READING_TTL:
+            return
+        self._read_starts = set()
+        await read_pods(self.client, pods, self._store_readings)
+        self._read_starts = starts
+        self._read_at = now
+
+    def _store_readings(self, readings: dict[str, PodReading]) -> None:
         if readings != self._readings:
             self._readings = readings
             self._report_change()

@@ -7,8 +7,9 @@ their siblings. A read that is forbidden, fails or is slow leaves its traits unk
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Sequence
 from contextlib import suppress
+from dataclasses import replace
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.exec_streams import CommandFailed
@@ -24,21 +25,25 @@ from bevel_tui.records.objects import KubeObject, Pod, Workload
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_or_stop
 
-#: for all reads of a cluster; it must end before the investigation does
-_TIMEOUT_SECONDS = 4.5
+#: for all reads of a cluster
+_TIMEOUT_SECONDS = 8.0
 #: how much of a container's log is searched for recurring warnings
 _LOG_LINES = 600
 _LOG_SECONDS = 180
 _MAX_OUTPUT_BYTES = 1 << 20
 
 
-async def read_pods(client: KubeClient, pods: Sequence[ComparedPod]) -> dict[str, PodReading]:
-    """Return the readings of one cluster's pods, by UID."""
+async def read_pods(
+    client: KubeClient, pods: Sequence[ComparedPod], store: Callable[[dict[str, PodReading]], None]
+) -> None:
+    """Pass the readings of one cluster's pods to `store`, by UID. If cancelled, pass what has been read so far."""
     readers = {one.replica.pod.uid: _PodReader(client, one) for one in pods}
-    with suppress(TimeoutError):
-        async with asyncio.timeout(_TIMEOUT_SECONDS):
-            await gather_or_stop(*(reader.read() for reader in readers.values()))
-    return {uid: reader.finish() for uid, reader in readers.items()}
+    try:
+        with suppress(TimeoutError):
+            async with asyncio.timeout(_TIMEOUT_SECONDS):
+                await gather_or_stop(*(reader.read() for reader in readers.values()))
+    finally:
+        store({uid: reader.finish() for uid, reader in readers.items()})
 
 
 class _PodReader:
@@ -94,7 +99,7 @@ class _PodReader:
         for container in (one for one in pod.pod_spec.containers if one.name in running):
             with suppress(CommandFailed):  # the image has no shell
                 output = await self._run_script(container.name)
-                traits += describe_surroundings(self._replica, container, output, domains)
+                traits += describe_surroundings(replace(self._replica, pod=pod), container, output, domains)
                 if output:
                     self._record(traits, "resolver", "process")
 
