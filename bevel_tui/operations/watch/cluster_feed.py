@@ -543,6 +543,8 @@ def _affects_others(obj: KubeObject) -> bool:
     """Return whether an object outside the networks' namespaces can affect the networks."""
     if obj.kind == "Lease" or (obj.kind, obj.namespace) == ("ConfigMap", HOME):  # the networks' records
         return True
+    if obj.kind == "Prometheus":  # it usually has its own namespace, and selects monitors in all others
+        return True
     if obj.namespace == _SYSTEM:  # the cluster's DNS and other services that all pods depend on
         is_failing_pod = obj.kind == "Pod" and not obj.is_ready and obj.phase != "Succeeded"
         return is_failing_pod or obj.kind in {"Deployment", "DaemonSet", "Service", "EndpointSlice"}
