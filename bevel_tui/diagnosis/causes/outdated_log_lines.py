@@ -3,11 +3,14 @@
 Processes log errors while they start, and errors remain in a log for minutes after a fix. A recognized line makes a
 specific claim, such as "there is no leader", and is discarded if a current measurement contradicts it. An unrecognized
 line could be about anything, so it is discarded if it predates the latest proof that its pod was working.
+A line about another node is discarded if it predates that node's readiness, whoever logged it.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from math import inf
 from typing import NamedTuple
 
@@ -15,6 +18,7 @@ from bevel_tui.diagnosis.causes.ledger_causes import belongs_to
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
+from bevel_tui.diagnosis.logs.access_logs import LOST_BACKEND
 from bevel_tui.diagnosis.logs.log_lines import OLDEST, find_age
 from bevel_tui.diagnosis.object_fields import age, list_claim_names
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
@@ -40,6 +44,8 @@ def find_outdated_lines(snapshot: Snapshot, cluster: ClusterSnapshot) -> frozens
     for key, log in cluster.logs.items():
         namespace, name, _ = key.split("/")
         pod = cluster.find("Pod", namespace, name)
+        about_others = (line for line in log if _predates_subjects(snapshot, cluster, (namespace, name), line))
+        past_lines.update((f"{namespace}/{name}", line) for line in about_others)
         for network in snapshot.networks:
             is_shared = namespace == "kube-system" and cluster.cluster in network.clusters
             if pod and (is_shared or namespace in network.namespaces.get(cluster.cluster, ())):
@@ -47,6 +53,40 @@ def find_outdated_lines(snapshot: Snapshot, cluster: ClusterSnapshot) -> frozens
                 past_lines.update((f"{namespace}/{name}", line) for line in lines)
                 break
     return frozenset(past_lines)
+
+
+def drop_lines(cluster: ClusterSnapshot, past_lines: frozenset[tuple[str, str]]) -> ClusterSnapshot:
+    """Return a cluster's snapshot without the lines from `find_outdated_lines`."""
+    if not past_lines:
+        return cluster
+    logs = {}
+    for key, log in cluster.logs.items():
+        pod = key.rpartition("/")[0]
+        logs[key] = tuple(line for line in log if (pod, line) not in past_lines)
+    return replace(cluster, logs=logs)
+
+
+def _predates_subjects(snapshot: Snapshot, cluster: ClusterSnapshot, author: tuple[str | None, str], line: str) -> bool:
+    """Return whether a line is about other nodes, all of which have become ready since. `author` is the pod that logged it."""
+    states = (state for network in snapshot.networks for state in evaluate_health(snapshot, network).nodes)
+    subjects = [one for one in states if (one.node.namespace, one.pod) != author and _is_mentioned(one, line)]
+    if not subjects or not all(state.has_answered for state in subjects):
+        return False
+    line_age = find_age(line, cluster.now)
+    if line_age is not None:
+        return all(snapshot.taken - state.ready_since < line_age < OLDEST for state in subjects)
+    # HAProxy's lines have no time, and it logs no recovery after a reload. A request that gets through shows one.
+    passed = (one.target for one in snapshot.checks if (one.id, one.status) == ("protocol", "ok"))
+    reached = {split_target(target)[0] for target in passed if not target.startswith("tcp:")}
+    return LOST_BACKEND.search(line) is not None and all(state.hosts & reached for state in subjects)
+
+
+def _is_mentioned(state: NodeState, line: str) -> bool:
+    """Return whether a line has a node's hostname, or its name and namespace, as its Service and backends do."""
+    if any(host in line for host in state.hosts):
+        return True
+    names = (state.node.namespace, state.node.release)
+    return all(name in line and re.search(rf"(?<![a-z\d]){re.escape(name)}(?![a-z\d])", line) for name in names)
 
 
 def _list_disproved_lines(health: Health, cluster: ClusterSnapshot, pod: Pod, log: Sequence[str]) -> Iterator[str]:
@@ -114,6 +154,10 @@ def is_contradicted(snapshot: Snapshot, finding: FindingDraft) -> bool:
     """Return whether a finding is based on a recognized log line that a current measurement contradicts."""
     cluster = snapshot.cluster(finding.cluster)
     claim = finding.facts.claim
+    is_logged = finding.facts.is_from_ready_pod and bool(finding.evidence)
+    author = (finding.namespace, finding.name)
+    if cluster and is_logged and all(_predates_subjects(snapshot, cluster, author, line) for line in finding.evidence):
+        return True
     if cluster is None or claim is None:
         return False
     return _DISPROOFS[claim](_RecognizedLine(snapshot, cluster, finding, find_age(finding.evidence[0], cluster.now)))
