@@ -14,7 +14,7 @@ from bevel_tui.diagnosis.causes.change_symptoms import add_symptoms
 from bevel_tui.diagnosis.causes.circumstances import list_circumstance_finders
 from bevel_tui.diagnosis.causes.identical_changes import merge_identical_changes
 from bevel_tui.diagnosis.causes.more_evidence import add_evidence
-from bevel_tui.diagnosis.causes.outdated_log_lines import find_outdated_lines
+from bevel_tui.diagnosis.causes.outdated_log_lines import drop_lines, find_outdated_lines
 from bevel_tui.diagnosis.causes.path_explanations import explain_paths
 from bevel_tui.diagnosis.causes.root_causes import escalate_warnings, link_causes, order_findings
 from bevel_tui.diagnosis.causes.server_errors import find_server_error
@@ -130,11 +130,14 @@ def _diagnose_cluster(
         return []
     from bevel_tui.diagnosis.remedies.remedies_from_objects import derive_remedy  # a healthy network does not need it
 
+    current = drop_lines(cluster, past_lines)
     explained = []
     for finding in findings:
         draft = finding
+        # An old line may still explain why a container has exited.
+        source = current if finding.facts.is_from_ready_pod else cluster
         for find_clue in (derive_remedy, find_server_error, *list_circumstance_finders(finding)):
-            draft = draft.add(find_clue(cluster, draft))
+            draft = draft.add(find_clue(source, draft))
         explained.append(draft)
     return explained
 
