@@ -123,4 +123,5 @@ def _describe_certificate(namespace: str, secret: str, key: str, certificate: Ce
         certificate.issuer.rfc4514_string(),
         certificate.fingerprint(hashes.SHA256()).hex(),
         authority,
+        f"{certificate.serial_number:x}",
     )

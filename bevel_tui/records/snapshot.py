@@ -110,6 +110,8 @@ class CertificateFacts:
     issuer: str = ""
     fingerprint: str = ""
     authority: bool = False
+    #: the serial number in hex; empty in older snapshots
+    serial: str = ""
 
 
 @with_config(_STRICT)

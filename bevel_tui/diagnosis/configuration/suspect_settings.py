@@ -11,6 +11,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
 from bevel_tui.diagnosis.configuration.readings import list_configurations
+from bevel_tui.diagnosis.configuration.revoked_users import RevokedUser, list_revoked_users
 from bevel_tui.records.ledger_configuration import (
     AffectedStage,
     BlockingSetting,
@@ -31,6 +32,8 @@ class SuspectSettings:
     change: LedgerChange | None = None
     differences: tuple[PresetDifference, ...] = ()
     blocking: tuple[BlockingSetting, ...] = ()
+    #: the users of the preset that these settings shut out
+    revoked: tuple[RevokedUser, ...] = ()
 
     @property
     def settings(self) -> tuple[SettingChange, ...]:
@@ -59,13 +62,24 @@ def list_suspect_settings(snapshot: Snapshot, network: str) -> list[SuspectSetti
     """Return the suspects in the named network: first those that prove a fault, then the newest."""
     merged: dict[object, SuspectSettings] = {}
     for configuration in list_configurations(snapshot, network):
-        for suspect in _list_own_suspects(configuration):
+        users = list(list_revoked_users(snapshot, network, configuration))
+        for suspect in _list_with_revocations(configuration, users):
             values = frozenset((setting.field, setting.new) for setting in suspect.settings)
             key = (suspect.contract, values, frozenset((one.field, one.organization) for one in suspect.blocking))
             first = merged.setdefault(key, suspect)
             if first is not suspect:
                 merged[key] = replace(first, channels=(*first.channels, *suspect.channels))
     return sorted(merged.values(), key=lambda one: (not one.blocking, -((one.change and one.change.time) or 0.0)))
+
+
+def _list_with_revocations(configuration: LedgerConfiguration, users: list[RevokedUser]) -> Iterator[SuspectSettings]:
+    """Yield a configuration's suspects. A revoked user is a fault even if the change is old and nobody is writing."""
+    revocations = {
+        BlockingSetting(user.field, "endorse", f"Every request signed by {user} is rejected", user.organization): user
+        for user in users
+    }
+    for suspect in _list_own_suspects(replace(configuration, blocking=(*configuration.blocking, *revocations))):
+        yield replace(suspect, revoked=tuple(revocations[one] for one in suspect.blocking if one in revocations))
 
 
 def _list_own_suspects(configuration: LedgerConfiguration) -> Iterator[SuspectSettings]:

@@ -6,6 +6,7 @@ succeeds at a step, its errors are evaluated as follows:
 - Two errors confirm that the step is broken, provided that a single client is unlikely to have caused them.
 - Overdue calls also confirm it for a chaincode whose calls have failed frequently.
 - Three rejections confirm it if no client succeeds anywhere. Our own success only excuses those that it has tested.
+- They also confirm it if other evidence puts the fault in the network. See `rejection_causes`.
 - Otherwise, three errors mark the step as possibly broken.
 - A single failure is enough to mark it as possibly broken if there is also a manual change, or if another organization
   has errors too.
@@ -43,6 +44,8 @@ _STEPS = {
 }
 #: the steps at which a node also counts requests from other organizations' clients
 _SHARED_STEPS = frozenset({"chaincode", "validation", "block"})
+#: the steps at which other nodes must accept a request of the node's own clients
+_SIGNED_STEPS = frozenset({"endorsement", "ordering"})
 #: for each step at which nodes reject requests: the steps at which a success shows that some client gets past it
 _LATER_STEPS = {
     "endorsement": {"endorsement", "validation"},
@@ -108,6 +111,10 @@ class RequestEvaluator:
         is_path_fault = is_stuck or counts.recent_failed - counts.recent_hasty >= _REPEATED
         is_confirmed = is_path_fault or (errors >= _REPEATED and is_changed and not is_refusal)
         is_confirmed = is_confirmed or is_rejecting_everyone(state, counts, self._states)
+        if not is_confirmed and counts.step in _SIGNED_STEPS and counts.recent_refused >= SUSPECT_ERROR_COUNT:
+            from bevel_tui.diagnosis.health.rejection_causes import is_network_at_fault  # rarely needed
+
+            is_confirmed = is_network_at_fault(self._snapshot, state, others)
         if not (is_confirmed or errors >= SUSPECT_ERROR_COUNT or self._is_suspect(state, counts, is_changed)):
             return None
         kind: Link = "chaincode" if counts.step == "chaincode" else "requests"

@@ -15,6 +15,7 @@ from bevel_tui.diagnosis.configuration.descriptions import (
     describe_settings,
     name_place,
 )
+from bevel_tui.diagnosis.configuration.revoked_users import REVOCATION_LIST
 from bevel_tui.diagnosis.configuration.suspect_settings import SuspectSettings, list_suspect_settings
 from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
 from bevel_tui.records.commands import bevel_tui_command
@@ -22,6 +23,7 @@ from bevel_tui.records.findings import AnyFinding, Facts, FindingDraft
 from bevel_tui.records.ledger_configuration import AffectedStage
 from bevel_tui.records.remedy import Basis, Remedy
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+from bevel_tui.text.enumerations import join_names
 
 LEDGER_CHANGED = "LEDGER-CHANGED"
 LEDGER_SETTING = "LEDGER-SETTING"
@@ -29,6 +31,7 @@ LEDGER_SETTING = "LEDGER-SETTING"
 SETTING = "Setting"
 _MANUAL_PAGE = "docs/reference/ledger-configuration.md"
 _UNDO = f"Undo the change with the ledger's own tools ({_MANUAL_PAGE})."
+_MAY_HAVE_LEAKED = "A revoked key may have leaked, so ask who revoked it before you undo that."
 
 
 @snapshot_rule
@@ -90,7 +93,11 @@ def _report_suspect(snapshot: Snapshot, network: NetworkFacts, suspect: SuspectS
         clause = ", ".join(filter(None, (describe_settings(suspect.change.settings), origin)))
     elif suspect.differences:
         clause = describe_differences([one.change for one in suspect.differences])
-    if suspect.differences:
+    if suspect.revoked:
+        names = join_names(map(str, suspect.revoked), most=3)
+        subject = f"User {names} is" if len(suspect.revoked) == 1 else f"Users {names} are"
+        problem = f"{subject} revoked in {place}"
+    elif suspect.differences:
         problem = f"The configuration of {place} differs from the preset"
     else:
         problem = f"The configuration of {place} {'was changed' if suspect.change else 'stops transactions'}"
@@ -115,6 +122,10 @@ def _report_suspect(snapshot: Snapshot, network: NetworkFacts, suspect: SuspectS
 
 def _choose_remedy(network: NetworkFacts, suspect: SuspectSettings) -> Remedy:
     """Offer a deployment if it restores everything that can do harm, and the ledger's own tools otherwise."""
+    if suspect.revoked:
+        options = " ".join(f"--new-key {user}" for user in suspect.revoked)
+        text = f"{_MAY_HAVE_LEAKED} Remove the user from the preset, or issue a new key and give it to the application:"
+        return Remedy(text, bevel_tui_command(network.name, f"renew {options}"), Basis.RELATED)
     restored = {one.change.field for one in suspect.differences if not one.advice}
     harmful = {one.field for one in suspect.settings if one.stages}
     if restored and harmful <= restored and not any(one.advice for one in suspect.differences):
@@ -122,4 +133,7 @@ def _choose_remedy(network: NetworkFacts, suspect: SuspectSettings) -> Remedy:
         return Remedy(text, bevel_tui_command(network.name), Basis.RELATED)
     advice = [one.advice for one in suspect.differences] + [one.advice for one in suspect.blocking]
     advice.append(suspect.change.advice if suspect.change else "")
-    return Remedy(next(filter(None, advice), _UNDO), basis=Basis.RELATED)
+    text = next(filter(None, advice), _UNDO)
+    if any(one.field.endswith(REVOCATION_LIST) and one.new for one in suspect.settings):
+        text = f"{_MAY_HAVE_LEAKED} {text}"
+    return Remedy(text, basis=Basis.RELATED)

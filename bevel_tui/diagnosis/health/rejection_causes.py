@@ -1,0 +1,49 @@
+"""Tell the rejections that the network causes from those of a client's invalid requests. The counters are the same."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from bevel_tui.diagnosis.configuration.readings import list_configurations
+from bevel_tui.diagnosis.configuration.revoked_users import list_revoked_users
+from bevel_tui.diagnosis.logs.log_lines import find_age, split_count
+from bevel_tui.diagnosis.object_fields import read_log
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
+from bevel_tui.records.snapshot import Snapshot
+
+#: each endorser has accepted the request, but their results differ [hyperledger/fabric: internal/pkg/gateway]
+_MISMATCH = "ProposalResponsePayloads do not match"
+_MAX_LOG_AGE_SECONDS = 30.0
+
+
+def is_network_at_fault(snapshot: Snapshot, state: NodeState, far_ends: Sequence[NodeState]) -> bool:
+    """Return whether a node that keeps rejecting its clients' requests would also reject valid ones."""
+    return (
+        _has_lost_all_partners(state, far_ends)
+        or _has_disagreeing_endorsers(snapshot, state)
+        or _has_revoked_user(snapshot, state)
+    )
+
+
+def _has_lost_all_partners(state: NodeState, far_ends: Sequence[NodeState]) -> bool:
+    """Return whether our own queries fail too. If a partner is down, the quorums say what that means."""
+    return {read.state for read in state.relayed} == {"silent"} and all(end.is_working for end in far_ends)
+
+
+def _has_disagreeing_endorsers(snapshot: Snapshot, state: NodeState) -> bool:
+    """Return whether results keep differing. That can happen once if an endorser is a block behind."""
+    cluster = snapshot.cluster(state.cluster)
+    if cluster is None:
+        return False
+    lines = (line for pod in list_node_pods(cluster, state) for line in read_log(cluster, pod, state.node.release))
+    repeated = (line for line in lines if _MISMATCH in line and split_count(line)[1] > 2)
+    return any((find_age(line, cluster.now) or 0.0) <= _MAX_LOG_AGE_SECONDS for line in repeated)
+
+
+def _has_revoked_user(snapshot: Snapshot, state: NodeState) -> bool:
+    network = state.answers[0].network
+    for configuration in list_configurations(snapshot, network):
+        users = list_revoked_users(snapshot, network, configuration)
+        if any(user.organization == state.node.organization for user in users):
+            return True
+    return False
