@@ -170,3 +170,8 @@ class BevelError(Exception):
     def exit_code(self) -> ExitCode:
         """The exit code of the process for this error."""
         return EXIT[self.code]
+
+
+def describe_exception(error: BaseException, timeout: str = "timeout") -> str:
+    """Return an exception's message. Without one, return `timeout` for a timeout, and otherwise the name of its type."""
+    return str(error) or (timeout if isinstance(error, TimeoutError) else type(error).__name__)

@@ -70,6 +70,10 @@ FIRST_CAUSES = {
     "fabric-packet-loss": "NET-PARTITION link east>west west>east",
     "fabric-partition.snapshot": "NET-PARTITION link east>west west>east",
     "fabric-peer-disk-full": "PVC-FULL nodes carrier/peer0",
+    "fabric-proxy-403": "LEDGER-REQUESTS nodes bank/peer0",
+    "fabric-revoked-user": "LEDGER-SETTING nodes carrier/peer0",
+    "fabric-search-domain": "POD-RESOLVE nodes carrier/peer0",
+    "besu-leaked-subscriptions": "POD-LOG nodes shop/validator-shop-1",
     "fabric-read-only-orderers": "POD-CRASH nodes supplychain/orderer1",
     "fabric-stale-override-after-restart": "DNS-OVERRIDE cluster west",
     "fabric-removed-orderers": "LEDGER-CHANNEL nodes supplychain/orderer2",
@@ -233,7 +237,8 @@ def test_a_raised_memory_limit_is_not_blamed_for_a_later_fault():
 
 
 def test_a_volume_that_cannot_be_expanded_is_not_just_raised_in_the_preset():
-    (root,) = diagnose(load(REAL / "fabric-peer-disk-full.json.gz")).roots
+    root, orderer = diagnose(load(REAL / "fabric-peer-disk-full.json.gz")).roots
+    assert (orderer.code, orderer.name) == ("LEDGER-VOTE", "orderer3")  # at block 363 of 390, with two voters active
     assert root.remedy.startswith("StorageClass standard does not allow volume expansion.")
 
 

@@ -39,6 +39,7 @@ from bevel_tui.clusters.nodes.node_sessions import (
 )
 from bevel_tui.clusters.nodes.unmetered_nodes import ask_nodes_without_metrics
 from bevel_tui.diagnosis.health.judge.consensus import ELECTION_SECONDS
+from bevel_tui.diagnosis.health.lagging_voters import list_inactive_followers
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.peer_counts import list_suspect_pools
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
@@ -373,6 +374,7 @@ def _list_lagging(states: Sequence[NodeState]) -> list[NodeState]:
     channels = evaluate_channels(chain.from_iterable(state.figures for state in states)).values()
     behind = {peer for channel in channels for peer in channel.peers if channel.count_missing_blocks(peer)}
     behind = {peer for peer in behind if peer.peers is not None}  # without gossip, a peer has not loaded its channel
+    behind.update(*map(list_inactive_followers, channels))
     return [state for state in states if behind.intersection(state.figures) and state.settled <= time.time()]
 
 

@@ -16,6 +16,7 @@ from bevel_tui.diagnosis.finding import ClusterItem, locate
 from bevel_tui.diagnosis.health.broken_path import sort_links
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.health.shares import list_lapses
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import age
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
@@ -34,22 +35,35 @@ _STARTED_SECONDS = 30.0
 
 
 def report_unexplained_faults(snapshot: Snapshot, findings: Sequence[FindingDraft]) -> Iterator[FindingDraft]:
-    """Yield the restarting nodes and blocked organizations of each network for which `findings` has no error."""
+    """Yield the restarting nodes, blocked organizations and idle nodes that `findings` does not account for."""
     for network in snapshot.networks:
-        health = evaluate_health(snapshot, network)
-        places = {(state.cluster, state.node.namespace) for state in health.nodes}
-        problems = (one for one in findings if one.severity != "info")
-        own = [one for one in problems if belongs_to(network, one) or (one.cluster, one.namespace) in places]
-        if any(one.severity == "error" for one in own):
-            continue
         if is_run_active(snapshot, network.name) or is_stopped(snapshot, network):
             continue
-        faults = list(_report_nodes(snapshot, network, health, findings))
-        if any(one.kind == "Pod" for one in own):  # that says more than a warning that its node is not ready
-            faults = [one for one in faults if one.severity == "error"]
+        health = evaluate_health(snapshot, network)
+        faults = list(_report_first_faults(snapshot, network, health, findings))
         yield from faults
-        if all(one.severity != "error" for one in faults):
-            yield from islice(_report_blocked_clients(network, health), 1)
+        lapses = list(list_lapses(health))
+        if lapses:
+            from bevel_tui.diagnosis.causes.idle_nodes import report_idle_nodes  # a healthy network does not need it
+
+            yield from report_idle_nodes(snapshot, health, lapses, [*findings, *faults])
+
+
+def _report_first_faults(
+    snapshot: Snapshot, network: NetworkFacts, health: Health, findings: Sequence[FindingDraft]
+) -> Iterator[FindingDraft]:
+    """Yield the restarting nodes and blocked organizations of a network for which `findings` has no error."""
+    places = {(state.cluster, state.node.namespace) for state in health.nodes}
+    problems = (one for one in findings if one.severity != "info")
+    own = [one for one in problems if belongs_to(network, one) or (one.cluster, one.namespace) in places]
+    if any(one.severity == "error" for one in own):
+        return
+    faults = list(_report_nodes(snapshot, network, health, findings))
+    if any(one.kind == "Pod" for one in own):  # that says more than a warning that its node is not ready
+        faults = [one for one in faults if one.severity == "error"]
+    yield from faults
+    if all(one.severity != "error" for one in faults):
+        yield from islice(_report_blocked_clients(network, health), 1)
 
 
 def _report_blocked_clients(network: NetworkFacts, health: Health) -> Iterator[FindingDraft]:

@@ -10,8 +10,10 @@ from typing import NamedTuple
 
 from bevel_tui.diagnosis.finding import ClusterItem, locate
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.lagging_voters import REPLICATION_STEP
 from bevel_tui.diagnosis.health.model import VOTER_ROLES, BrokenLink, Health
 from bevel_tui.diagnosis.health.paths import list_gateway_pods
+from bevel_tui.diagnosis.health.shares import list_lapses
 from bevel_tui.diagnosis.object_fields import list_claim_names
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
 from bevel_tui.records.checks import split_target
@@ -56,6 +58,7 @@ def sort_links(health: Health) -> list[BrokenLink]:
             broken.state in health.tolerated,
             broken.is_unconfirmed,
             not is_blocking,
+            broken.step == REPLICATION_STEP,
         )
 
     return sorted((broken for broken in health.broken_links if broken.link != "download"), key=rank)
@@ -75,6 +78,9 @@ def list_path_nodes(health: Health) -> list[NodeState]:
     separated.update(loss.source for loss in health.packet_losses)
     states += (state for state in health.nodes if state.cluster in separated)
     unresolved = (state for state in health.nodes if state.cluster in health.dns_failures)
+    states += (
+        lapse.state for lapse in list_lapses(health) if lapse.state.state == "ready" and not health.is_only_syncing
+    )
     states += (*unresolved, *health.stuck_pools)
     states += (state for state in health.nodes if state.is_unreachable)
     return list({state.node: state for state in states}.values())

@@ -209,6 +209,15 @@ def has_accepted_plans(state: NodeState) -> bool:
     return any(trial.stage == "plan" for trial in trials) and all(trial.outcome == "accepted" for trial in trials)
 
 
+def has_only_lost_requests(state: NodeState) -> bool:
+    """Return whether our requests to a responding peer were lost, and no other request shows that it serves clients."""
+    outcomes = {(trial.stage, trial.outcome, trial.reason) for trial in list_trials(state)}
+    if outcomes != {("channel", "unasked", "unreachable")} or not state.has_answered:
+        return False
+    has_served_clients = any(counts.step == "ordering" and counts.passed_at for counts in state.requests)
+    return not has_served_clients and all(read.state != "answers" for read in state.relayed)
+
+
 def describe_untested(states: Sequence[NodeState]) -> str:
     """Return a phrase to follow "Not tested:" if no request was made for some organizations, or an empty string.
 

@@ -40,6 +40,8 @@ def describe_failed_relays(health: Health, unreached: Sequence[Partners]) -> str
     if failure and failure.outcome == "silent":
         losses = (str(loss) for loss in health.packet_losses if (loss.source, loss.target) == failure.direction)
         return next(losses, f"requests from the peers of {sender} to those of {partner} are timing out")
+    if failure and failure.outcome == "answer":
+        return f"requests from the peers of {sender} to those of {partner} are failing"
     return f"the peers of {sender} cannot connect to those of {partner}"
 
 
@@ -54,7 +56,7 @@ def add_relay_links(health: Health, unreached: frozenset[Partners]) -> Health:
         failure = fault.failure
         sender, partner = failure.organizations
         is_explained = failure.direction in health.cuts or ("program" in fault.suspects and faulty & {sender, partner})
-        if (sender, partner) not in unreached or failure.outcome not in LOST or is_explained:
+        if (sender, partner) not in unreached or failure.outcome not in {*LOST, "answer"} or is_explained:
             continue
         for state in (one for one in health.nodes if one.node.organization == sender and one.relayed):
             if state.node in links and links[state.node].link != "requests":
@@ -80,6 +82,11 @@ def advise_on_relay(fault: ConnectionFault) -> str:
     """Name the suspects of a lost query. The text ends by introducing ``bevel-tui check``."""
     sender, partner = fault.failure.organizations
     source, target = fault.failure.direction
+    if fault.failure.outcome == "answer":
+        return (
+            f"Find out what returns this error. Check whether the pods of {sender}'s peers connect through a proxy "
+            "(HTTPS_PROXY, NO_PROXY) or a service mesh. To see whether another pod gets through, run:"
+        )
     if fault.is_intermittent and "program" in fault.suspects:
         return (
             f"A probe pod in {source} could just connect, so a peer is probably too slow to respond. Check the logs and "

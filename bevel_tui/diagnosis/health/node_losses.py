@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.shares import list_lapses
 from bevel_tui.diagnosis.health.stop_states import list_judged_services
 from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
@@ -17,10 +18,11 @@ def list_node_losses(snapshot: Snapshot, network: NetworkFacts) -> list[FatalLos
     """
     health = evaluate_health(snapshot, network)
     hosts = {state.node: _list_hosts(snapshot, state) for state in health.nodes}
+    idle = {lapse.state.node for lapse in list_lapses(health)}
     possible = {}
     for node in health.verdict.nodes:
         participation = health.verdict.find(node)
-        if participation.answer != "no" and participation.code != "not-installed":
+        if participation.answer != "no" and participation.code != "not-installed" and node not in idle:
             possible[node] = hosts.get(node, set())
     losses = list_fatal_losses(list_judged_services(health, network), possible)
     single_clusters = {cluster.cluster for cluster in snapshot.clusters if len(cluster.of("Node")) == 1}

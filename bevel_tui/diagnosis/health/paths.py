@@ -10,6 +10,7 @@ from bevel_tui.diagnosis.health.changing_voters import list_changing_voters, lis
 from bevel_tui.diagnosis.health.client_trials import find_unloaded_channel
 from bevel_tui.diagnosis.health.forks import find_diverged_nodes
 from bevel_tui.diagnosis.health.joined_chain import find_chain_link
+from bevel_tui.diagnosis.health.lagging_voters import find_lagging_voter
 from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, describe_failures
 from bevel_tui.diagnosis.health.request_errors import RequestEvaluator
 from bevel_tui.diagnosis.messages.failed_connections import INVALID_CERTIFICATE
@@ -93,6 +94,7 @@ class PathEvaluator:
             finders = [self._find_chain_link, *finders[finders.index(self._find_failed_check) :]]
         elif state.settled <= self._snapshot.taken:
             finders = [self._find_missing_channels, self._find_missing_vote, self._find_left_channel, *finders]
+            finders.append(self._find_lagging_voter)
         for find in (find_unloaded_channel, self._find_invalid_certificate, *finders):
             link = find(state)
             if link:
@@ -175,6 +177,9 @@ class PathEvaluator:
                     "channel", state, reason, (figures.channel,), error=error, is_unconfirmed=is_unconfirmed
                 )
         return None
+
+    def _find_lagging_voter(self, state: NodeState) -> BrokenLink | None:
+        return find_lagging_voter(self._channels, self._states, state)
 
     def _find_isolation(self, state: NodeState) -> BrokenLink | None:
         """Detect a node that has no peers while other nodes do, and therefore cannot pass on its clients' transactions."""

@@ -7,8 +7,10 @@ from dataclasses import replace
 
 from bevel_tui.diagnosis.health.judge.consensus import list_needed_outsiders
 from bevel_tui.diagnosis.health.judge.evidence import Evidence
+from bevel_tui.diagnosis.health.lagging_voters import find_leader
 from bevel_tui.diagnosis.health.model import DISABLING, VOTER_ROLES, Health, QuorumCount, describe_failures
 from bevel_tui.diagnosis.health.partitions import describe_split
+from bevel_tui.diagnosis.health.shares import list_contributors, list_lapses
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.network.fatal_losses import list_critical_clusters
 from bevel_tui.text.enumerations import join_names
@@ -106,7 +108,9 @@ def describe_restriction(health: Health) -> str:
             return f"possibly not from {name}: {verdict.reason}"
     if health.shut_out_from:
         return f"this machine cannot reach {join_names(health.shut_out_from, most=3)}"
-    return next((broken.reason for broken in health.broken_links), "")
+    reasons = [broken.reason for broken in health.broken_links]
+    reasons += (lapse.reason for lapse in list_lapses(health) if lapse.state.state == "ready")
+    return next(iter(reasons), "")
 
 
 def _describe_missing_votes(health: Health) -> str:
@@ -126,18 +130,41 @@ def _describe_missing_votes(health: Health) -> str:
 
 
 def describe_next_failure(health: Health) -> str:
-    """Say what one more failure would stop, if the consensus has lost all voters that it can spare. Otherwise return ""."""
+    """Say what one more failure would stop, counting only the nodes that do their share. Otherwise return ""."""
     counts = [count for count in health.quorums if count.service.kind == "consensus"]
-    at_limit = []
-    for count in counts:
-        quorum = count.service.quorum
-        if count.answer == "yes" and quorum.count_met(count.possible) == quorum.needed < len(quorum.parts):
-            at_limit.append(count.service)
+    at_limit = [count.service for count in counts if _has_no_spare_voter(health, count)]
     if not at_limit:
-        return ""
-    role = next(at_limit[0].quorum.list_nodes()).role
+        return _describe_last_endorsers(health)
+    quorum = at_limit[0].quorum
+    amount = "any" if quorum.needed == len(quorum.parts) else "one more"
     stopped = "the ledger" if len(at_limit) == len(counts) else join_names((one.name for one in at_limit), most=3)
-    return f"losing one more {role} would stop {stopped}"
+    return f"losing {amount} {next(quorum.list_nodes()).role} would stop {stopped}"
+
+
+def _has_no_spare_voter(health: Health, count: QuorumCount) -> bool:
+    """Return whether a working consensus needs all its remaining voters. With a single voter, that is obvious."""
+    quorum = count.service.quorum
+    remaining = quorum.count_met(list_contributors(health, count))
+    channel = health.channels.get(count.service.channel)
+    leader = find_leader(channel) if channel else None
+    if leader and leader.active_voters and leader.voters == len(quorum.parts):
+        remaining = min(remaining, leader.active_voters)  # on an idle channel, nothing shows which one is inactive
+    return count.answer == "yes" and len(quorum.parts) > 1 and remaining <= quorum.needed
+
+
+def _describe_last_endorsers(health: Health) -> str:
+    """Name the peers that a contract depends on only because other endorsers have stopped."""
+    for count in health.quorums if health.answer == "yes" else ():
+        quorum = count.service.quorum
+        planned = set(quorum.list_nodes())
+        remaining = list_contributors(health, count)
+        if not count.service.contract or remaining == planned or not quorum.is_met(remaining):
+            continue
+        spare = [node for node in remaining if node.role == "peer" and quorum.is_met(planned - {node})]
+        needed = sorted(str(node) for node in spare if not quorum.is_met(remaining - {node}))
+        if needed:
+            return f"losing {join_names(needed, 'or', most=3)} would stop {count.service.name}"
+    return ""
 
 
 def _describe_fault(health: Health) -> str:

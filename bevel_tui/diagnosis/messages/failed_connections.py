@@ -40,6 +40,10 @@ FAILED_DIAL = LazyRegex(
 INVALID_CERTIFICATE = LazyRegex(
     r"unable to get (?:local )?issuer|self.signed certificate|certificate (?:has expired|signature failure)"
 )
+#: A caller that gives up cancels its request.
+_TIMED_OUT = LazyRegex(
+    r"(?i)deadline ?exceeded|\btimed? ?out|\bno (?:response|answer)\b|context canceled|failed to receive ACK"
+)
 #: getaddrinfo(3)
 _NO_NAME_SERVER = LazyRegex(r"Temporary failure in name resolution|\bEAI_AGAIN\b")
 
@@ -70,18 +74,28 @@ def find_failed_lookup(finding: FindingDraft) -> FailedLookup | None:
 
 
 def classify_connection_error(error: str) -> HopOutcome:
-    """Return how far a gRPC request got [grpc-go: transport/http2_client.go]. A plain timeout does not reveal that."""
+    """Return how far a gRPC request got [grpc-go: transport/http2_client.go]. A plain timeout does not reveal that.
+
+    An unrecognized error is an unexpected ``answer``, which callers must quote.
+    """
     if _FAILED_LOOKUP.search(error) or "no such host" in error:
         if "server misbehaving" in error:  # the cluster's DNS has responded, with a server failure
             return "no-upstream"
         return "no-record" if "no such host" in error else "no-resolver"
     if "x509:" in error or " tls:" in error:
         return "certificate" if "x509:" in error or "certificate" in error else "not-tls"
+    if _HTTP_ERROR.search(error):
+        return "answer"
     if "dial tcp" in error and "failed to create new connection: context" not in error:
         if "refused" in error:
             return "refused"
-        return "unreachable" if "no route" in error or "unreachable" in error else "timeout"
-    return "closed" if "EOF" in error or "connection reset" in error else "silent"
+        if "no route" in error or "unreachable" in error or "host is down" in error:
+            return "unreachable"
+        if _TIMED_OUT.search(error):
+            return "timeout"
+    if "EOF" in error or "connection reset" in error or "broken pipe" in error:
+        return "closed"
+    return "silent" if not error or _TIMED_OUT.search(error) else "answer"
 
 
 def states_protocol_error(text: str) -> bool:

@@ -16,6 +16,7 @@ from bevel_tui.diagnosis.health import joined_chain
 from bevel_tui.diagnosis.health.client_trials import TRIAL_STEPS
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.failed_relays import advise_on_relay, list_unexplained_relays
+from bevel_tui.diagnosis.health.lagging_voters import REPLICATION_STEP
 from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, describe_failures, join_node_names
 from bevel_tui.diagnosis.health.partitions import describe_split
 from bevel_tui.diagnosis.health.request_errors import CHECK_CHAINCODE
@@ -23,6 +24,7 @@ from bevel_tui.diagnosis.health.stalls import describe_stuck_pools
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import LOST_BACKEND
 from bevel_tui.diagnosis.logs.log_lines import extract_message, find_age, is_problem_line
+from bevel_tui.diagnosis.messages.failed_connections import classify_connection_error
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
@@ -101,6 +103,12 @@ _LOGGERS = {"endorsement": "[gateway]", "ordering": "[gateway] Submit", "chainco
 _MAX_LOG_AGE_SECONDS = 60.0
 _DNS_LOGS = kubectl("kube-system", "logs -l k8s-app=kube-dns --tail=20")
 _LONG_ID = LazyRegex(r" \w{1,20}=[0-9a-f]{32,}")
+#: [Go: crypto/x509/verify.go]
+_OTHER_NAME = LazyRegex(r"x509: certificate is (?:not )?valid for ")
+_CHECK_RESOLUTION = (
+    "Check how the name resolves in the node's pod: the search domains in /etc/resolv.conf, which a wildcard record can "
+    f"match, its hostAliases, the cluster's DNS, and any proxy. {_SUGGEST_CHECK}"
+)
 #: what each error of a DNS lookup proves [Go: net/dnsclient_unix.go]
 _LOOKUP_ERRORS = {
     "no such host": " The cluster's DNS reports that the record does not exist.",
@@ -115,7 +123,7 @@ def report_health(snapshot: Snapshot) -> Iterator[FindingDraft]:
     for network in snapshot.networks:
         health = evaluate_health(snapshot, network)
         yield from _report_links(snapshot, network, health)
-        relay_findings = list(_report_failed_relays(health))
+        relay_findings = list(_report_failed_relays(snapshot, network, health))
         yield from relay_findings
         if health.is_split:
             yield _report_partition(network, health)
@@ -254,6 +262,9 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
     elif broken.fault:
         remedy = advise_on_relay(broken.fault)
         subcommand = "check"
+    elif broken.step == REPLICATION_STEP:
+        remedy = f"Read its log, and check its disk and whether it can connect to the other orderers. {_SUGGEST_CHECK}"
+        subcommand = "check"
     elif broken.step == "commit":
         heights, remedy, subcommand = explain_commit_delay(health, state)
     elif broken.is_refusal or broken.step == "ordering":
@@ -274,7 +285,7 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
         clause += f". This also affects {join_node_names(others)}"
     if heights:
         clause += f". {heights}"
-    error = _find_request_error(snapshot, broken)
+    error = _find_request_error(snapshot, broken) or _quote_unclassified_error(snapshot, broken)
     if error:
         clause = f"{clause}: {error.rstrip('.')}"
         remedy = f"{find_remedy(error)} {remedy}".lstrip()
@@ -317,6 +328,12 @@ def _find_request_error(snapshot: Snapshot, broken: BrokenLink) -> str:
     return ""
 
 
+def _quote_unclassified_error(snapshot: Snapshot, broken: BrokenLink) -> str:
+    """Return the error of the forwarded query behind a link, if the link's reason cannot describe it."""
+    is_from_query = any(answer.partner and answer.detail == broken.error for answer in snapshot.answers)
+    return quote(broken.error) if is_from_query and classify_connection_error(broken.error) == "answer" else ""
+
+
 def _list_logged_problems(snapshot: Snapshot, state: NodeState) -> list[str]:
     cluster = snapshot.cluster(state.cluster)
     prefix = f"{state.node.namespace}/{state.pod}/"
@@ -335,7 +352,7 @@ def _report_blocked_organization(network: NetworkFacts, health: Health) -> Findi
     return _report_at(place, "LEDGER-REQUESTS", place.node.release, clause, remedy, command, _list_node_evidence(nodes))
 
 
-def _report_failed_relays(health: Health) -> Iterator[FindingDraft]:
+def _report_failed_relays(snapshot: Snapshot, network: NetworkFacts, health: Health) -> Iterator[FindingDraft]:
     """Report the relayed queries that failed for a reason other than a lost connection, once for each reason."""
     errors = {(*one.failure.organizations, one.failure.error): one for one in list_unexplained_relays(health)}
     findings = []
@@ -352,12 +369,27 @@ def _report_failed_relays(health: Health) -> Iterator[FindingDraft]:
                     "POD-RESOLVE", cause, "Check the cluster's DNS and its upstream name servers:", command=_DNS_LOGS
                 )
             )
+        elif _has_reached_other_server(snapshot, fault.failure.host, answer.detail):
+            cause = (
+                f"Node {state.node} reaches the wrong server at {fault.failure.host}: it gets a certificate for another "
+                "name, while this machine gets the right one."
+            )
+            findings.append(
+                report("POD-RESOLVE", cause, _CHECK_RESOLUTION, command=bevel_tui_command(network.name, "check"))
+            )
         elif fault.failure.outcome in ("certificate", "not-tls"):
             cause = f"The TLS handshake between {state.node} and one of {answer.partner}'s peers is failing."
+            cause += f" The error is: {quote(answer.detail.rpartition('desc = ')[2])}."
             findings.append(
                 report("CERT-UNKNOWN", cause, "Compare the certificate at that address with the channel's TLS CA.")
             )
     yield from {finding.code: finding for finding in findings}.values()
+
+
+def _has_reached_other_server(snapshot: Snapshot, host: str, error: str) -> bool:
+    """Return whether a node got a certificate without the name `host`, although our own handshake verified that name."""
+    passed = (one for one in snapshot.checks if (one.id, one.status, one.vantage) == ("tls-handshake", "ok", "here"))
+    return _OTHER_NAME.search(error) is not None and any(split_target(one.target)[0] == host for one in passed)
 
 
 def _report_partition(network: NetworkFacts, health: Health) -> FindingDraft:
@@ -499,7 +531,8 @@ def _list_node_evidence(states: Sequence[NodeState]) -> Iterator[str]:
     Request errors come first, because they are the most informative.
     """
     for state, answer in _list_unanswered_requests(states):
-        yield f"{state.cluster}: {state.node} gets no response from {answer.partner}: {answer.detail}"
+        result = "an error" if classify_connection_error(answer.detail) == "answer" else "no response"
+        yield f"{state.cluster}: {state.node} gets {result} from {answer.partner}: {answer.detail}"
     for state, figures in ((one, figures) for one in states for figures in one.figures):
         if figures.has_leader is False:
             yield f"{state.cluster}: {state.node} has no leader in channel {figures.channel}"

@@ -12,7 +12,7 @@ from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.server_clock import read_skew
 from bevel_tui.clusters.kube.transport import read_document
 from bevel_tui.plan.observed.cluster_identities import SYSTEM
-from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.errors import BevelError, Code, describe_exception
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import Access, AccessState
 
@@ -41,7 +41,7 @@ async def measure_access(client: KubeClient) -> Access:
             document = await read_document(response) if response.status == 200 else {}
             skew = read_skew(response)
     except (aiohttp.ClientError, OSError, TimeoutError) as error:
-        raise ApiError(0, "Unreachable", str(error) or "no response within 10 s") from None
+        raise ApiError(0, "Unreachable", describe_exception(error, "no response within 10 s")) from None
     if response.status >= 500:  # the error may be transient, so try again
         document = await client.version()
     version = str(document.get("gitVersion") or "")

@@ -18,6 +18,7 @@ from bevel_tui.clusters.secret_certificates import take_certificates
 from bevel_tui.operations.watch.container_logs import AT_ONCE
 from bevel_tui.operations.watch.watched_kinds import HELM_RELEASE
 from bevel_tui.plan.observed.release_records import SECRET_PREFIX, decode
+from bevel_tui.records.errors import describe_exception
 from bevel_tui.records.labels import NETWORK, read_stored_revisions
 from bevel_tui.records.objects import (
     WITHOUT_HELM_RECORDS,
@@ -173,4 +174,4 @@ async def vault_health(address: str, namespaces: set[str], seconds: float = 5.0)
     except aiohttp.ClientConnectorCertificateError as error:
         return VaultHealth(address, "untrusted", str(error.certificate_error), sorted_namespaces)
     except (aiohttp.ClientError, OSError, TimeoutError, ValueError) as error:
-        return VaultHealth(address, "unreachable", str(error) or "timed out", sorted_namespaces)
+        return VaultHealth(address, "unreachable", describe_exception(error, "timed out"), sorted_namespaces)

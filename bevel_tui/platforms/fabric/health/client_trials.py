@@ -45,6 +45,7 @@ from bevel_tui.records.client_trials import (
     ClientTrial,
     KnownPeer,
 )
+from bevel_tui.records.errors import describe_exception
 from bevel_tui.tasks import gather_or_stop
 
 #: seconds before a refused request is repeated, which is enough to finish a join or a commit
@@ -232,7 +233,7 @@ def _explain_failure(blank: ClientTrial, error: Exception) -> ClientTrial:
         return replace(blank, reason=error.reason, detail=str(error))
     if isinstance(error, GrpcError) and error.status == Status.UNIMPLEMENTED:
         return replace(blank, reason="disabled", detail="the peer's discovery service is disabled")
-    return replace(blank, reason="unreachable", detail=f"the request to the peer failed ({str(error) or 'timeout'})")
+    return replace(blank, reason="unreachable", detail=f"the request to the peer failed ({describe_exception(error)})")
 
 
 def _count_refusals(trials: Sequence[ClientTrial], earlier: Sequence[ClientTrial]) -> list[ClientTrial]:
