@@ -16,7 +16,7 @@ from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.network.model import Network, Organization, Vault
 from bevel_tui.platforms.common.release_steps import ROOT_TOKEN, secret_reference, secret_step
 from bevel_tui.platforms.common.shared_chart_values import VAULT_CA, vault_values
-from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.errors import BevelError, Code, describe_exception
 
 if TYPE_CHECKING:
     import aiohttp
@@ -173,4 +173,4 @@ class _Vault:
                 f"presented an untrusted certificate: {error.certificate_error}", _UNTRUSTED_REMEDY
             ) from None
         except (aiohttp.ClientError, OSError, TimeoutError, ValueError, KeyError) as error:
-            raise self.error(f"is not responding: {str(error) or 'timeout'}") from None
+            raise self.error(f"is not responding: {describe_exception(error)}") from None
