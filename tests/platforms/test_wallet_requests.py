@@ -130,6 +130,12 @@ async def test_a_node_reports_the_facts_that_can_be_read():
     }
 
 
+@pytest.mark.parametrize("error", ["Upfront cost exceeds account balance", "insufficient funds for transfer"])
+async def test_our_own_empty_account_is_no_refusal(error):
+    (trial,) = (await ask(FakeNode(broken_method="eth_estimateGas", error=error))).trials
+    assert trial.outcome == "accepted"
+
+
 async def test_a_failing_gas_estimate_is_a_refusal():
     (trial,) = (await ask(FakeNode(broken_method="eth_estimateGas"))).trials
     assert (trial.outcome, trial.request, trial.detail, trial.refusals) == (

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from bevel_tui.platforms.ethereum.activity.rpc_connection import RpcCall, RpcReply, parse_number
 from bevel_tui.records.client_trials import ClientTrial, TrialOutcome
 
-#: Nobody has the key of this account. It needs no balance, because the transfer has neither a value nor a price.
+#: Nobody has the key of this account.
 ACCOUNT = "0x00000000000000000000000000000000be7e1701"
 REQUIRED_CALLS: tuple[RpcCall, ...] = (
     ("eth_chainId", []),
@@ -22,6 +22,9 @@ OPTIONAL_CALLS: tuple[RpcCall, ...] = (("eth_maxPriorityFeePerGas", []), ("eth_s
 IN_SYNC_TOLERANCE = 5
 #: the JSON-RPC error codes for a method that does not exist, and for one whose API is off
 _DISABLED = frozenset({-32601, -32604})
+#: Some versions charge the base fee in an estimate, which `ACCOUNT` cannot pay. The node has still run the transfer
+#: against its state [hyperledger/besu: RpcErrorType.java; go-ethereum: core/error.go].
+_BALANCE_ERRORS = ("upfront cost", "up-front cost", "insufficient funds")
 
 
 def judge_replies(replies: Mapping[str, RpcReply], chain_id: int, *, serves_clients: bool) -> ClientTrial:
@@ -31,6 +34,8 @@ def judge_replies(replies: Mapping[str, RpcReply], chain_id: int, *, serves_clie
         if reply.code in _DISABLED:
             outcome: TrialOutcome = "refused" if serves_clients else "unasked"
             return ClientTrial("wallet", outcome, detail=reply.error, reason="disabled", request=method)
+        if method == "eth_estimateGas" and any(error in reply.error.lower() for error in _BALANCE_ERRORS):
+            continue
         if parse_number(reply.result) is None:
             detail = reply.error or "the result is not a number"
             return ClientTrial("wallet", "refused", detail=detail, reason="error", request=method)
