@@ -105,7 +105,7 @@ class ChainActivity:
     - `validators`: the validators of the next block. Only the nodes that are asked for more blocks report them.
     - `changes`: the most recent changes of the validator set, oldest first.
     - `open_votes`: the votes in `blocks` that have no majority yet.
-    - `pool`: the senders of transactions that a block has passed over. `overdue` counts these transactions.
+    - `pool`: the senders of transactions that have waited for a while. `overdue` counts these transactions.
     - `hashes`: the hashes of the blocks that are compared between nodes, by number.
     - `untested`: what could not be read and why, each as a phrase for the user.
     - `facts`: what the node says about itself, such as "version", "genesis hash" and "rules.FIELD". A fact that could

@@ -12,7 +12,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR
-from bevel_tui.diagnosis.rules.not_yet_created import is_gone
+from bevel_tui.diagnosis.relations.network_presence import is_gone
 from bevel_tui.diagnosis.short_findings import list_new_evidence
 from bevel_tui.diagnosis.snapshot_file import from_tree
 from bevel_tui.masking.redaction import MASK, mask_text

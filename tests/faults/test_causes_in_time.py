@@ -19,7 +19,8 @@ EXCEPTIONS = {
         "scaled-down", "service-selector", "conversion-down", "definition-clash",
     ),
     "it changes a ledger that is already running": (
-        "batch-timeout", "channel-unloaded", "dead-validator", "gas-hog", "late-rounds", "machine-lost", "policy-typo",
+        "batch-timeout", "channel-unloaded", "dead-validator", "future-block", "gas-hog", "late-rounds", "machine-lost",
+        "policy-typo",
     ),
     "the deployment succeeds anyway": (
         "api-slow", "clock", "cluster-dns", "node-down", "node-network", "node-pressure", "pod-security",

@@ -43,3 +43,13 @@ async def test_goquorums_nodes_report_their_validators(deployed):
     assert {answer.activity.validators for answer in snapshot.answers} == {None, tuple(sorted(validators))}
     health = evaluate_health(snapshot, snapshot.networks[0])
     assert (health.answer, health.reason, api.diagnose(snapshot).findings) == ("yes", "", ())
+
+
+@pytest.mark.repeated
+@with_deployed_copy("quorum-one-cluster")
+async def test_a_block_in_the_future_stops_goquorum(deployed):
+    await asyncio.sleep(30)
+    await activate_fault(deployed.sandbox.runtime.world, deployed.sandbox.clusters, "future-block")
+    snapshot = await api.snapshot([deployed.network], kubeconfig=deployed.options.kubeconfig, probe=True)
+    assert evaluate_health(snapshot, snapshot.networks[0]).answer == "no"
+    assert [(root.code, root.severity) for root in api.diagnose(snapshot).roots] == [("LEDGER-FUTURE", "error")]

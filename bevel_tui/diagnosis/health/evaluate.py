@@ -193,7 +193,7 @@ def _explain_stall(snapshot: Snapshot, shape: LedgerShape, health: Health) -> He
     """Add what the nodes show about a chain that has stopped although no node has failed."""
     count = health.verdict.find_consensus()
     is_explained = health.failed_nodes or health.cuts or list_other_ledgers(snapshot)
-    if count is None or count.answer != "no" or is_explained or not shape.has_round_timers:
+    if count is None or count.answer != "no" or count.has_future_block or is_explained or not shape.has_round_timers:
         return health
     if not has_connected_quorum(count, health.nodes):
         return health

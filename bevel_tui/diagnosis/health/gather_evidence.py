@@ -7,17 +7,21 @@ from dataclasses import replace
 
 from bevel_tui.diagnosis.configuration.readings import list_blocking_settings, list_channel_members, list_configurations
 from bevel_tui.diagnosis.health.chain_facts import ChainFacts
+from bevel_tui.diagnosis.health.chain_validators import find_activity
 from bevel_tui.diagnosis.health.changing_voters import list_changing_voters, list_joining_channels
 from bevel_tui.diagnosis.health.client_trials import describe_untested, has_only_lost_requests
 from bevel_tui.diagnosis.health.failed_relays import describe_failed_relays
 from bevel_tui.diagnosis.health.judge.clients import list_entry_nodes
+from bevel_tui.diagnosis.health.judge.consensus import describe_failed_checks
 from bevel_tui.diagnosis.health.judge.evidence import Evidence, Obstacle
-from bevel_tui.diagnosis.health.lost_clusters import list_failing_clusters
+from bevel_tui.diagnosis.health.lost_clusters import list_failing_clusters, list_silent_nodes
 from bevel_tui.diagnosis.health.model import Direction, Health, Partners
 from bevel_tui.diagnosis.health.partitions import describe_dns_failures, describe_split
-from bevel_tui.diagnosis.health.paths import list_ledger_failures
+from bevel_tui.diagnosis.health.paths import list_ledger_failures, list_nodes_failing_checks
 from bevel_tui.diagnosis.health.stalls import describe_stuck_pools
+from bevel_tui.diagnosis.health.waiting_transactions import list_block_waits
 from bevel_tui.diagnosis.object_fields import quote
+from bevel_tui.diagnosis.relations.clocks import find_ledger_clock
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, read_shape
 from bevel_tui.diagnosis.relations.new_members import list_never_joined
 from bevel_tui.network.services import list_services
@@ -37,6 +41,8 @@ def gather_evidence(
     """Return the evidence about one network. `health` must already contain the nodes, links, cuts and stuck pools."""
     never_joined = list_never_joined(snapshot, network, health.nodes)
     changing = list_changing_voters(snapshot, network, health.nodes)
+    activities = filter(None, map(find_activity, health.nodes))
+    failing = () if shape.metrics else list_nodes_failing_checks(snapshot, health)  # the others have broken links
     evidence = Evidence(
         _list_services(shape, never_joined),
         health.nodes,
@@ -45,6 +51,11 @@ def gather_evidence(
         voters=chain.voters or (*changing, *network.voters),
         longest_pause=chain.longest_pause,
         block_age=chain.block_age,
+        clock=find_ledger_clock(snapshot),
+        first_height=max((activity.blocks[-1].number for activity in activities if activity.blocks), default=None),
+        waits=tuple(list_block_waits(snapshot, health.nodes)),
+        silent=list_silent_nodes(snapshot, health.nodes),
+        failed_checks=frozenset(state.node for state in failing),
         testimony=chain.testimony,
         never_joined=never_joined,
         joining={state.node: list_joining_channels(changing, state.node) for state in health.nodes},
@@ -124,6 +135,9 @@ def _list_obstacles(
     if health.stuck_pools:
         yield Obstacle(describe_stuck_pools(health.stuck_pools), is_unconfirmed=True)
     for organization, entries in list_entry_nodes(evidence).items():
+        running = [state for state in entries if state.state != "down"]
+        if running and evidence.failed_checks.issuperset(state.node for state in running):
+            yield Obstacle(describe_failed_checks(running), organization, is_unconfirmed=True)
         # A check can fail on all of an organization's nodes before their metrics show why.
         failures = [list_ledger_failures(snapshot, state) for state in entries]
         if all(failures):

@@ -53,6 +53,15 @@ def list_failing_clusters(snapshot: Snapshot, shape: LedgerShape, health: Health
     return sorted({state.cluster for state in nodes if is_missed(shape, state, health.nodes, counts_halt=False)})
 
 
+def list_silent_nodes(snapshot: Snapshot, states: Sequence[NodeState]) -> frozenset[LedgerNode]:
+    """Return the nodes of the clusters that respond neither at their API server, nor to a check or a forwarded read."""
+    silent = _list_silent_clusters(snapshot)
+    silent -= {check.cluster for check in snapshot.checks if (check.id, check.status) == ("protocol", "ok")}
+    reached = {read.partner for state in states for read in state.relayed if read.state == "answers"}
+    silent -= {state.cluster for state in states if state.node.organization in reached}
+    return frozenset(state.node for state in states if state.cluster in silent and state.state == "unseen")
+
+
 def _list_silent_clusters(snapshot: Snapshot) -> set[str]:
     silent = {cluster.cluster for cluster in snapshot.clusters if cluster.access.state == "unreachable"}
     return silent | {check.cluster for check in snapshot.checks if check.code == "cluster-cluster-unreachable"}

@@ -66,6 +66,7 @@ VOTER_ROLES = ledger_forks.VOTER_ROLES
 UNREACHED_POD = "is responding, but its gateway cannot connect to it"
 #: minimum number of transactions behind a nonce gap that is worth a note; a few always arrive out of order
 _NOTABLE_GAP = 10
+_MOST_REASONS = 3
 _JOINED_SENTENCES = {
     "yes": "follows the chain, but {}",
     "no": "is not following the chain: {}",
@@ -192,6 +193,12 @@ class QuorumCount:
     height: int | None = None
     #: when a consensus service was first seen without a leader or a quorum, unless it has been seen to resume
     stalled_since: float | None = None
+    #: the time and the height at which the quorum came to depend on voters that have fallen silent
+    silent_since: tuple[float, int] | None = None
+    #: when `height` was last seen to increase
+    advanced_at: float | None = None
+    #: the answer rests on a block that is ahead of the clusters' clocks
+    has_future_block: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -392,17 +399,29 @@ def join_node_names(states: Sequence[NodeState]) -> str:
     return join_names([str(state.node) for state in states], most=3)
 
 
+def join_reasons(reasons: Iterable[str]) -> str:
+    """Join the distinct clauses about several nodes. After the first three, the rest are only counted."""
+    clauses = list(dict.fromkeys(filter(None, reasons)))
+    if len(clauses) > _MOST_REASONS + 1:
+        clauses[_MOST_REASONS:] = [f"there are {len(clauses) - _MOST_REASONS} more faults"]
+    return ", and ".join(clauses)
+
+
 def describe_failures(states: Sequence[NodeState]) -> str:
-    """Return a clause about nodes that are down. If some of them are hung, only those are mentioned."""
-    hung = [state for state in states if state.unresponsive_processes]
+    """Return a clause about nodes that are down, starting with those that are hung."""
     if len(states) == 1 and states[0].is_only_unready:
         return f"{states[0].node} is running but failing its readiness probe"
-    if not hung:
-        return f"{join_node_names(states)} {'is' if len(states) == 1 else 'are'} not ready"
-    names = [
-        str(state.node)
-        if state.node.role in state.unresponsive_processes
-        else f"{state.node}'s {state.unresponsive_processes[0]}"
-        for state in hung
-    ]
-    return f"{join_names(names, most=3)} {'is' if len(hung) == 1 else 'are'} not responding"
+    hung, gone, unready = [], [], []
+    for state in states:
+        processes = state.unresponsive_processes
+        if processes:
+            hung.append(str(state.node) if state.node.role in processes else f"{state.node}'s {processes[0]}")
+        elif state.is_gone:
+            gone.append(str(state.node))
+        else:
+            unready.append(str(state.node))
+    clauses = []
+    for names, condition in ((hung, "not responding"), (gone, "no longer installed"), (unready, "not ready")):
+        if names:
+            clauses.append(f"{join_names(names, most=3)} {'is' if len(names) == 1 else 'are'} {condition}")
+    return join_reasons(clauses)

@@ -55,12 +55,7 @@ class PathEvaluator:
         # a different genesis block explains different hashes
         self._diverged = {} if list_other_ledgers(snapshot) else find_diverged_nodes(snapshot, network, health)
         self._channels = _exclude_nodes(health.channels, self._diverged.values())
-        failures = [c for c in snapshot.checks if c.status == "failed" and c.vantage == "here" and c.id in CHECKED_HOPS]
-        local = [fault.failure.check for fault in health.faults if fault.is_local]
-        failures = [
-            infer_trace(snapshot, check) for check in failures if check.code != _UNVERIFIED and check not in local
-        ]
-        self._failures = sorted(failures, key=lambda check: list(CHECKED_HOPS).index(check.id))
+        self._failures = _list_path_failures(snapshot, health)
         request_timeout = shape.metrics.choose_request_timeout(shape.network.probe.timeout) if shape.metrics else 0.0
         self._requests = RequestEvaluator(snapshot, health.nodes, request_timeout)
 
@@ -266,6 +261,27 @@ class PathEvaluator:
             if pods and not any(pod.is_ready for pod in pods):
                 return BrokenLink("gateway", state, f"the gateway in {endpoint.cluster} is down", host=endpoint.host)
         return None
+
+
+def _list_path_failures(snapshot: Snapshot, health: Health) -> list[CheckResult]:
+    """Return the failed checks of the paths to the nodes, except those that are this machine's fault."""
+    failures = [c for c in snapshot.checks if c.status == "failed" and c.vantage == "here" and c.id in CHECKED_HOPS]
+    local = [fault.failure.check for fault in health.faults if fault.is_local]
+    failures = [infer_trace(snapshot, check) for check in failures if check.code != _UNVERIFIED and check not in local]
+    return sorted(failures, key=lambda check: list(CHECKED_HOPS).index(check.id))
+
+
+def list_nodes_failing_checks(snapshot: Snapshot, health: Health) -> Iterator[NodeState]:
+    """Yield the ready nodes with an endpoint that has failed a check, and has not responded at another address."""
+    failures = _list_path_failures(snapshot, health)
+    passed = [check for check in snapshot.checks if (check.id, check.status) == ("protocol", "ok")]
+    for state in health.nodes if failures else ():
+        unproven = [one for one in state.endpoints if not any(_has_target(check, one) for check in passed)]
+        for check, endpoint in product(failures, unproven):
+            is_own_port = check.id not in {"protocol", "tls-handshake"} or _has_target(check, endpoint)
+            if state.state == "ready" and is_own_port and _is_test_of(check, endpoint):
+                yield state
+                break
 
 
 def _exclude_nodes(channels: Mapping[str, ChannelHealth], diverged: Iterable[BrokenLink]) -> dict[str, ChannelHealth]:

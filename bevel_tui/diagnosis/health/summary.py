@@ -8,7 +8,14 @@ from dataclasses import replace
 from bevel_tui.diagnosis.health.judge.consensus import list_needed_outsiders
 from bevel_tui.diagnosis.health.judge.evidence import Evidence
 from bevel_tui.diagnosis.health.lagging_voters import find_leader
-from bevel_tui.diagnosis.health.model import DISABLING, VOTER_ROLES, Health, QuorumCount, describe_failures
+from bevel_tui.diagnosis.health.model import (
+    DISABLING,
+    VOTER_ROLES,
+    Health,
+    QuorumCount,
+    describe_failures,
+    join_reasons,
+)
 from bevel_tui.diagnosis.health.partitions import describe_split
 from bevel_tui.diagnosis.health.shares import list_contributors, list_lapses
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
@@ -65,7 +72,7 @@ def _report_stopped_services(health: Health, stopped: Sequence[QuorumCount]) -> 
         stopped=tuple(count.service.name for count in stopped),
         failed_nodes=tuple(failed_nodes.values()),
         is_consensus_down=any(count.service.kind == "consensus" for count in stopped),
-        unknown_voters=list_needed_outsiders(first.service, running),
+        unknown_voters=list_needed_outsiders(first.service, running, health.nodes),
         stuck_pools=(),
     )
 
@@ -76,7 +83,7 @@ def _report_all_blocked(health: Health, *, has_failed_relay: bool) -> Health:
     `has_failed_relay` means that requests that a node forwarded to another organization got no response. This shows
     that the broken links also affect the nodes, not just this machine.
     """
-    reason = health.organizations[health.blocked[0]].reason
+    reason = join_reasons(health.organizations[name].reason for name in health.blocked)
     if health.is_obstructed:
         return replace(health, answer="no", reason=reason)
     links = [broken for broken in health.broken_links if not broken.is_unconfirmed]
@@ -94,7 +101,7 @@ def _report_all_blocked(health: Health, *, has_failed_relay: bool) -> Health:
 def describe_restriction(health: Health) -> str:
     """Return the clause that follows "accepts transactions, but", or an empty string if nothing is wrong."""
     if health.blocked:
-        return f"not from {join_names(health.blocked, most=3)}: {health.organizations[health.blocked[0]].reason}"
+        return f"not from {join_names(health.blocked, most=3)}: {_describe_blocked(health)}"
     fault = _describe_fault(health)
     unusable_roles = {broken.state.node.role for broken in health.broken_links if broken.link in _UNUSABLE}
     if fault and unusable_roles and unusable_roles <= _CLIENT_ROLES and not (health.is_split or health.packet_losses):
@@ -102,15 +109,27 @@ def describe_restriction(health: Health) -> str:
     fault = fault or health.restriction or _describe_missing_votes(health)
     if fault:
         return fault
+    doubts = {}
     for name, verdict in health.organizations.items():
         is_ours = any(s.node.organization == name and s.node.managed and s.state != "absent" for s in health.nodes)
         if verdict.answer == "unknown" and is_ours:
-            return f"possibly not from {name}: {verdict.reason}"
+            doubts[name] = verdict.reason
+    if doubts:
+        return f"possibly not from {join_names(list(doubts), most=3)}: {join_reasons(doubts.values())}"
     if health.shut_out_from:
         return f"this machine cannot reach {join_names(health.shut_out_from, most=3)}"
     reasons = [broken.reason for broken in health.broken_links]
-    reasons += (lapse.reason for lapse in list_lapses(health) if lapse.state.state == "ready")
-    return next(iter(reasons), "")
+    reasons = reasons or [lapse.reason for lapse in list_lapses(health) if lapse.state.state == "ready"]
+    return join_reasons(reasons)
+
+
+def _describe_blocked(health: Health) -> str:
+    """Say why each blocked organization cannot write, and which of the other organizations' nodes are down."""
+    reasons = [health.organizations[name].reason for name in health.blocked]
+    named = {state.node for name in health.blocked for state in health.organizations[name].failed_nodes}
+    others = [state for state in health.nodes if state.node.organization not in health.blocked]
+    down = [state for state in others if state.state == "down" and state.node not in named]
+    return join_reasons([*reasons, describe_failures(down)])
 
 
 def _describe_missing_votes(health: Health) -> str:
@@ -172,11 +191,10 @@ def _describe_fault(health: Health) -> str:
     if health.is_split:
         return describe_split(health)
     down = [state for state in health.nodes if state.state == "down"]
-    if down:
-        return describe_failures(down)
-    if health.packet_losses:
+    if health.packet_losses and not down:
         return str(health.packet_losses[0])
-    return next((broken.reason for broken in health.broken_links if not broken.is_unconfirmed), "")
+    links = [broken for broken in health.broken_links if not broken.is_unconfirmed and broken.state.state != "down"]
+    return join_reasons([describe_failures(down), *(broken.reason for broken in links)])
 
 
 def list_tolerated_nodes(health: Health, evidence: Evidence) -> Iterator[NodeState]:

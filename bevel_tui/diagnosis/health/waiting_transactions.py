@@ -1,8 +1,8 @@
 """Say whose transactions keep waiting while the chain makes blocks, and why.
 
 Each sender's next transaction is compared with the blocks that have passed it over, so other senders' committed
-transactions do not excuse it. A reason is either a fault of the ledger, or the client's own affair. A chain that makes
-no blocks, and a node that receives none, are judged elsewhere.
+transactions do not excuse it. A reason is either a fault of the ledger, or the client's own affair. If no block has come
+at all, the judge decides whether one is overdue.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ from dataclasses import dataclass, field, replace
 from typing import Literal, NamedTuple, get_args
 
 from bevel_tui.diagnosis.health.chain_validators import find_activity, find_history
+from bevel_tui.diagnosis.health.judge.evidence import BlockWait
 from bevel_tui.diagnosis.relations.clocks import find_majority_clock, list_offsets
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.chain_activity import BlockSummary, ChainActivity, WaitingSender
@@ -140,6 +141,28 @@ def list_waiting(snapshot: Snapshot, states: Sequence[NodeState], *, is_gas_free
         groups.setdefault(group.reason, group)
     ordered = (groups[reason] for reason in _REASONS if reason in groups)
     return [replace(group, is_outage=chain.is_outage(group)) for group in ordered]
+
+
+def list_block_waits(snapshot: Snapshot, states: Sequence[NodeState]) -> Iterator[BlockWait]:
+    """Yield the waits of the executable transactions. A node's counters stand in for a pool that it has not listed."""
+    offsets = list_offsets(snapshot)
+    for state in states:
+        activity = find_activity(state)
+        if activity is None or activity.pool is None or not activity.blocks:
+            yield from (BlockWait(one.waited) for one in state.figures if one.waiting and not one.includes_gapped)
+            continue
+        now = activity.asked + offsets.get(state.cluster, 0.0)
+        for sender in activity.pool:
+            if sender.since is not None and _is_executable(sender, activity):
+                is_new = sender.since + _TRAVEL_SECONDS > activity.blocks[-1].time
+                is_confirmed = is_new and state.node.role == "validator" and state.cluster in offsets
+                yield BlockWait(now - sender.since, is_confirmed)
+
+
+def _is_executable(sender: WaitingSender, activity: ChainActivity) -> bool:
+    newest = activity.blocks[-1]
+    is_paid = sender.is_funded and sender.price >= max(activity.gas_price or 0, newest.base_fee or 0)
+    return is_paid and sender.nonce == sender.next_nonce and sender.gas <= newest.gas_limit
 
 
 def has_read_pool(state: NodeState) -> bool:

@@ -26,6 +26,13 @@ class ClockGroup(NamedTuple):
     offset: float
 
 
+class LedgerClock(NamedTuple):
+    """How many seconds the ledger's time is ahead of this machine's, and how much later still it could be."""
+
+    offset: float = 0.0
+    uncertainty: float = 0.0
+
+
 def list_offsets(snapshot: Snapshot) -> dict[str, float]:
     """Return how many seconds each measured cluster's clock is ahead of this machine's."""
     responding = (one for one in snapshot.clusters if one.access.state == "ok")
@@ -48,6 +55,19 @@ def measure_clock_error(snapshot: Snapshot, cluster: str) -> float:
     return abs(list_offsets(snapshot).get(cluster, 0.0) - (majority.offset if majority else 0.0))
 
 
+def find_ledger_clock(snapshot: Snapshot) -> LedgerClock | None:
+    """Return the ledger's clock, or None if no cluster's was measured. Unless two clusters agree, any clock may be right."""
+    offsets = list_offsets(snapshot)
+    if not offsets:
+        return None
+    majority = find_majority_clock(snapshot)
+    offset = majority.offset if majority else min(offsets.values())
+    credible = [0.0, *offsets.values()]
+    if majority is not None and len(majority.clusters) > 1:
+        credible = [offsets[name] for name in majority.clusters]
+    return LedgerClock(offset if abs(offset) > _MEASUREMENT_ERROR else 0.0, max(credible) - offset)
+
+
 def correct_block_age(snapshot: Snapshot, age: float) -> float:
     """Convert the age of a block, measured with this machine's clock, to its age on the ledger's clock.
 
@@ -56,9 +76,9 @@ def correct_block_age(snapshot: Snapshot, age: float) -> float:
     recent block into an overdue one.
     """
     majority = find_majority_clock(snapshot)
-    offset = majority.offset if majority else min(list_offsets(snapshot).values(), default=0.0)
+    offset = (find_ledger_clock(snapshot) or LedgerClock()).offset
     is_confirmed = majority is not None and len(majority.clusters) > 1
-    if abs(offset) <= _MEASUREMENT_ERROR or (offset > 0 and not is_confirmed and age >= -_MEASUREMENT_ERROR):
+    if offset > 0 and not is_confirmed and age >= -_MEASUREMENT_ERROR:
         return age
     return age + offset
 

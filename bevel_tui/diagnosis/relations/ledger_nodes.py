@@ -14,6 +14,7 @@ from typing import Literal
 
 from bevel_tui.diagnosis.object_fields import list_claim_names, workload_of
 from bevel_tui.diagnosis.relations.clocks import correct_block_age
+from bevel_tui.diagnosis.relations.network_presence import list_gone_steps
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
@@ -83,6 +84,7 @@ class NodeState:
     - `relayed`: other organizations' responses to a request that this node forwarded.
     - `is_first_start`: the running containers started with empty volumes.
     - `has_silent_kubelet`: the node is ``unseen`` because its kubelet has stopped reporting.
+    - `is_gone`: the node is ``down`` because its release or its namespace was deleted.
     - `outside_peers`: how many of its peers are outside the preset, or None if their keys could not be compared.
     """
 
@@ -103,6 +105,7 @@ class NodeState:
     is_first_start: bool = False
     has_silent_kubelet: bool = False
     outside_peers: int | None = None
+    is_gone: bool = False
 
     @property
     def hosts(self) -> set[str]:
@@ -210,7 +213,17 @@ def list_node_states(snapshot: Snapshot, network: NetworkFacts, shape: LedgerSha
         if state.state == "ready":
             state = replace(state, unasked=tuple(_list_unqueried(state, answering_hosts)))
         states.append(state)
+    states = _mark_gone_nodes(snapshot, network, states)
     return _count_outside_peers(snapshot, _mark_silent_kubelets(snapshot, shape, states))
+
+
+def _mark_gone_nodes(snapshot: Snapshot, network: NetworkFacts, states: list[NodeState]) -> list[NodeState]:
+    """Mark the missing nodes that have run before as down. If none is left, the network is not installed."""
+    absent = {state.node.id for state in states if state.state == "absent"}
+    if not absent or all(state.node.id in absent for state in states if state.node.managed):
+        return states
+    gone = list_gone_steps(snapshot, network, absent)
+    return [replace(one, state="down", is_gone=True, figures=()) if one.node.id in gone else one for one in states]
 
 
 def _use_ledger_clock(snapshot: Snapshot, figures: LedgerMetrics) -> LedgerMetrics:

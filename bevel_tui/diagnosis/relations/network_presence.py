@@ -1,4 +1,4 @@
-"""Determine whether a network is deployed, stopped, or being changed by a run."""
+"""Determine whether a network is deployed, stopped, or being changed by a run, and which of its parts are gone."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from itertools import product
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.object_fields import split_key
 from bevel_tui.diagnosis.relations.awaited_controllers import PROGRAMS
-from bevel_tui.records.network_record import HOME, founding_name, inventory_name
+from bevel_tui.records.network_record import CREATED, HOME, UNFINISHED, founding_name, inventory_name
 from bevel_tui.records.objects import Workload, WorkloadKind
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, ReleaseState, Snapshot, SnapshotStep
 
@@ -135,3 +135,55 @@ def has_rendered(cluster: ClusterSnapshot, step: SnapshotStep, kinds: Container[
     This also detects releases from Argo CD and Flux, which leave no Helm record in the namespace.
     """
     return any(cluster.find(*key.split("/", 2)) for key in step.renders if key.partition("/")[0] in kinds)
+
+
+def find_lost_organizations(snapshot: Snapshot, network: NetworkFacts) -> frozenset[str]:
+    """Return the organizations that had keys according to the network's records, but now have no releases or keys."""
+    if not has_inventory(snapshot, network.name):
+        return frozenset()
+    return frozenset(
+        name for name in find_organizations_with_keys(snapshot, network.name) if is_gone(snapshot, network, name)
+    )
+
+
+def list_gone_steps(snapshot: Snapshot, network: NetworkFacts, missing: Container[str]) -> set[str]:
+    """Return the IDs of those `missing` nodes that have run before, as opposed to those that have yet to be installed."""
+    records = (cluster.find("ConfigMap", HOME, inventory_name(network.name)) for cluster in snapshot.clusters)
+    inventories = [record for record in records if record is not None]
+    if not inventories or is_run_active(snapshot, network.name):
+        return set()
+    is_finished = all(UNFINISHED not in inventory.annotations for inventory in inventories)
+    lost = find_lost_organizations(snapshot, network)
+    gone = set()
+    for step in network.steps:
+        cluster = snapshot.cluster(step.cluster) if step.id in missing else None
+        if cluster and (step.organization in lost or (is_finished and has_claims(cluster, step))):
+            gone.add(step.id)
+    return gone
+
+
+def find_organizations_with_keys(snapshot: Snapshot, network: str) -> frozenset[str]:
+    """Return the organizations that have or once had keys, according to the network's records."""
+    records = [cluster.find("ConfigMap", HOME, founding_name(network)) for cluster in snapshot.clusters]
+    labels = {label for record in records if record for label in record.labels}
+    return frozenset(label.removeprefix(CREATED) for label in labels if label.startswith(CREATED))
+
+
+def is_gone(snapshot: Snapshot, network: NetworkFacts, organization: str) -> bool:
+    """Return whether an organization has no releases or keys left, or False if they cannot be read."""
+    steps = [
+        step
+        for step in network.steps
+        # other steps, such as a handoff, may target a cluster in which the organization's namespace is not read
+        if step.organization == organization and step.managed and (step.release or step.kind == "keys")
+    ]
+    return any(step.release for step in steps) and all(_is_fully_removed(snapshot, step) for step in steps)
+
+
+def _is_fully_removed(snapshot: Snapshot, step: SnapshotStep) -> bool:
+    cluster = snapshot.cluster(step.cluster)
+    if cluster is None or not shows_releases(cluster) or not cluster.covers(step.namespace):
+        return False
+    keys = step.renders if step.kind == "keys" else step.produces
+    has_secret = any(cluster.find(*split_key(key)) for key in keys if key.startswith("Secret/"))
+    return not has_secret and not is_installed(cluster, step)

@@ -12,7 +12,7 @@ from bevel_tui.diagnosis.finding import ClusterItem, find_access, snapshot_rule
 from bevel_tui.diagnosis.health.chain_facts import describe_missed_turns, read_chain_facts
 from bevel_tui.diagnosis.health.chain_validators import Seat, ValidatorSet, find_activity, find_history
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
-from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.health.model import Health, QuorumCount
 from bevel_tui.diagnosis.health.waiting_transactions import WaitingGroup
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, list_node_pods, read_shape
 from bevel_tui.network.fatal_losses import list_critical_clusters
@@ -30,10 +30,19 @@ from bevel_tui.text.enumerations import join_names
 TURNS = "LEDGER-TURNS"
 WAITING = "LEDGER-WAITING"
 CROWDED = "LEDGER-CROWDED"
+FUTURE = "LEDGER-FUTURE"
 _MAX_EVIDENCE_LINES = 8
 _RESTRICT_SENDERS = (
     "Gas is free, so anyone who reaches a node can do this. Restrict who may send: set `exposure.rpc: token` and "
     "`platform.node_allowlist: true` in the preset, and deploy."
+)
+_AWAIT_BLOCK_TIME = (
+    "Check the time server of the validators' machines, whose clocks were ahead when they made this block. The chain "
+    "resumes by itself at the block's time, and a restart does not help."
+)
+_SLEW_CLOCKS = (
+    "Correct the clocks of the validators' machines gradually. If they are set back in one step, the chain stops until "
+    "they reach the block's time."
 )
 _REMEDIES = {
     "price": (
@@ -62,12 +71,15 @@ _REMEDIES = {
 
 @snapshot_rule
 def report_chain_faults(snapshot: Snapshot) -> Iterator[FindingDraft]:
-    """Report LEDGER-TURNS, LEDGER-CROWDED and LEDGER-WAITING, unless a run or a broken link explains them."""
+    """Report the faults of each chain, unless a run or a broken link explains them."""
     for network in snapshot.networks:
         health = evaluate_health(snapshot, network)
         shape = read_shape(network.document)
         if shape is None or health.is_changing or health.is_split:
             continue
+        count = health.verdict.find_consensus()
+        if count is not None and count.has_future_block:
+            yield _report_future_block(network, health, count)
         facts = read_chain_facts(snapshot, shape, health.nodes)
         for seat in facts.validators.missing if facts.validators else ():
             if facts.validators and not _is_explained(seat, health):
@@ -75,6 +87,15 @@ def report_chain_faults(snapshot: Snapshot) -> Iterator[FindingDraft]:
         faults = [group for group in facts.waiting if group.is_fault]
         if faults and not (health.is_consensus_down or health.stuck_pools):
             yield _report_waiting(network, shape, health, max(faults, key=lambda group: group.is_outage))
+
+
+def _report_future_block(network: NetworkFacts, health: Health, count: QuorumCount) -> FindingDraft:
+    place = next((state for state in health.nodes if state.has_answered), health.nodes[0])
+    item = ClusterItem(place.cluster, "Ledger", place.node.namespace, network.name)
+    cause = f"{count.reason[0].upper()}{count.reason[1:]}."
+    if count.answer == "no":
+        return item.report(FUTURE, cause, Remedy(_AWAIT_BLOCK_TIME))
+    return item.report(FUTURE, cause, Remedy(_SLEW_CLOCKS), severity="warning")
 
 
 def _is_explained(seat: Seat, health: Health) -> bool:

@@ -27,10 +27,13 @@ from bevel_tui.diagnosis.refused_deployments import (
 )
 from bevel_tui.diagnosis.relations.network_presence import (
     find_deployed,
+    find_lost_organizations,
+    find_organizations_with_keys,
     has_claims,
     has_inventory,
     has_releases,
     has_rendered,
+    is_gone,
     is_installed,
     is_run_active,
     is_stopped,
@@ -40,7 +43,6 @@ from bevel_tui.diagnosis.relations.network_presence import (
     shows_releases,
 )
 from bevel_tui.diagnosis.rules.dependencies import list_missing, locate_release
-from bevel_tui.diagnosis.rules.not_yet_created import find_lost_organizations, find_organizations_with_keys, is_gone
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, build_rollback, kubectl
 from bevel_tui.records.findings import Facts, FindingDraft

@@ -6,7 +6,14 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from bevel_tui.diagnosis.health.judge.evidence import Evidence
 from bevel_tui.diagnosis.health.judge.members import ServiceMembers, describe_unqueried
-from bevel_tui.diagnosis.health.model import YES, Availability, QuorumCount, describe_failures, rank_availability
+from bevel_tui.diagnosis.health.model import (
+    YES,
+    Availability,
+    QuorumCount,
+    describe_failures,
+    join_reasons,
+    rank_availability,
+)
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.platforms.common.quorums import Service
 
@@ -95,7 +102,7 @@ def _judge_entry_nodes(evidence: Evidence, entries: Sequence[NodeState]) -> Avai
     reasons |= {link.state.node: link.reason for link in evidence.links if not link.is_unconfirmed}
     usable = [state for state in entries if state.node not in reasons]
     if not usable:
-        return Availability("no", reasons[entries[0].node])
+        return Availability("no", join_reasons(reasons[state.node] for state in entries))
     if not any(state.is_working for state in usable):
         return Availability("unknown", describe_unqueried(usable))
     waiting = {link.state.node: link.reason for link in evidence.links if link.link == "blocks"}

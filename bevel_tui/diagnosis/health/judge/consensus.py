@@ -1,16 +1,19 @@
 """Decide whether the voters order transactions.
 
 Counting can only show that they don't. That they do takes a leader, or a recent block on a chain that makes blocks even
-when it is idle. Ready pods are enough only on the ledgers whose nodes cannot be queried.
+when it is idle. Ready pods are enough only on the ledgers whose nodes cannot be queried, and only while no check
+contradicts them. A leader or a block from before the voters fell silent proves nothing.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
-from bevel_tui.diagnosis.health.judge.members import ServiceMembers
-from bevel_tui.diagnosis.health.model import YES, Availability, QuorumCount, join_node_names
+from bevel_tui.diagnosis.health.judge.figures import describe_impossible_count, format_block_time
+from bevel_tui.diagnosis.health.judge.members import ServiceMembers, describe_absent, describe_unqueried
+from bevel_tui.diagnosis.health.model import YES, Availability, QuorumCount, join_node_names, join_reasons
 from bevel_tui.diagnosis.health.peer_counts import count_seen, list_peer_reports, list_reports
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.reachability.channel_health import LATENESS
 from bevel_tui.text.enumerations import join_names
@@ -34,16 +37,22 @@ class ConsensusJudge:
         witnesses = self._evidence.nodes if self._evidence.block_period else self._voters
         self._reports = list_reports(witnesses, service.channel)
         ages = [report.figures.block_age for report in self._reports if report.figures.block_age is not None]
-        self._block_age = min(ages, default=None)
+        self._block_age = min(ages, default=None) if self._evidence.metrics else self._evidence.block_age
         times = [one.asked - one.block_age for _, one in self._reports if one.block_age is not None]
         self._block_time = max(times, default=None)
         heights = [report.figures.height or 0 for report in list_reports(self._evidence.nodes, service.channel)]
-        self._height = max(heights, default=None)
+        self._height = max(heights, default=None if self._evidence.metrics else self._evidence.first_height)
+        self._silent = self._list_needed_silent_voters()
 
     def count_quorum(self) -> QuorumCount:
         """Return the answer with the nodes behind it. If the clusters are apart, those on the strongest side count."""
         quorum = self._service.quorum
+        future = self._judge_future_block()
         verdict = self._judge()
+        if future is not None and verdict.answer != "no":
+            verdict = future
+        elif verdict.answer == "yes":
+            verdict = self._judge_counts() or self._judge_waits() or self._judge_silent_voters() or YES
         sides = (self._members.list_reachable(self._possible, voter.cluster) for voter in self._voters)
         possible = max(sides, key=quorum.count_met, default=set())
         working = self._members.list_working(self._service) & possible
@@ -60,6 +69,9 @@ class ConsensusJudge:
             may_work_elsewhere=verdict.answer == "no" and self._may_work_elsewhere(),
             height=self._height or (self._previous.height if self._previous else None),
             stalled_since=self._find_stall_start(verdict),
+            silent_since=self._find_silence_start() if self._silent else None,
+            advanced_at=self._find_block_arrival(),
+            has_future_block=verdict is future and self._evidence.clock is not None,
         )
 
     def _judge(self) -> Availability:
@@ -69,12 +81,12 @@ class ConsensusJudge:
             return YES if is_followed else Availability("unknown", "no node has reported a recent block")
         if not quorum.is_met(self._possible):
             # A pod that is not ready may still be voting, so a leader or a recent block outweighs its readiness.
-            if quorum.is_met(self._possible | self._list_unready()) and self._is_ordering():
+            if quorum.is_met(self._possible | self._list_unready()) and self._evidence.metrics and self._is_ordering():
                 return YES
             return self._members.report_shortage(self._service, f"{self._service.name} has no quorum")
         suspected = self._members.list_suspected(self._service)
         if not quorum.is_met(self._possible - suspected.keys()):
-            return Availability("unknown", next(iter(suspected.values())))
+            return Availability("unknown", join_reasons(suspected.values()))
         if self._evidence.metrics is None:
             return self._judge_by_pods()
         if not any(quorum.is_met(self._members.list_reachable(self._possible, one.cluster)) for one in self._voters):
@@ -82,6 +94,90 @@ class ConsensusJudge:
         if self._is_ordering():
             return self._judge_latest_block() if self._evidence.block_period else self._judge_leader()
         return self._judge_leaderless() if self._block_age is None else self._judge_overdue_block(self._block_age)
+
+    def _judge_future_block(self) -> Availability | None:
+        """Judge a chain whose newest block is in the future, or return None if it is not.
+
+        A block must be later than its parent, and validators reject one that is ahead of their clocks
+        [besu: TimestampMoreRecentThanParent.java, TimestampBoundedByFutureParameter.java].
+        """
+        evidence = self._evidence
+        if self._block_age is None or not evidence.is_in_future(self._block_age):
+            return None
+        lead = _format_age(-self._block_age)
+        if evidence.clock is None:
+            reason = f"the latest block is {lead} ahead of this machine's clock, which may be wrong"
+            return None if self._has_advanced() else Availability("unknown", reason)
+        block_time = self._block_time or evidence.now - self._block_age
+        symptom = f"the latest block is dated {format_block_time(block_time + evidence.clock.offset)}"
+        if self._has_advanced() or evidence.joins_chain:
+            return Availability("unknown", f"{symptom}, which is {lead} ahead of the clusters' clocks")
+        return Availability("no", f"{symptom}, which is in the future, so writes can only resume in {lead}")
+
+    def _has_advanced(self) -> bool:
+        """Return whether a block was seen to arrive recently, which does not depend on the block's own time."""
+        arrival = self._find_block_arrival()
+        return arrival is not None and not self._evidence.is_overdue(self._evidence.now - arrival)
+
+    def _find_block_arrival(self) -> float | None:
+        previous = self._previous
+        earlier = previous.height if previous and previous.height else self._evidence.first_height
+        if earlier is not None and earlier < (self._height or 0):
+            return self._evidence.now
+        return previous.advanced_at if previous else None
+
+    def _judge_counts(self) -> Availability | None:
+        """Return "unknown" if every witness reports a count that cannot be true."""
+        reasons = []
+        for state, figures in self._reports:
+            count = describe_impossible_count(figures)
+            if not count:
+                return None
+            reasons.append(f"{state.node} reports {count}")
+        return Availability("unknown", f"{join_reasons(reasons)}, which cannot be true") if reasons else None
+
+    def _judge_waits(self) -> Availability | None:
+        """Judge a chain on which executable transactions wait for an overdue block, or return None if none do."""
+        age = self._block_age or 0.0
+        overdue = [wait for wait in self._evidence.waits if self._evidence.is_wait_overdue(min(wait.seconds, age))]
+        if not overdue:
+            return None
+        longest = min(max(wait.seconds for wait in overdue), age)
+        is_settled = all(report.is_settled for report in self._reports) and not self._evidence.joins_chain
+        is_halted = is_settled and any(wait.is_confirmed for wait in overdue)
+        reason = f"pending transactions have waited {_format_age(longest)} for a block"
+        return Availability("no" if is_halted else "unknown", reason)
+
+    def _list_needed_silent_voters(self) -> list[NodeState]:
+        """Return the voters that have fallen silent, if there is no quorum without them.
+
+        A voter that we may not see is not silent, unless the nodes that we do see are only connected to each other.
+        """
+        counted = [report for report in self._reports if report.figures.peers is not None]
+        is_apart = bool(self._evidence.block_period and counted) and count_seen(counted) <= len(counted)
+        silent = []
+        for voter in self._voters:
+            is_missed = is_apart and voter.state == "unseen" and not voter.figures and bool(voter.node.organization)
+            if is_missed or voter.node in self._evidence.silent:
+                silent.append(voter)
+        remaining = (self._possible | self._list_unready()) - {voter.node for voter in silent}
+        return [] if self._service.quorum.is_met(remaining) else silent
+
+    def _find_silence_start(self) -> tuple[float, int]:
+        if self._previous and self._previous.silent_since:
+            return self._previous.silent_since
+        return self._evidence.now, self._evidence.first_height or self._height or 0
+
+    def _judge_silent_voters(self) -> Availability | None:
+        """Return "unknown" until a new block, or a leader that outlasts an election, proves the silent voters' votes."""
+        if not self._silent or self._evidence.joins_chain:
+            return None
+        since, height = self._find_silence_start()
+        if 0 < height < (self._height or 0):
+            return None
+        if self._service.channel and self._find_reading_time() - since >= ELECTION_SECONDS:
+            return None
+        return _report_unproven(self._silent)
 
     def _list_unready(self) -> set[LedgerNode]:
         return {voter.node for voter in self._voters if voter.is_only_unready}
@@ -99,8 +195,11 @@ class ConsensusJudge:
         if age is not None and is_settled and self._evidence.is_overdue(age):
             return Availability("no", f"the latest block is {_format_age(age)} old")
         working = self._members.list_working(self._service)
-        if self._service.quorum.is_met(working):
+        failed = [voter for voter in self._voters if voter.node in working & self._evidence.failed_checks]
+        if self._service.quorum.is_met(working - {voter.node for voter in failed}):
             return YES
+        if self._service.quorum.is_met(working):
+            return Availability("unknown", describe_failed_checks(failed))
         return self._members.report_unknown(self._service, working, self._describe_outsiders())
 
     def _judge_leader(self) -> Availability:
@@ -122,6 +221,10 @@ class ConsensusJudge:
         block_time = self._block_time
         if block_time is None or self._evidence.now - block_time <= self._evidence.block_period + LATENESS:
             return YES
+        working = self._members.list_working(self._service) | {report.source.node for report in self._reports}
+        unseen = [voter for voter in self._voters if voter.node in self._possible - working and voter.node.organization]
+        if not self._service.quorum.is_met(self._possible - {voter.node for voter in unseen}):
+            return _report_unproven(unseen)
         restarted = [voter for voter in self._voters if voter.ready_since > block_time]
         if self._service.quorum.is_met(self._possible - {voter.node for voter in restarted}):
             return YES
@@ -202,9 +305,10 @@ class ConsensusJudge:
         return f"only {count} of {len(quorum.parts)} orderers {verb}, while {quorum.needed} are needed"
 
     def _describe_outsiders(self) -> str:
-        outsiders = list_needed_outsiders(self._service, self._possible)
+        outsiders = list_needed_outsiders(self._service, self._possible, self._evidence.nodes)
         if not outsiders:
-            return ""
+            absent = _list_absent_validators(self._evidence.nodes)
+            return describe_absent(absent) if absent else ""
         is_certain = not self._service.quorum.is_met({node for node in self._possible if node.organization})
         verb = "needs" if is_certain else "may need"
         return f"the quorum {verb} voters that are not in the preset ({join_names(outsiders, most=3)})"
@@ -218,15 +322,32 @@ class ConsensusJudge:
         return "the validators are not connected to each other" if is_apart else ""
 
 
-def list_needed_outsiders(service: Service, possible: Iterable[LedgerNode]) -> tuple[str, ...]:
+def list_needed_outsiders(
+    service: Service, possible: Iterable[LedgerNode], states: Sequence[NodeState]
+) -> tuple[str, ...]:
     """Return the names of the voters outside the preset, unless the preset's `possible` voters have one to spare.
 
     A block lists the voters as they were before the vote that it contains. The next block may therefore need one more
-    voter than the list suggests, which is why a spare voter is required.
+    voter than the list suggests, which is why a spare voter is required. A validator that is not installed cannot
+    report its address, so an unknown address may be its own.
     """
     if service.quorum.count_met({node for node in possible if node.organization}) > service.quorum.needed:
         return ()
-    return tuple(node.release for node in service.quorum.list_nodes() if not node.organization)
+    outsiders = tuple(node.release for node in service.quorum.list_nodes() if not node.organization)
+    return outsiders if len(outsiders) > len(_list_absent_validators(states)) else ()
+
+
+def _list_absent_validators(states: Sequence[NodeState]) -> list[NodeState]:
+    return [state for state in states if (state.node.role, state.state) == ("validator", "absent")]
+
+
+def describe_failed_checks(states: Sequence[NodeState]) -> str:
+    """Return a clause about nodes whose pods are ready, but whose endpoints have failed a check."""
+    return f"{join_node_names(states)} failed a connection check"
+
+
+def _report_unproven(unseen: Sequence[NodeState]) -> Availability:
+    return Availability("unknown", f"{describe_unqueried(unseen)}, and no new block proves a quorum")
 
 
 def _join_clauses(symptom: str, explanation: str) -> str:

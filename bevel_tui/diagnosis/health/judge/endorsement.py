@@ -14,7 +14,7 @@ from dataclasses import replace
 from bevel_tui.diagnosis.health.client_trials import read_plan
 from bevel_tui.diagnosis.health.judge.members import ServiceMembers
 from bevel_tui.diagnosis.health.lost_clusters import list_expected_peers
-from bevel_tui.diagnosis.health.model import YES, Availability, QuorumCount, rank_availability
+from bevel_tui.diagnosis.health.model import YES, Availability, QuorumCount, join_reasons, rank_availability
 from bevel_tui.diagnosis.health.peer_counts import (
     NodeReport,
     count_seen,
@@ -78,7 +78,7 @@ class EndorsementJudge:
             return self._members.report_shortage(service, self._describe_shortage())
         suspected = self._members.list_suspected(service)
         if not service.quorum.is_met(possible - suspected.keys()):
-            return Availability("unknown", next(iter(suspected.values())))
+            return Availability("unknown", join_reasons(suspected.values()))
         return best or Availability("unknown", f"channel {service.channel} has no peers")
 
     def _judge_sender(self, organization: str, cluster: str) -> Availability:
@@ -140,7 +140,7 @@ class EndorsementJudge:
             return self._members.report_shortage(service, self._describe_shortage())
         suspected = self._members.list_suspected(service)
         if not service.quorum.is_met(reachable - suspected.keys()):
-            return Availability("unknown", next(iter(suspected.values())))
+            return Availability("unknown", join_reasons(suspected.values()))
         own = self._list_own_reports(organization)
         confirmed = self._members.list_working(service)
         confirmed |= {node for node in reachable if node.role == "peer" and self._has_answered_relay(node, own)}

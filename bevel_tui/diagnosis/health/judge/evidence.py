@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 
 from bevel_tui.diagnosis.health.model import BrokenLink, Direction, Participation, Partners
+from bevel_tui.diagnosis.relations.clocks import LedgerClock
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
@@ -27,6 +28,17 @@ class Obstacle:
     is_unconfirmed: bool = False
 
 
+@dataclass(frozen=True, slots=True)
+class BlockWait:
+    """How long an executable transaction has been in a node's pool.
+
+    `is_confirmed` means that a validator has it and no block has passed it over, so it should have caused a block.
+    """
+
+    seconds: float
+    is_confirmed: bool = False
+
+
 @dataclass(frozen=True)
 class Evidence:
     """What is known about a ledger at the time `now`.
@@ -36,6 +48,11 @@ class Evidence:
     - `voters`: the ledger's own lists, which replace the voters in `services`.
     - `longest_pause`: the seconds within which the listed voters must make a block, if more than `metrics` says.
     - `block_age`: the age of the newest block, for a chain whose nodes have no metrics.
+    - `clock`: the clock by which the ages of blocks were measured, or None if there is only this machine's.
+    - `first_height`: the highest block when the nodes were first asked. Their metrics may have been read again since.
+    - `waits`: the executable transactions in the pools.
+    - `silent`: the nodes of clusters that have stopped responding, unless they have responded by another path.
+    - `failed_checks`: the nodes without metrics whose endpoints have failed a check.
     - `testimony`: what the ledger shows about single nodes, for example that a validator misses its turns.
     - `never_joined`: the nodes of an addition that has not finished.
     - `joining`: the channels in which an unfinished change has yet to make each orderer a consenter.
@@ -56,6 +73,11 @@ class Evidence:
     voters: Sequence[ListedVoters] = ()
     longest_pause: float = 0.0
     block_age: float | None = None
+    clock: LedgerClock | None = None
+    first_height: int | None = None
+    waits: Sequence[BlockWait] = ()
+    silent: frozenset[LedgerNode] = frozenset()
+    failed_checks: frozenset[LedgerNode] = frozenset()
     testimony: Mapping[LedgerNode, Participation] = field(default_factory=dict)
     never_joined: frozenset[LedgerNode] = frozenset()
     joining: Mapping[LedgerNode, tuple[str, ...]] = field(default_factory=dict)
@@ -85,6 +107,16 @@ class Evidence:
         """Return whether the chain has missed its empty-block period plus its round timeouts."""
         pause = max(self.longest_pause, self.metrics.longest_pause if self.metrics else 0.0)
         return pause > 0 and block_age > pause + LATENESS
+
+    def is_wait_overdue(self, seconds: float) -> bool:
+        """Return whether a transaction should have caused a block by now. The empty-block period does not apply to it."""
+        if self.metrics is None or self.metrics.longest_wait is None:
+            return False
+        return self.is_overdue(seconds + self.block_period - self.metrics.longest_wait)
+
+    def is_in_future(self, block_age: float) -> bool:
+        """Return whether a block is ahead of every clock that may be right."""
+        return -block_age > LATENESS + (self.clock.uncertainty if self.clock else 0.0)
 
     def describe_cuts(self, cluster: str = "") -> str:
         """Return a clause about the `cuts` of one cluster, or about all of them."""

@@ -14,6 +14,7 @@ from bevel_tui.diagnosis.health.model import (
     describe_failures,
     find_participation,
     join_node_names,
+    join_reasons,
 )
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.network.ledger_quorum import make_outsider
@@ -76,12 +77,8 @@ class ServiceMembers:
         tolerates_down = service.quorum.is_met(possible | {state.node for state in faulty})
         if tolerates_down and not service.quorum.is_met(possible | {state.node for state in down}):
             down = []
-        if down:
-            cause = describe_failures(down)
-        elif faulty:
-            cause = self.find(faulty[0].node, service).reason
-        else:
-            cause = "nodes that are still listed as voters were removed"
+        reasons = [describe_failures(down), *(self.find(state.node, service).reason for state in faulty)]
+        cause = join_reasons(reasons) or "nodes that are still listed as voters were removed"
         failed_nodes = (state for state in (*down, *faulty) if state.node.organization)
         return Availability("no", f"{cause}, so {consequence}", tuple(failed_nodes))
 
@@ -133,10 +130,16 @@ def _has_only(part: NodeQuorum | LedgerNode, nodes: frozenset[LedgerNode]) -> bo
 def _describe_unknown(states: Sequence[NodeState], channel: str) -> str:
     absent = [state for state in states if state.state == "absent"]
     if absent:
-        return f"{join_node_names(absent)} {'is' if len(absent) == 1 else 'are'} not installed"
+        unseen = [state for state in states if state.state == "unseen" and state.node.managed]
+        return join_reasons([describe_absent(absent), describe_unqueried(unseen) if unseen else ""])
     if channel and all(state.has_answered for state in states):
         return f"{join_node_names(states)} reported no data for channel {channel}"
     return describe_unqueried(states)
+
+
+def describe_absent(states: Sequence[NodeState]) -> str:
+    """Return a clause about nodes that are not installed."""
+    return f"{join_node_names(states)} {'is' if len(states) == 1 else 'are'} not installed"
 
 
 def describe_unqueried(states: Sequence[NodeState]) -> str:

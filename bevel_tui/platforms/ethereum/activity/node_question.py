@@ -173,7 +173,9 @@ class _NodeInterview:
         if size == 0:
             return replace(activity, pool=())
         if listings and isinstance(listings[0], list):
-            return await pool_sample.add_waiting_senders(self._connection, activity, listings[0])
+            return await pool_sample.add_waiting_senders(
+                self._connection, activity, listings[0], self._session.read_time()
+            )
         reason = f"it has {size:,} transactions" if size else "the TXPOOL API is off"
         return replace(activity, untested=(f"the transaction pool, because {reason}",))
 

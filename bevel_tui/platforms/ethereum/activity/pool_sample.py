@@ -20,7 +20,7 @@ COUNT_POOL: RpcCall = ("txpool_besuStatistics", [])
 LIST_POOL: RpcCall = ("txpool_besuTransactions", [])
 #: the list of a larger pool would take too long to download and parse
 MAX_LISTED = 20_000
-#: a transaction is overdue if it arrived this many seconds before the newest block was made
+#: a transaction is overdue if it has waited this many seconds
 _OVERDUE_SECONDS = 10.0
 #: how many transactions each of the four parts of the sample has
 _SAMPLE_PART = 6
@@ -42,11 +42,16 @@ def count_pool(statistics: object) -> int | None:
     return sum(count for count in counts if isinstance(count, int))
 
 
-async def add_waiting_senders(connection: RpcConnection, activity: ChainActivity, listing: list[Any]) -> ChainActivity:
-    """Add the pool to `activity`, given the response to `LIST_POOL`. Raise ProbeError if the node does not respond."""
+async def add_waiting_senders(
+    connection: RpcConnection, activity: ChainActivity, listing: list[Any], now: float
+) -> ChainActivity:
+    """Add the pool to `activity`, given the response to `LIST_POOL` and the time on the node's clock.
+
+    Raise ProbeError if the node does not respond.
+    """
     newest = activity.blocks[-1]
     entries = {entry.hash: entry for entry in filter(None, map(_parse_entry, listing))}
-    overdue = sorted(entry for entry in entries.values() if entry.since <= newest.time - _OVERDUE_SECONDS)
+    overdue = sorted(entry for entry in entries.values() if entry.since <= max(newest.time, now) - _OVERDUE_SECONDS)
     calls = [("eth_getTransactionByHash", [entry.hash]) for entry in _choose_sample(overdue)]
     by_sender: dict[str, list[Mapping[str, Any]]] = {}
     for transaction in await connection.read_results(calls):

@@ -43,6 +43,8 @@ from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 _MIN_CACHE_SECONDS = 1.0
 #: Computing connections takes quadratic time, so they are cached for at least this multiple of the time it took.
 _CACHE_TIME_FACTOR = 10
+#: How far the fault `future-block` dates a block ahead, in real seconds.
+_FUTURE_SECONDS = 600
 _ENODE = re.compile(r"enode://([0-9a-fA-F]{128})@([^:?]+):(\d+)")
 #: Looks up the component behind a gateway address and port.
 _Route = Callable[[str, int], Component | None]
@@ -185,6 +187,8 @@ class Ledger:
         #: The number and Unix time of each block with transactions, by chain.
         self._mined_times: dict[str, list[tuple[int, int]]] = {}
         self._hogs: dict[str, pool.GasHog] = {}
+        #: The Unix time of the newest block, for each chain that has stopped because that is in the future.
+        self._future_times: dict[str, int] = {}
         #: The key of every node that has run, by address.
         self._keys: dict[str, NodeKey] = {}
         self._connections = _Connections()
@@ -278,7 +282,7 @@ class Ledger:
         proposers = None
         for group in groups:
             voting = [volume for address, volume in group.voters.items() if address in tally.validators]
-            if len(voting) < quorum_size:
+            if len(voting) < quorum_size or self._has_future_block(chain):
                 volumes.append((group.volumes, False))
                 continue
             ahead = _list_volumes_ahead(blocks, group.volumes, voting, quorum_size)
@@ -456,6 +460,14 @@ class Ledger:
         elif not is_active and hog is not None and hog.last is None:
             hog.last = newest
 
+    def set_future_block(self, node: SimulatedNode, is_active: bool) -> None:
+        """Date the newest block of a node's chain in the future, which stops the chain until then, or undo that."""
+        self._future_times[node.chain] = int(time.time()) + _FUTURE_SECONDS if is_active else 0
+        self._reconnect()
+
+    def _has_future_block(self, chain: str) -> bool:
+        return self._future_times.get(chain, 0) > time.time()
+
     def find_hog_transaction(self, node: SimulatedNode, number: int) -> dict[str, object] | None:
         """Return the transaction that burns all the gas of a block, if there is one."""
         hog = self._hogs.get(node.chain)
@@ -558,6 +570,8 @@ class Ledger:
             return int(str(_parse_genesis(node.genesis)[0].get("timestamp", "0x58ee40ba")), 16)
         blocks = self.update(node.genesis)
         branch, newest = self._find_newest_block(node)
+        if number == newest and self._has_future_block(node.chain):
+            return self._future_times[node.chain]
         current_time = self.world.clock.now()
         age = (branch.newest(current_time, blocks.period) - number) * blocks.period
         derived = int(time.time() - age - (0.0 if branch.making else current_time - (branch.changed or current_time)))

@@ -60,6 +60,13 @@ FAULTS: tuple[Fault, ...] = (
         script=partial(_inject, Ledger.set_hog),
     ),
     Fault(
+        "future-block",
+        "LEDGER-FUTURE",
+        "the latest block is dated ten minutes ahead",
+        scope="ledger",
+        script=partial(_inject, Ledger.set_future_block),
+    ),
+    Fault(
         "dead-validator",
         "LEDGER-TURNS",
         "an address that no node has is voted in as a validator",
