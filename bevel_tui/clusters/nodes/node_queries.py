@@ -40,13 +40,15 @@ from bevel_tui.clusters.nodes.node_sessions import (
 from bevel_tui.clusters.nodes.unmetered_nodes import ask_nodes_without_metrics
 from bevel_tui.diagnosis.health.judge.consensus import ELECTION_SECONDS
 from bevel_tui.diagnosis.health.lagging_voters import list_inactive_followers
+from bevel_tui.diagnosis.health.lost_clusters import list_silent_nodes
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.peer_counts import list_suspect_pools
+from bevel_tui.diagnosis.relations.clocks import correct_block_age
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.masking.redaction import mask_text
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, ReadOutcome, Relay, RelayedRead
 from bevel_tui.platforms.common.node_questions import NodeReply, NotAskedError, QuestionSession
-from bevel_tui.reachability.channel_health import STUCK, evaluate_channels
+from bevel_tui.reachability.channel_health import LATENESS, STUCK, evaluate_channels
 from bevel_tui.reachability.ledger_facts import UNNAMED
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.http import http
@@ -191,6 +193,8 @@ async def query_nodes(
             if adjusted == answers:
                 break
         await querier.poll_voters_behind(states)
+        if not earlier.figures:  # a caller that keeps querying sees the next block anyway
+            await querier.poll_next_block(snapshot, states)
         figures = tuple(chain(*querier.figures.values()))
         if relays:
             figures = await add_block_hashes(snapshot, network, clients, figures, answers, resources)
@@ -533,6 +537,21 @@ class _NodeQuerier:
         elif longest_wait is not None and longest_wait <= self.seconds:
             pools = list_suspect_pools(states)
             await gather_or_stop(*(self._poll(state, longest_wait, lambda one: one.waited) for state in pools))
+
+    async def poll_next_block(self, snapshot: Snapshot, states: Sequence[NodeState]) -> None:
+        """Wait for another block if the latest one proves nothing, because it is in the future or the voters are silent."""
+        witnesses = [state for state in states if self.figures.get(state.node.id)]
+        if not self.metrics.block_period or not witnesses:
+            return
+        age = min(one.block_age or 0.0 for state in witnesses for one in self.figures[state.node.id])
+        heard = {state.node for state in self.all_states} - list_silent_nodes(snapshot, self.all_states)
+        shape = read_shape(self.network.document)
+        quorums = [service.quorum for service in (shape.services if shape else ()) if service.kind == "consensus"]
+        age = correct_block_age(snapshot, age)
+        is_unproven = age <= self.metrics.block_period and not all(quorum.is_met(heard) for quorum in quorums)
+        if is_unproven or age < -LATENESS:
+            seconds = min(self.metrics.block_period, LATENESS) + _POLL_INTERVAL
+            await self._poll(witnesses[0], seconds, lambda one: one.since)
 
     async def poll_leaderless_voters(self, states: Sequence[NodeState]) -> None:
         """Keep polling voters without a leader for as long as an election takes, if nothing else can settle that."""

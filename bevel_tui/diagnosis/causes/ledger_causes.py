@@ -24,7 +24,7 @@ from bevel_tui.diagnosis.logs.log_lines import is_error, is_failure
 from bevel_tui.diagnosis.relations.clocks import measure_clock_error
 from bevel_tui.diagnosis.relations.failed_checks import is_timed_out
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods, read_shape
-from bevel_tui.diagnosis.rules.chain_faults import CROWDED, TURNS, WAITING
+from bevel_tui.diagnosis.rules.chain_faults import CROWDED, FUTURE, TURNS, WAITING
 from bevel_tui.diagnosis.rules.clock_skew import SKEW
 from bevel_tui.diagnosis.rules.cluster_resolvers import UPSTREAM
 from bevel_tui.diagnosis.rules.commit_delays import is_keeping_up
@@ -297,7 +297,7 @@ class LedgerCauses:
     def list_ledger_answers(self, symptom: FindingDraft) -> Iterator[FindingDraft]:
         """Yield what the ledger itself has shown about a symptom that counters, checks or logs only count."""
         if symptom.code == OUTAGE:
-            codes = {TURNS} if self.health.is_consensus_down else _REFUSALS | _DELAYS
+            codes = {FUTURE, TURNS} if self.health.is_consensus_down else _REFUSALS | _DELAYS
         elif symptom.code == "LEDGER-REQUESTS":
             steps = {broken.step for broken in self.list_described_links(symptom)}
             codes = _DELAYS if "block" in steps else _REFUSALS if steps - {"commit", RELAY_STEP} else set()

@@ -101,6 +101,8 @@ def _refine_condition(
     """Put the judge's answer for a node into words. The Kubernetes objects only supply the details of its pod."""
     if state is None or state.state == "absent":
         return from_objects
+    if state.is_gone:
+        return NodeCondition("failed", "gone", "it is no longer installed")
     participation = health.verdict.find(state.node)
     if state.unresponsive_processes:
         reason = f"its pod is running, but {state.unresponsive_processes[0]} is not responding"
