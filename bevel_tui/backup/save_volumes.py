@@ -27,6 +27,7 @@ from bevel_tui.backup.decide.decide_volumes import (
     describe_how_to_pause,
 )
 from bevel_tui.backup.decide.volume_nodes import VolumeNode
+from bevel_tui.backup.mark_states import mark_states
 from bevel_tui.backup.volume_encryption import encrypt
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
@@ -278,7 +279,8 @@ async def _create_temporary_pull_secret(settings: _SaveSettings, step: SecretSte
 
 
 async def _save_nodes(settings: _SaveSettings, proposal: VolumeProposal, results: Mapping[str, _SavedVolumes]) -> None:
-    copies = {copy.node.id: copy for volumes in proposal.organizations.values() for copy in volumes.copies}
+    requested = [copy for volumes in proposal.organizations.values() for copy in volumes.copies]
+    copies = {copy.node.id: copy for copy in await mark_states(proposal, requested, settings.clusters, settings.tell)}
     stops = NodeStops(settings.network, proposal.steps, settings.clusters)
     pod_slots = asyncio.Semaphore(CONCURRENT_PODS)
 

@@ -11,9 +11,12 @@ from dataclasses import dataclass
 from itertools import combinations
 
 from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.records.snapshot import LedgerMetrics
+from bevel_tui.text.enumerations import join_names
 
 #: node -> block number -> hash, for one channel
 ChannelHashes = Mapping[LedgerNode, Mapping[int, str]]
+ChannelReadings = Mapping[LedgerNode, LedgerMetrics]
 VOTER_ROLES = frozenset({"validator", "orderer"})
 #: how many blocks to query at once when searching for a fork's first block
 _BLOCKS_PER_ROUND = 7
@@ -37,6 +40,20 @@ class Divergence:
         if self.is_first:
             return f"{ledger} has forked: block {self.number} is the first that differs between {nodes}"
         return f"{ledger} has forked at or before block {self.number}, which differs between {nodes}"
+
+
+def select_hashes(readings: ChannelReadings) -> ChannelHashes:
+    """Return each node's block hashes."""
+    return {node: reading.hashes for node, reading in readings.items()}
+
+
+def describe_timeouts(readings: ChannelReadings) -> str:
+    """Return a clause about the nodes that report their height but were too slow to send a block, or "" if none were."""
+    slow = [node for node, reading in readings.items() if reading.has_timed_out]
+    if not slow:
+        return ""
+    names = join_names([str(node) for node in slow], most=3)
+    return f"the blocks of {names} could not be compared ({readings[slow[0]].uncompared})"
 
 
 def find_divergences(hashes: ChannelHashes) -> list[Divergence]:
@@ -75,10 +92,15 @@ def list_next_queries(hashes: ChannelHashes) -> dict[LedgerNode, set[int]]:
         if not differing:
             continue
         candidates = range(_find_last_common(one, other) + 1, min(differing))
-        step = len(candidates) // (_BLOCKS_PER_ROUND + 1) + 1
         for node in pair:
-            queries.setdefault(node, set()).update(candidates[step - 1 :: step])
+            queries.setdefault(node, set()).update(spread_queries(candidates))
     return {node: numbers for node, numbers in queries.items() if numbers}
+
+
+def spread_queries(candidates: range) -> range:
+    """Return the evenly spaced blocks to query in one round of a search."""
+    step = len(candidates) // (_BLOCKS_PER_ROUND + 1) + 1
+    return candidates[step - 1 :: step]
 
 
 def _find_last_common(one: Mapping[int, str], other: Mapping[int, str]) -> int:

@@ -1,4 +1,4 @@
-"""Orderers that are behind a peer, and nodes with different blocks, while no client writes."""
+"""Orderers that are behind a peer, and nodes with different blocks or states, while no client writes."""
 
 import re
 from dataclasses import replace
@@ -9,9 +9,10 @@ from bevel_tui.clusters.nodes.block_hashes import list_shared_blocks
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.network.ledger_forks import find_divergences, list_next_queries
+from bevel_tui.network.peer_states import find_state_differences, list_state_queries
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.reachability.channel_health import evaluate_channels
-from bevel_tui.records.snapshot import LedgerMetrics
+from bevel_tui.records.snapshot import LedgerMetrics, RequestCounts
 from tests.diagnosis.ledger_snapshots import (
     BESU,
     HEALTHY,
@@ -151,3 +152,98 @@ def test_nodes_are_compared_at_their_last_common_final_block(unconfirmed, number
 def test_blocks_that_are_not_final_are_not_compared():
     nodes = [LedgerMetrics("east", "bank", name, 30, hashes={30: text}) for name, text in (("a", ""), ("b", "aa"))]
     assert not any(map(evaluate_channels(nodes)[""].find_fork, nodes))
+
+
+def compare_peers(**carrier):
+    """Return a snapshot in which three peers agree on blocks 7 and 8, except for the fields given for carrier's."""
+    snapshot = change(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), "", hashes={7: "77", 8: "88"})
+    state = {"commit_hashes": {7: "aa", 8: "bb"}, "validation_codes": {7: (0,), 8: (0, 0)}}
+    return change(change(snapshot, "maker/peer", **state), "carrier/peer", **state | carrier)
+
+
+def read_health(snapshot):
+    return evaluate_health(snapshot, snapshot.networks[0])
+
+
+@pytest.mark.parametrize(
+    ("fields", "block"),
+    [
+        ({"commit_hashes": {7: "aa", 8: "cc"}}, "block 8"),
+        ({"commit_hashes": {}, "validation_codes": {8: (0, 11)}}, "block 8 or earlier"),
+    ],
+    ids=["other-writes", "joined-from-snapshot"],
+)
+def test_peer_that_a_majority_contradicts_is_no_endorser(fields, block):
+    snapshot = compare_peers(**fields)
+    (root,) = diagnose(snapshot).roots
+    assert root.cause == (
+        "Peer carrier/peer0 has the wrong state in channel allchannel: it diverged from maker/peer0 and maker/peer1 at "
+        f"{block}."
+    )
+    assert root.remedy.index(" backup ") < root.remedy.index(" delete pvc")
+    assert read_line(snapshot)[:2] == ("failed", "no")
+
+
+def test_peers_without_a_majority_only_differ():
+    snapshot = change(compare_peers(commit_hashes={7: "aa", 8: "cc"}), "maker/peer1", hashes={})
+    (root,) = diagnose(snapshot).roots
+    assert (root.code, root.severity) == ("LEDGER-STATE", "error")
+    assert "kubectl" not in root.remedy
+    assert read_health(snapshot).answer == "unknown" and not read_health(snapshot).blocked
+
+
+def test_fork_explains_a_different_state():
+    snapshot = compare_peers(hashes={7: "77", 8: "99"}, commit_hashes={7: "aa", 8: "cc"})
+    assert list_links(change(snapshot, "maker/peer1", hashes={})) == {"carrier/peer0": "fork"}
+
+
+@pytest.mark.parametrize("hashes", [{}, {7: "cc", 8: "dd"}])
+def test_commit_hashes_without_a_common_start_are_unknown(hashes):
+    health = read_health(compare_peers(commit_hashes=hashes))
+    assert not health.broken_links
+    assert health.untested[-1] == (
+        "the state of carrier/peer0 (no comparable commit hash, so only some blocks' validation codes were compared)"
+    )
+
+
+def test_uncompared_node_is_named_but_is_no_fault():
+    besu = take_snapshot(describe_network(*BESU), besu_pages(per_cluster(5, 5), per_cluster(1, 1)))
+    for snapshot in (compare_peers(), change(besu, "", hashes={23: "aa"})):
+        name = f"{snapshot.ledgers[0].organization}/{snapshot.ledgers[0].node}"
+        forbidden = change(snapshot, name, hashes={}, uncompared="forbidden")
+        assert read_health(forbidden).untested == (*read_health(snapshot).untested, f"the blocks of {name} (forbidden)")
+        assert read_line(forbidden)[:2] == ("ok", "yes")
+
+
+@pytest.mark.parametrize(
+    ("fields", "proposals", "is_suspected"),
+    [({}, 100, True), ({}, 0, False), ({"height": 7}, 100, False), ({"validation_codes": {8: (0, 0)}}, 100, False)],
+    ids=["in-use", "just-restarted", "behind", "compared"],
+)
+def test_counters_only_raise_a_suspicion(fields, proposals, is_suspected):
+    snapshot = change(compare_peers(**{"commit_hashes": {}, "validation_codes": {}} | fields), "", committed=0)
+    answers = []
+    for answer in snapshot.answers:
+        validated = RequestCounts("validation", passed=3 * (answer.organization == "maker"), asked=NOW + 2)
+        requests = (validated, RequestCounts("chaincode", "allchannel", "assets", passed=proposals))
+        answers.append(replace(answer, requests=requests) if answer.program == "peer" else answer)
+    links = read_health(replace(snapshot, answers=tuple(answers))).broken_links
+    assert [link.is_unconfirmed for link in links if link.link == "state"] == [True] * is_suspected
+
+
+@pytest.mark.parametrize(("first", "oldest"), [(1, 0), (2707, 0), (10_000, 0), (9990, 9950), (10_001, 0)])
+def test_search_finds_the_first_block_with_another_state(first, oldest):
+    right, wrong = (LedgerNode(name, "east", name, "peer0", "peer") for name in ("maker", "bank"))
+    readings = {node: LedgerMetrics("east", node.organization, "peer0") for node in (right, wrong)}
+    asked = set()
+    numbers = {10_000}
+    while numbers:
+        asked |= numbers
+        for number in numbers:
+            for node in (right, wrong) if number >= oldest else (right,):
+                readings[node].hashes[number] = "aa"
+                readings[node].commit_hashes[number] = "cc" if node == wrong and number >= first else "bb"
+        numbers = list_state_queries(readings, dict.fromkeys(readings, asked)).get(wrong, set()) - asked
+    differences = {(one.number, one.is_first) for one in find_state_differences(readings, 2)}
+    assert differences == ({(first, True)} if first <= 10_000 else set())
+    assert len(asked) <= (36 if differences else 1)

@@ -20,7 +20,7 @@ EXCEPTIONS = {
     ),
     "it changes a ledger that is already running": (
         "batch-timeout", "channel-unloaded", "dead-validator", "future-block", "gas-hog", "late-rounds", "machine-lost",
-        "policy-typo",
+        "policy-typo", "state-dropped",
     ),
     "the deployment succeeds anyway": (
         "api-slow", "clock", "cluster-dns", "node-down", "node-network", "node-pressure", "pod-security",

@@ -9,9 +9,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 import grpc
 import pytest
+from h2.config import H2Configuration
+from h2.connection import H2Connection
 
 from bevel_tui.platforms.fabric.health import probes as components
 from bevel_tui.reachability.protocols.dialer import Dialer
+from bevel_tui.reachability.protocols.grpc_call import GrpcConnection, frame_message, send_within_window
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.steps import Endpoint
@@ -105,3 +108,24 @@ async def test_timeout_after_http2_settings_is_reported_as_timeout(organization_
                 await ask(organization_ca, port, wait_timeout=1.5)
             assert no.value.kind == "timeout"
             assert words in no.value.words
+
+
+async def test_server_can_send_a_large_block_without_waiting_for_a_window_update():
+    block = bytes(4_000_000)
+
+    async def serve(reader, writer):
+        connection = H2Connection(H2Configuration(client_side=False))
+        connection.initiate_connection()
+        with contextlib.closing(writer):
+            while not connection.open_inbound_streams:
+                connection.receive_data(await reader.read(65536))
+            connection.send_headers(1, [(":status", "200")])
+            send_within_window(connection, 1, frame_message(block))
+            connection.send_headers(1, [("grpc-status", "0")], end_stream=True)
+            writer.write(connection.data_to_send())
+            await reader.read()
+
+    async with await asyncio.start_server(serve, "127.0.0.1", 0) as server:
+        reader, writer = await asyncio.open_connection(*server.sockets[0].getsockname())
+        with contextlib.closing(writer):
+            assert len(await GrpcConnection((reader, writer), HOST).call("/Deliver", b"", 60)) == len(block)

@@ -4,22 +4,26 @@ import copy
 import json
 import re
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 
 from bevel_tui.clusters.nodes import compared_blocks
+from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
+from bevel_tui.sandbox.ledgers.fabric import deliver
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
+from bevel_tui.sandbox.ledgers.fabric.lost_state import drop_database
 from tests.sandbox.older_volumes import find_nodes, restart_from, scale, write_blocks
-from tests.sequences.backup_steps import assert_succeeds, run_backup_scenario
+from tests.sequences.backup_steps import assert_succeeds, back_up, run_backup_scenario
 from tests.sequences.operator import PRESET
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
 
-async def find_fork(operator):
+async def find_fork(operator, code="LEDGER-FORK"):
     result = await operator.run(f"bevel-tui diagnose {PRESET} -o json")
     findings = json.loads(result.output[result.output.index("{") : result.output.rindex("}") + 1])["findings"]
-    (fork,) = (finding for finding in findings if finding["code"] == "LEDGER-FORK")
+    (fork,) = (finding for finding in findings if finding["code"] == code)
     return fork
 
 
@@ -43,8 +47,7 @@ def list_commands(remedy):
 
 
 async def paste(operator, commands):
-    for line in commands:
-        command = line.replace("PUBLIC-KEY", operator.public_key)
+    for command in commands:
         await assert_succeeds(operator.run(f"{command} --yes" if command.startswith("bevel-tui") else command))
 
 
@@ -150,3 +153,95 @@ async def repair_forked_member(operator):
 @pytest.mark.parametrize("platform", ["besu", "quorum"])
 def test_member_on_another_branch_downloads_the_chain_of_the_validators(platform):
     run_backup_scenario(platform, 1, repair_forked_member)
+
+
+def unwrap(output):
+    return " ".join(output.split())
+
+
+async def deploy_three_peers(operator):
+    document = copy.deepcopy(operator.preset)
+    document["organizations"][0]["fabric"] = {"orderers": 1, "peers": 1}
+    document["organizations"][1]["fabric"] = {"orderers": 0, "peers": 2}
+    operator.write_preset(document, "three peers")
+    await assert_succeeds(operator.deploy())
+    write_blocks(operator.world, 30)
+
+
+async def repair_wrong_state(operator):
+    await deploy_three_peers(operator)
+    channel = operator.world.ledger(Ledgers).channels["goods"]
+    first = channel.height
+    drop_database(operator.world, channel)
+    write_blocks(operator.world, 30)
+    await operator.wait(60)
+
+    finding = await find_fork(operator, "LEDGER-STATE")
+    assert finding["cause"] == (
+        "Peer beta/peer0 has the wrong state in channel goods: it diverged from alpha/peer0 and beta/peer1 at block "
+        f"{first}."
+    )
+    warning = "In this backup, beta/peer0 has the wrong state: most peers contradicted it."
+    output = unwrap(await back_up(operator, "running", "--release peer0"))
+    assert warning in output and output.count("In this backup") == 1
+    needed = await operator.run(
+        f"bevel-tui backup {PRESET} --to {operator.public_key} --volumes copy --release peer1 --yes"
+    )
+    assert "peer1: skipping its volumes, because the ledger needs the node" in unwrap(needed.output)
+
+    await paste(operator, list_commands(finding["remedy"]))
+    assert "Not tested" not in unwrap(await assert_succeeds(operator.run(f"bevel-tui status {PRESET}")))
+    assert "In this backup" not in unwrap(await back_up(operator, "repaired", "--release peer0"))
+    for folder, key in (("running", "key.txt"), ("saved", next(Path().glob("beta-peer0-*.key")))):
+        (file,) = Path(folder).glob("trade.beta.*Z.age")
+        restored = await operator.run(f"bevel-tui restore {file} --key {key} --context east --yes")
+        assert warning in unwrap(restored.output)
+
+
+def test_peer_with_the_wrong_state_is_marked_in_backups_and_rebuilt():
+    run_backup_scenario("fabric", 1, repair_wrong_state)
+
+
+async def compare_after_lost_connection(operator):
+    await deploy_three_peers(operator)
+    hash_commits = deliver.lost_state.hash_commits
+    failures = [GrpcError(Status.UNAVAILABLE, "the connection was lost")]
+
+    def fail_once(blocks):
+        if failures:
+            raise failures.pop()
+        return hash_commits(blocks)
+
+    with pytest.MonkeyPatch.context() as monkeypatch:
+        monkeypatch.setattr(deliver.lost_state, "hash_commits", fail_once)
+        output = await assert_succeeds(operator.run(f"bevel-tui status {PRESET}"))
+    assert not failures and "Not tested" not in output
+
+
+def test_comparison_is_repeated_on_a_new_connection():
+    run_backup_scenario("fabric", 1, compare_after_lost_connection)
+
+
+async def add_peer_beside_uncompared_nodes(operator):
+    await deploy_three_peers(operator)
+    status = Status.DEADLINE_EXCEEDED
+
+    def fail(*arguments):
+        raise GrpcError(status, "no block")
+
+    with pytest.MonkeyPatch.context() as monkeypatch:
+        monkeypatch.setattr(deliver.lost_state, "hash_commits", fail)
+        output = unwrap(await assert_succeeds(operator.run(f"bevel-tui status {PRESET}")))
+        assert "Not tested: the blocks of alpha/peer0, beta/peer0 and beta/peer1 (no block arrived within" in output
+        grown = copy.deepcopy(operator.preset)
+        grown["organizations"][0]["fabric"]["peers"] = 2
+        operator.write_preset(grown, "alpha gets one more peer")
+        refused = await operator.deploy()
+        assert refused.code == 2 and "A running node did not send its newest block in time" in unwrap(refused.output)
+        status = Status.PERMISSION_DENIED
+        output = unwrap(await assert_succeeds(operator.deploy()))
+        assert "The blocks of alpha/peer0, beta/peer0 and beta/peer1 could not be compared" in output
+
+
+def test_slow_node_delays_an_addition_but_a_missing_permission_does_not():
+    run_backup_scenario("fabric", 1, add_peer_beside_uncompared_nodes)

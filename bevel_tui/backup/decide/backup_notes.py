@@ -2,17 +2,30 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 
+from bevel_tui.backup.backup_file import SavedVolume
 from bevel_tui.network.fatal_losses import describe_data_losses
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.labels import PEER_STATE
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.text.enumerations import join_names
 
 #: the nodes that agree on a ledger of which every node has a copy. Corda has none
 VOTER_ROLES = ("orderer", "validator", "steward")
+_STATE_WARNINGS = {
+    "wrong": (
+        "In this backup, {peer} has the wrong state: most peers contradicted it. Its blocks and private data are usable, "
+        "but a peer that is restored from it must be rebuilt. See docs/reference/forks.md."
+    ),
+    "differs": (
+        "In this backup, the state of {peer} differs from that of another peer, and may be wrong. Keep the earlier "
+        "backups. See docs/reference/forks.md."
+    ),
+}
 
 
 def describe_pauses(network: Network, stopping: Collection[str]) -> list[str]:
@@ -57,3 +70,13 @@ def describe_losses(network: Network) -> Iterator[str]:
         yield f"Losing cluster {join_names(clusters)} would cost {since}, because it has all nodes."
     if len(clusters) > 1:
         yield from describe_data_losses(network)
+
+
+def describe_marked_states(organization: str, volumes: Iterable[SavedVolume]) -> list[str]:
+    """Return a warning for each peer whose saved state is known to differ from that of other peers."""
+    warnings = {}
+    for volume in volumes:
+        mark = KubeObject(volume.claim).annotations.get(PEER_STATE, "")
+        if mark in _STATE_WARNINGS:
+            warnings[volume.release] = _STATE_WARNINGS[mark].format(peer=f"{organization}/{volume.release}")
+    return list(warnings.values())

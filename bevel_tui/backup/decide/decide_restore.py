@@ -12,6 +12,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
 from bevel_tui.backup.backup_file import Backup
+from bevel_tui.backup.decide.backup_notes import describe_marked_states
 from bevel_tui.backup.decide.backup_source import (
     find_source,
     is_left_behind,
@@ -74,6 +75,7 @@ def decide_restore(
         effects += duplicates
         warnings += _warn_about_partners(backup)
         _check_cluster_domain(backup, running)
+    warnings += describe_marked_states(backup.organization, backup.volumes)
     return RestoreProposal(tuple(missing), loss_gate.issue_permit(effects, allowed), tuple(outdated), tuple(warnings))
 
 

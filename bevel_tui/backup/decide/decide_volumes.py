@@ -34,7 +34,7 @@ from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.labels import UNFINISHED
+from bevel_tui.records.labels import PEER_STATE, UNFINISHED
 from bevel_tui.records.objects import KubeObject, MutableObject, Workload
 from bevel_tui.records.steps import ObjectRef, SecretStep, Step
 from bevel_tui.text.shell import quoted
@@ -45,7 +45,7 @@ SNAPSHOTS = "snapshot.storage.k8s.io"
 _CLASS = "storage.k8s.io/v1"
 _DEFAULT = "snapshot.storage.kubernetes.io/is-default-class"
 #: prefixes of the annotations that a restored claim needs; Helm's annotations let the release adopt the existing claim
-_KEPT_ANNOTATIONS = ("meta.helm.sh/", volume_marks.ANNOTATION)
+_KEPT_ANNOTATIONS = ("meta.helm.sh/", volume_marks.ANNOTATION, PEER_STATE)
 _PERMISSIONS = {
     ("batch", "jobs"): ("list", "create", "delete"),
     ("", "pods"): ("list", "watch"),

@@ -2,13 +2,19 @@
 
 Each connection gets its own WebSocket. The first byte of a message identifies its channel, and each channel starts with
 the port number [kubernetes: staging/src/k8s.io/kubelet/pkg/cri/streaming/portforward/websocket.go].
+
+A proxy may limit the number of open streams: Google's Connect gateway allows ten for a whole fleet of clusters. A refused
+stream therefore waits briefly for the other streams of this process, in any cluster. Callers that open many at once use
+`record_refusals` to learn that they must open fewer.
 """
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import AsyncIterator, MutableSequence
+import weakref
+from collections.abc import AsyncIterator, Iterator, MutableSequence
+from contextvars import ContextVar
 from typing import TYPE_CHECKING
 
 from bevel_tui.clusters.kube.api_errors import ApiError
@@ -21,6 +27,23 @@ if TYPE_CHECKING:
 PROTOCOLS = ("v4.channel.k8s.io",)
 DATA = b"\0"
 ERROR = b"\1"
+_QUOTA_STATUSES = frozenset({400, 429})
+#: This is less than a probe's default timeout, so that a lasting refusal is reported as one.
+_QUOTA_WAIT_SECONDS = 2.0
+_QUOTA_PAUSE_SECONDS = 0.25
+_sockets: weakref.WeakSet[ClientWebSocketResponse] = weakref.WeakSet()
+_refusals: ContextVar[list[ApiError]] = ContextVar("refusals")
+
+
+@contextlib.contextmanager
+def record_refusals() -> Iterator[list[ApiError]]:
+    """Yield a list that collects the refusals of this block's streams that a quota could explain."""
+    refusals: list[ApiError] = []
+    token = _refusals.set(refusals)
+    try:
+        yield refusals
+    finally:
+        _refusals.reset(token)
 
 
 @contextlib.asynccontextmanager
@@ -59,7 +82,27 @@ async def forward_port(
 
 async def _open_socket(client: Transport, namespace: str, pod: str, port: int) -> ClientWebSocketResponse:
     path = f"/api/v1/namespaces/{namespace}/pods/{pod}/portforward"
-    return await client.websocket(path, query=[("ports", str(port))], protocols=PROTOCOLS)
+    loop = asyncio.get_running_loop()
+    deadline = loop.time() + _QUOTA_WAIT_SECONDS
+    may_retry = True
+    while True:
+        try:
+            socket = await client.websocket(path, query=[("ports", str(port))], protocols=PROTOCOLS)
+        except ApiError as error:
+            if error.status not in _QUOTA_STATUSES:
+                raise
+            _refusals.get([]).append(error)
+            if not (may_retry or _has_open_socket()) or loop.time() > deadline:
+                raise
+        else:
+            _sockets.add(socket)
+            return socket
+        may_retry = _has_open_socket()
+        await asyncio.sleep(_QUOTA_PAUSE_SECONDS)
+
+
+def _has_open_socket() -> bool:
+    return any(not socket.closed for socket in _sockets)
 
 
 async def relay(

@@ -2,7 +2,8 @@
 
 A block's hash covers all earlier blocks, so two nodes agree if they have the same hash at the lower of their heights.
 Each node is therefore asked for one block per distinct height, which usually means a single block. If two
-nodes differ, they are asked for earlier blocks in a few more rounds, until the first block of the fork is known.
+nodes differ, they are asked for earlier blocks in a few more rounds, until the first block of the fork is known. The same
+blocks show whether Fabric's peers have the same state (see `network.peer_states`).
 """
 
 from __future__ import annotations
@@ -21,8 +22,10 @@ from bevel_tui.clusters.nodes.node_sessions import (
     share_resources,
 )
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
-from bevel_tui.network.ledger_forks import ChannelHashes, list_next_queries
-from bevel_tui.platforms.common.definition.recovery import HashReader
+from bevel_tui.masking.redaction import mask_text
+from bevel_tui.network.ledger_forks import ChannelReadings, list_next_queries, select_hashes
+from bevel_tui.network.peer_states import list_state_queries
+from bevel_tui.platforms.common.definition.recovery import BlockDigest, BlockDigests, HashReader
 from bevel_tui.platforms.common.node_questions import NotAskedError, QuestionSession
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
@@ -32,8 +35,10 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, ProcessQueryResult, Snapshot
 from bevel_tui.tasks import gather_all
 
-#: A node that fails in one of these ways is left out of the comparison.
+#: A node that fails in one of these ways is marked as `uncompared`.
 _FAILURES = (NotAskedError, ProbeError, OSError, KeyError, ValueError)
+#: fewer than the lowest known quota for streams
+_MAX_OWN_CONNECTIONS = 8
 #: a node, a channel and a block number
 _BlockQuery = tuple[LedgerNode, str, int]
 
@@ -66,13 +71,19 @@ async def add_block_hashes(
     querier = HashQuerier(shape.network, reader, clients, resources, measure_clock_offsets(snapshot), known)
     if shape.metrics is None:
         figures = list(filter(None, await gather_all(map(querier.read_height, states))))
-    hashes = await querier.compare_blocks(states, figures)
+    readings = await querier.compare_blocks(states, figures)
     nodes = {(state.node.organization, state.node.release): state.node for state in states}
     hashed = []
     for one in figures:
         node = nodes.get((one.organization, one.node))
-        hashed.append(replace(one, hashes=hashes[one.channel][node]) if node else one)
+        hashed.append(readings[one.channel][node] if node else one)
     return tuple(hashed)
+
+
+def keep_uncompared(figures: Sequence[LedgerMetrics], earlier: Sequence[LedgerMetrics]) -> tuple[LedgerMetrics, ...]:
+    """Return the `figures` of a round without a comparison, in which the nodes that missed the last one stay unknown."""
+    reasons = {(one.organization, one.node, one.channel): one.uncompared for one in earlier}
+    return tuple(replace(one, uncompared=reasons.get((one.organization, one.node, one.channel), "")) for one in figures)
 
 
 def list_shared_blocks(own: LedgerMetrics, figures: Sequence[LedgerMetrics], unconfirmed: int) -> list[int]:
@@ -82,10 +93,24 @@ def list_shared_blocks(own: LedgerMetrics, figures: Sequence[LedgerMetrics], unc
     return sorted(number for number in numbers if number > 0)
 
 
-def _list_narrowing_queries(hashes: Mapping[str, ChannelHashes]) -> Iterator[_BlockQuery]:
-    for channel, by_node in hashes.items():
-        for node, numbers in list_next_queries(by_node).items():
-            yield from ((node, channel, number) for number in numbers)
+def _list_narrowing_queries(readings: Mapping[str, ChannelReadings], sent: set[_BlockQuery]) -> Iterator[_BlockQuery]:
+    for channel, by_node in readings.items():
+        asked: dict[LedgerNode, set[int]] = {node: set() for node in by_node}
+        for node, sent_channel, number in sent:
+            if sent_channel == channel:
+                asked[node].add(number)
+        for queries in (list_next_queries(select_hashes(by_node)), list_state_queries(by_node, asked)):
+            for node, numbers in queries.items():
+                yield from ((node, channel, number) for number in numbers - asked[node])
+
+
+def _add_digest(reading: LedgerMetrics, number: int, digest: BlockDigest) -> LedgerMetrics:
+    reading = replace(reading, hashes={**reading.hashes, number: digest.block_hash[:HASH_DIGITS]})
+    if digest.commit_hash:
+        reading = replace(reading, commit_hashes={**reading.commit_hashes, number: digest.commit_hash[:HASH_DIGITS]})
+    if digest.validation_codes:
+        reading = replace(reading, validation_codes={**reading.validation_codes, number: digest.validation_codes})
+    return reading
 
 
 class NodePod(NamedTuple):
@@ -110,6 +135,7 @@ class HashQuerier:
     resources: SharedResources | None = None
     clock_offsets: Mapping[str, float] = field(default_factory=dict)
     known: Mapping[tuple[str, str], Mapping[int, str]] = field(default_factory=dict)
+    _slots: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_MAX_OWN_CONNECTIONS))
 
     async def read_height(self, state: NodeState) -> LedgerMetrics | None:
         """Return a node's height, or None if it does not respond."""
@@ -122,48 +148,74 @@ class HashQuerier:
 
     async def compare_blocks(
         self, states: Sequence[NodeState | NodePod], figures: Sequence[LedgerMetrics]
-    ) -> dict[str, dict[LedgerNode, dict[int, str]]]:
-        """Return the shortened hashes that show whether and where the nodes' channels fork. `figures` has the heights."""
+    ) -> dict[str, dict[LedgerNode, LedgerMetrics]]:
+        """Return `figures` by channel and node, with the shortened hashes that show whether and where nodes differ."""
         unconfirmed = self.reader.count_unconfirmed(self.network)
         by_name = {(state.node.organization, state.node.release): state for state in states}
-        hashes: dict[str, dict[LedgerNode, dict[int, str]]] = {}
+        readings: dict[str, dict[LedgerNode, LedgerMetrics]] = {}
         queries: set[_BlockQuery] = set()
+        required: set[_BlockQuery] = set()
         for one in figures:
             state = by_name.get((one.organization, one.node))
             if state is not None:
-                hashes.setdefault(one.channel, {})[state.node] = {}
-                queries |= {(state.node, one.channel, n) for n in list_shared_blocks(one, figures, unconfirmed)}
+                readings.setdefault(one.channel, {})[state.node] = replace(one, hashes={})
+                own = [(state.node, one.channel, number) for number in list_shared_blocks(one, figures, unconfirmed)]
+                queries.update(own)
+                required.update(own[-1:])
 
         async def query_node(state: NodeState | NodePod) -> None:
             blocks = sorted((channel, number) for node, channel, number in queries if node == state.node)
-            responses = await self.read_hashes(state, blocks)
-            for channel, number in responses.keys() & blocks:
-                hashes[channel][state.node][number] = responses[channel, number][:HASH_DIGITS]
+            digests, failure = await self._read_digests(state, blocks)
+            for channel, number in blocks:
+                reading = readings[channel][state.node]
+                if digest := digests.get((channel, number)):
+                    reading = _add_digest(reading, number, digest)
+                elif (state.node, channel, number) in required:
+                    has_timed_out = (channel, number) in digests
+                    reason = f"no block arrived within {self.network.probe.timeout:g} s" if has_timed_out else failure
+                    reading = replace(reading, uncompared=reason, has_timed_out=has_timed_out)
+                readings[channel][state.node] = reading
 
         sent: set[_BlockQuery] = set()
         while queries:  # a query is never repeated, so a node that stops responding only leaves the result less exact
             await gather_all(map(query_node, states))
             sent |= queries
-            queries = set(_list_narrowing_queries(hashes)) - sent
-        return hashes
+            queries = set(_list_narrowing_queries(readings, sent))
+        return readings
 
     async def read_hashes(
         self, state: NodeState | NodePod, blocks: Sequence[tuple[str, int]]
     ) -> dict[tuple[str, int], str]:
         """Return the hashes of the (channel, number) pairs that the node delivers."""
+        digests, _ = await self._read_digests(state, blocks)
+        return {block: digest.block_hash for block, digest in digests.items() if digest}
+
+    async def _read_digests(
+        self, state: NodeState | NodePod, blocks: Sequence[tuple[str, int]]
+    ) -> tuple[BlockDigests, str]:
+        """Return the digests, and the reason for any that are omitted."""
         known = self.known.get((state.node.organization, state.node.release), {})
         if all(number in known for _, number in blocks):
-            return {(channel, number): known[number].removeprefix("0x") for channel, number in blocks}
-        with suppress(*_FAILURES):
+            return {(channel, number): BlockDigest(known[number].removeprefix("0x")) for channel, number in blocks}, ""
+        try:
             async with self._open_session(state) as session:
-                return await self.reader.read_hashes(session, blocks)
-        return {}
+                return await self.reader.read_hashes(session, blocks), "the requested block was not delivered"
+        except _FAILURES as error:
+            if self.resources and isinstance(error, ProbeError | ConnectionError):
+                # The round's connection was opened when this machine was busiest, and a node soon drops a slow client.
+                return await replace(self, resources=None)._read_digests(state, blocks)
+            if isinstance(error, TimeoutError) or (isinstance(error, ProbeError) and error.kind == "timeout"):
+                return dict.fromkeys(blocks), ""
+            if isinstance(error, KeyError | ValueError):
+                return {}, "the response was not a block"
+            return {}, mask_text(str(error)) or "the connection was lost"
 
     @asynccontextmanager
     async def _open_session(self, state: NodeState | NodePod) -> AsyncIterator[QuestionSession]:
         client = self.clients[state.cluster]
         offset = self.clock_offsets.get(state.cluster, 0.0)
         async with (
+            nullcontext() if self.resources else self._slots,
             nullcontext(self.resources) if self.resources else share_resources() as resources,
             asyncio.timeout(2 * self.network.probe.timeout),
         ):

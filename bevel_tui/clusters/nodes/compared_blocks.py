@@ -1,24 +1,32 @@
-"""Compare the blocks of running nodes before a deployment, which has no snapshot. See `block_hashes`."""
+"""Compare the blocks of running nodes before a deployment or a backup, which have no snapshot. See `block_hashes`."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.block_hashes import HashQuerier, NodePod
 from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks
-from bevel_tui.network.ledger_forks import ChannelHashes
+from bevel_tui.clusters.nodes.node_queries import read_figures
+from bevel_tui.network.ledger_forks import ChannelReadings
+from bevel_tui.network.model import Network
+from bevel_tui.network.peer_states import StateOutcome, summarize_states
+from bevel_tui.network.services import list_ledger_nodes
 from bevel_tui.plan.observed.node_roles import name_ledger_pod
 from bevel_tui.plan.observed.questions import ComparedBlocks, NewestBlocks
 from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.snapshot import LedgerMetrics
+from bevel_tui.records.steps import Step
+from bevel_tui.tasks import gather_all
 
 
 async def read_compared_blocks(
     clusters: Mapping[str, ConnectedCluster], question: ComparedBlocks
-) -> Mapping[str, ChannelHashes]:
-    """Return the nodes' hashes by channel. Nodes that don't respond are omitted."""
+) -> Mapping[str, ChannelReadings]:
+    """Return the nodes' readings by channel. Nodes that don't report their height are omitted."""
     network = question.network
     reader = platform(network.platform.type).hash_reader()
     if reader is None:
@@ -34,3 +42,31 @@ async def read_compared_blocks(
             figures.append(replace(reading, organization=node.organization, node=node.release))
     clients = {name: access.client for name, access in clusters.items()}
     return await HashQuerier(network, reader, clients).compare_blocks(pods, figures)
+
+
+async def read_peer_states(
+    clusters: Mapping[str, ConnectedCluster], network: Network, steps: Sequence[Step], stopped_ids: Collection[str]
+) -> dict[LedgerNode, dict[str, StateOutcome]]:
+    """Return each Fabric peer's outcome in each channel that it shares with other peers."""
+    ledger = platform(network.platform.type)
+    reader = ledger.hash_reader()
+    metrics = ledger.checks().node_metrics(network)
+    if reader is None or metrics is None:
+        return {}
+    releases = {step.id: step for step in select_releases(steps)}
+    members: dict[str, list[LedgerNode]] = {}
+    pods = []
+    for node in (node for node in list_ledger_nodes(network) if node.role == "peer"):
+        for channel in metrics.list_channels(node):
+            members.setdefault(channel, []).append(node)
+        if node.managed and node.cluster in clusters and node.id in releases and node.id not in stopped_ids:
+            pods.append(NodePod(node, node.cluster, name_ledger_pod(releases[node.id])))
+    clients = {name: access.client for name, access in clusters.items()}
+
+    async def read_heights(pod: NodePod) -> list[LedgerMetrics]:
+        node = pod.node
+        figures = await read_figures(clients[pod.cluster], node.namespace, pod.pod, metrics, network.probe.timeout)
+        return [replace(one, organization=node.organization, node=node.release) for one in figures or ()]
+
+    heights = [one for own in await gather_all(map(read_heights, pods)) for one in own]
+    return summarize_states(await HashQuerier(network, reader, clients).compare_blocks(pods, heights), members)

@@ -22,7 +22,8 @@ from typing import NamedTuple
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.nodes.block_hashes import add_block_hashes
+from bevel_tui.clusters.kube.port_forward import record_refusals
+from bevel_tui.clusters.nodes.block_hashes import add_block_hashes, keep_uncompared
 from bevel_tui.clusters.nodes.node_samples import (
     add_durations,
     add_recent_counts,
@@ -65,6 +66,8 @@ from bevel_tui.records.snapshot import (
 from bevel_tui.tasks import gather_all, gather_or_stop, run_tasks
 
 _MAX_CONCURRENT_REQUESTS = 64
+#: A node needs up to three streams, and the lowest known quota is ten.
+_NODES_PER_BATCH = 3
 #: the statuses that an API server returns when it cannot connect to a kubelet
 _NO_KUBELET = frozenset({500, 502, 503, 504})
 #: The HTTP/2 preface and an empty SETTINGS frame. A server must reply with its own settings (RFC 9113, 3.4).
@@ -188,7 +191,11 @@ async def query_nodes(
         # Retry once, so that a brief slowdown does not hide a hung process.
         for _ in range(2):
             resources = await stack.enter_async_context(share_resources())
-            answers, slow = await _query_all(querier, resources, states, relaying)
+            with record_refusals() as refusals:
+                answers, slow = await _query_all(querier, resources, states, relaying)
+            if refusals and querier.figures:  # if no stream works, a quota is not the reason
+                await stack.aclose()
+                answers, slow = await _query_in_batches(querier, states, relaying)
             adjusted = [_discount_timeout(answer, slow) for answer in answers]
             if adjusted == answers:
                 break
@@ -197,7 +204,11 @@ async def query_nodes(
             await querier.poll_next_block(snapshot, states)
         figures = tuple(chain(*querier.figures.values()))
         if relays:
-            figures = await add_block_hashes(snapshot, network, clients, figures, answers, resources)
+            figures = await add_block_hashes(
+                snapshot, network, clients, figures, answers, None if refusals else resources
+            )
+        else:
+            figures = keep_uncompared(figures, earlier.figures)
     return NodeAnswers((*reused, *adjusted), figures)
 
 
@@ -342,6 +353,26 @@ async def _query_all(
         if reply.seconds > querier.seconds / 2:
             slow_clusters.add(state.cluster)
     return answers, {state.node.organization: state.cluster for state in states if state.cluster in slow_clusters}
+
+
+async def _query_in_batches(
+    querier: _NodeQuerier, states: Sequence[NodeState], relaying: Sequence[NodeState]
+) -> tuple[list[ProcessQueryResult], dict[str, str]]:
+    """Like `_query_all`, for clusters that limit the number of open streams."""
+    answers: list[ProcessQueryResult] = []
+    slow: dict[str, str] = {}
+    for start in range(0, len(states), _NODES_PER_BATCH):
+        batch = states[start : start + _NODES_PER_BATCH]
+        querier.has_figures.clear()
+        async with share_resources() as resources:
+            senders = [state for state in batch if state in relaying]
+            own_answers, own_slow = await _query_all(querier, resources, batch, senders, polls=False)
+        answers += own_answers
+        slow |= own_slow
+    # Heights from different batches are too far apart in time to be compared.
+    await gather_all(querier.read_metrics(state) for state in states if state.node.id in querier.figures)
+    await gather_or_stop(querier.poll_stalled_nodes(states), querier.poll_leaderless_voters(states))
+    return answers, slow
 
 
 def _is_lost(reply: ProcessResponse) -> bool:

@@ -60,6 +60,8 @@ class NodeReader:
         self._checks = platform(network.platform.type).checks()
         self._metrics = self._checks.node_metrics(network)
         self._answers = NO_ANSWERS
+        #: the channels in which each peer has the wrong state, or None before the first comparison
+        self._wrong_channels: dict[LedgerNode, tuple[str, ...]] | None = None
         #: for each halted channel, its height and the event loop time at which it was first seen at that height
         self._halts: dict[str, tuple[int | None, float]] = {}
         #: whether a chain has advanced while its blocks seemed overdue, as they do if this machine's clock is ahead
@@ -144,7 +146,24 @@ class NodeReader:
         ):
             if is_starting:
                 testimony[state.node] = Participation("unknown", "starting", f"{state.node} is starting")
+        for node, channels in (await self._find_wrong_channels(ready)).items():
+            testimony.setdefault(node, Participation("no", "state", f"{node} has the wrong state", channels))
         return judge_snapshot(snapshot, facts, shape, previous, testimony)
+
+    async def _find_wrong_channels(self, ready: Sequence[NodeState]) -> Mapping[LedgerNode, tuple[str, ...]]:
+        """Compare the peers' states once per run. That is enough, because no restart repairs a wrong state."""
+        peer_ids = {state.node.id for state in ready if state.node.role == "peer" and state.figures}
+        if self._wrong_channels is None and len(peer_ids) > 2:  # fewer cannot outvote a peer
+            from bevel_tui.clusters.nodes.compared_blocks import read_peer_states
+
+            outcomes = await read_peer_states(
+                self.clusters, self.network, self._plan.steps, self.steps.keys() - peer_ids
+            )
+            self._wrong_channels = {}
+            for node, own in outcomes.items():
+                if channels := tuple(channel for channel in own if own[channel] == "wrong"):
+                    self._wrong_channels[node] = channels
+        return self._wrong_channels or {}
 
     async def _read_cluster(self, name: str, nodes: Collection[LedgerNode]) -> ClusterSnapshot | None:
         """Return the pods in the nodes' namespaces, or None if none of them can be read."""

@@ -6,29 +6,34 @@ restore, the other nodes may have the only copy of confirmed transactions.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
+from bevel_tui.diagnosis.health.compared_states import collect_readings, find_state_links
 from bevel_tui.diagnosis.health.model import BrokenLink, Health, join_node_names
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
-from bevel_tui.network.ledger_forks import Divergence, find_divergences
+from bevel_tui.network.ledger_forks import ChannelHashes, Divergence, find_divergences, select_hashes
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.text.enumerations import join_names
 
 
 def find_diverged_nodes(snapshot: Snapshot, network: NetworkFacts, health: Health) -> dict[LedgerNode, BrokenLink]:
-    """Return a link for each node that has forked or is ahead of the orderers, with all the affected channels."""
+    """Return a link for each node that has forked, is ahead of the orderers or has another state, with its channels."""
     by_node: dict[LedgerNode, list[BrokenLink]] = {}
-    for link in (*_find_forks(snapshot, network, health.nodes), *_find_nodes_ahead(health)):
+    links = [*_find_forks(snapshot, network, health.nodes), *_find_nodes_ahead(health)]
+    links += find_state_links(snapshot, network, health.nodes)
+    for link in links:
         by_node.setdefault(link.state.node, []).append(link)
     return {node: _merge_links(links) for node, links in by_node.items()}
 
 
 def _merge_links(links: Sequence[BrokenLink]) -> BrokenLink:
+    links = [link for link in links if not link.is_unconfirmed] or links
     first = links[0]
     channels = tuple(dict.fromkeys(channel for link in links for channel in link.channels))
     reason = f"{first.reason} (likewise in {join_names(channels[1:], most=3)})" if channels[1:] else first.reason
-    return BrokenLink(first.link, first.state, reason, channels, error=first.error)
+    return replace(first, reason=reason, channels=channels)
 
 
 def list_divergences(
@@ -52,18 +57,9 @@ def _find_forks(snapshot: Snapshot, network: NetworkFacts, states: Sequence[Node
             yield BrokenLink("fork", by_node[node], divergence.describe(channel), (channel,), error=error)
 
 
-def _collect_hashes(
-    snapshot: Snapshot, network: NetworkFacts, states: Sequence[NodeState]
-) -> dict[str, dict[LedgerNode, Mapping[int, str]]]:
-    hashes: dict[str, dict[LedgerNode, Mapping[int, str]]] = {}
-    for state in states:
-        readings = list(state.figures)
-        if not readings and state.pod:  # nodes without metrics have no `figures`
-            place = (network.name, state.node.organization, state.node.release)
-            readings = [one for one in snapshot.ledgers if (one.network, one.organization, one.node) == place]
-        for reading in readings:
-            hashes.setdefault(reading.channel, {})[state.node] = reading.hashes
-    return hashes
+def _collect_hashes(snapshot: Snapshot, network: NetworkFacts, states: Sequence[NodeState]) -> dict[str, ChannelHashes]:
+    by_channel = collect_readings(snapshot, network, states)
+    return {channel: select_hashes(readings) for channel, readings in by_channel.items()}
 
 
 def _find_nodes_ahead(health: Health) -> Iterator[BrokenLink]:

@@ -10,6 +10,7 @@ from bevel_tui.diagnosis.health.chain_facts import ChainFacts
 from bevel_tui.diagnosis.health.chain_validators import find_activity
 from bevel_tui.diagnosis.health.changing_voters import list_changing_voters, list_joining_channels
 from bevel_tui.diagnosis.health.client_trials import describe_untested, has_only_lost_requests
+from bevel_tui.diagnosis.health.compared_states import list_uncompared
 from bevel_tui.diagnosis.health.failed_relays import describe_failed_relays
 from bevel_tui.diagnosis.health.judge.clients import list_entry_nodes
 from bevel_tui.diagnosis.health.judge.consensus import describe_failed_checks
@@ -91,6 +92,7 @@ def list_untested(snapshot: Snapshot, network: NetworkFacts, states: Sequence[No
     ]
     if partners:
         yield f"the chaincode servers of {join_names(list(dict.fromkeys(partners)), most=3)}, which run elsewhere"
+    yield from list_uncompared(snapshot, network, states)
 
 
 def _list_services(shape: LedgerShape, never_joined: frozenset[LedgerNode]) -> Sequence[Service]:

@@ -33,8 +33,10 @@ Answer = Literal["yes", "no", "unknown"]
 #: - ``vote``: a voter follows the others but does not vote.
 #: - ``ahead``: the node has blocks that the orderers have lost.
 #: - ``fork``: the node has other blocks than the voters.
+#: - ``state``: the peer has the same blocks as the others, but another state.
 Link = HopKind | Literal[
     "program", "certificate", "requests", "chaincode", "channel", "peers", "blocks", "download", "vote", "ahead", "fork",
+    "state",
 ]  # fmt: skip
 #: Why a node is or is not taking part. Most faults can be confirmed ("no") or only suspected ("unknown").
 NodeCode = Literal[
@@ -46,6 +48,7 @@ NodeCode = Literal[
     "down", "hung", "unready",
     # It runs, but does not take part.
     "cut-off", "missed-turns", "no-vote", "no-channel", "no-chaincode", "certificate", "ahead", "fork", "never-joined",
+    "state",
     # It runs, and an unfinished change has yet to give it a vote.
     "joining",
     # There is no evidence either way.
@@ -60,6 +63,7 @@ DISABLING: dict[Link, NodeCode] = {
     "peers": "cut-off",
     "ahead": "ahead",
     "fork": "fork",
+    "state": "state",
 }
 VOTER_ROLES = ledger_forks.VOTER_ROLES
 #: describes a node that responds on a forwarded port but not through its gateway
@@ -373,7 +377,7 @@ class Health:
 
         These links are reported together in one finding.
         """
-        if broken.link not in {"requests", "ahead", "fork"}:
+        if broken.link not in {"requests", "ahead", "fork", "state"}:
             return [broken]
         end = (broken.link, broken.step, broken.is_unconfirmed, broken.is_refusal)
         return [one for one in self.broken_links if (one.link, one.step, one.is_unconfirmed, one.is_refusal) == end]

@@ -27,7 +27,7 @@ _CLIENT_ROLES = frozenset({"peer", "member"})
 #: the links that keep a node from serving any client
 _UNUSABLE = frozenset({"pod", "program", "download"})
 #: the links of a failed node that the ledger can do without. A fork is never harmless.
-_TOLERABLE = frozenset({"pod", "program", *DISABLING} - {"ahead", "fork"})
+_TOLERABLE = frozenset({"pod", "program", *DISABLING} - {"ahead", "fork", "state"})
 
 
 def summarize_verdict(health: Health, evidence: Evidence) -> Health:

@@ -31,8 +31,9 @@ def merge_metrics(snapshot: Snapshot, metrics: tuple[LedgerMetrics, ...]) -> tup
                     genesis=checked.genesis,
                     since=checked.since,
                 )
-    for figures in (one for one in metrics if one.hashes):  # nodes without a metrics page still report hashes
+    # nodes without a metrics page still report hashes
+    for figures in (one for one in metrics if one.hashes or one.uncompared):
         key = (figures.network, figures.organization, figures.node, figures.channel)
         if not figures.channel and figures.block_age is None:
-            by_node[key] = replace(by_node.get(key, figures), hashes=figures.hashes)
+            by_node[key] = replace(by_node.get(key, figures), hashes=figures.hashes, uncompared=figures.uncompared)
     return tuple(by_node.values())

@@ -1,4 +1,4 @@
-"""Advise on how to repair a forked ledger.
+"""Advise on how to repair a forked ledger, or a peer with the wrong state.
 
 If most voters are on one branch, only that branch can grow, and the other nodes can download it. They need no backup
 for that, but their own volumes have the only copy of their branch, so those are saved first. Otherwise, the choice of a
@@ -10,13 +10,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bevel_tui.diagnosis.finding import find_access
+from bevel_tui.diagnosis.health.compared_states import COUNTED_STEP
 from bevel_tui.diagnosis.health.forks import list_divergences
-from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.health.model import BrokenLink, Health
 from bevel_tui.diagnosis.object_fields import list_claim_names
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods, read_shape
 from bevel_tui.network.ledger_forks import Divergence
 from bevel_tui.platforms.common.quorums import LedgerNode, count_majority
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
+from bevel_tui.records.labels import PEER_STATE
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.text.enumerations import join_names
@@ -28,6 +30,31 @@ _NO_MAJORITY = (
     "confirmed transactions. Then scale the nodes on the other branches to 0, delete their claims, and deploy. See "
     "docs/reference/forks.md."
 )
+_NO_STATE_MAJORITY = (
+    "No state is known to have a majority of the channel's peers, so find out which peer is wrong before you delete "
+    "anything. Start any stopped peers, or add a peer, which validates all blocks again, and repeat the diagnosis. You can "
+    "also ask another operator for that block's commit hash. See docs/reference/forks.md."
+)
+_NO_STATE_EVIDENCE = (
+    "This snapshot lacks the peer's commit hashes and validation codes, so only its counters suggest this. Run `bevel-tui "
+    "diagnose` on the running network, with permission for pods/portforward and the peers' Secrets. If the state differs, "
+    "it names the first block and prints the steps to rebuild the peer."
+)
+
+
+def advise_on_state(snapshot: Snapshot, network: NetworkFacts, health: Health, broken: BrokenLink) -> Remedy:
+    """Return the steps that rebuild the peers with the wrong state, or say how to find out which ones those are.
+
+    A new state database is not enough, because the peer would fill it according to the wrong codes in its own blocks.
+    """
+    if broken.is_unconfirmed:
+        return Remedy(_NO_STATE_EVIDENCE if broken.step == COUNTED_STEP else _NO_STATE_MAJORITY)
+    states = [link.state for link in health.list_similar_links(broken)]
+    remedy = Remedy(
+        f"Rebuild {_join_nodes(states)} from the orderers' blocks. A restart or a new state database is not enough. A "
+        "rebuilt peer loses the private data that no other peer has, except for the copy that you save."
+    )
+    return remedy + _list_steps(snapshot, network, states, has_wrong_state=True)
 
 
 def advise_on_fork(snapshot: Snapshot, network: NetworkFacts, health: Health) -> Remedy:
@@ -79,7 +106,9 @@ def _is_longer(health: Health, channel: str, minority: set[LedgerNode]) -> bool:
     return heights[True] > heights[False]
 
 
-def _list_steps(snapshot: Snapshot, network: NetworkFacts, states: Sequence[NodeState]) -> Remedy:
+def _list_steps(
+    snapshot: Snapshot, network: NetworkFacts, states: Sequence[NodeState], *, has_wrong_state: bool = False
+) -> Remedy:
     """Return the commands in two groups, so that pasting the first one deletes nothing if a backup fails."""
     stops: list[ShellCommand] = []
     backups = []
@@ -92,9 +121,14 @@ def _list_steps(snapshot: Snapshot, network: NetworkFacts, states: Sequence[Node
         pods = list_node_pods(cluster, state) if cluster else []
         claims = [name for pod in pods for name in list_claim_names(pod)]
         stops.append(kubectl(node.namespace, f"scale statefulset {' '.join(sets)} --replicas=0").bind(access))
+        if has_wrong_state:
+            mark = f"annotate pvc {' '.join(claims)} {PEER_STATE}=wrong --overwrite"
+            stops.append(kubectl(node.namespace, mark).bind(access))
         selection = f"--context {quoted(access.context)} --as {node.organization} --release {node.release}"
         selection += f" --kubeconfig {quoted(access.kubeconfig)}" if access.kubeconfig else ""
-        backup = f"backup {selection} --volumes copy --folder saved --to PUBLIC-KEY"
+        # A key is never overwritten, so the pod's ID keeps a later repair from using the same name.
+        key_file = f"{node.organization}-{node.release}-{state.start.partition('/')[0][:8]}.key"
+        backup = f"backup {selection} --volumes copy --folder saved --new-key {key_file}"
         backups.append(bevel_tui_command(network.name, backup))
         deletions.append(kubectl(node.namespace, f"delete pvc {' '.join(claims)}").bind(access))
     remedy = Remedy("\nStop the nodes and save their volumes (see docs/reference/forks.md):")

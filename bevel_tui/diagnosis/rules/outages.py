@@ -29,7 +29,7 @@ from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
 from bevel_tui.diagnosis.rules.commit_delays import explain_commit_delay
-from bevel_tui.diagnosis.rules.fork_repair import advise_on_fork
+from bevel_tui.diagnosis.rules.fork_repair import advise_on_fork, advise_on_state
 from bevel_tui.diagnosis.rules.private_data_wait import find_private_data_wait
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
@@ -154,6 +154,8 @@ def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> 
             yield _report_lost_readiness(snapshot, state)
         elif broken.link in {"pod", "program"} and state.pod and check is None:
             yield from _report_hang(snapshot, state)
+        elif broken.link == "state":
+            yield _report_state(snapshot, network, health, broken)
         elif broken.link in _LINK_REMEDIES and check is None:
             yield _report_link(snapshot, network, health, broken)
         elif check is not None and not _is_traced(check) and _is_unreachable_from_gateway(snapshot, state, check.code):
@@ -162,6 +164,15 @@ def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> 
             yield _locate_pod(state).report(
                 "NET-ANSWER", clause, _DROPPED_PACKETS, evidence=evidence, facts=_NAMES_NODE
             )
+
+
+def _report_state(snapshot: Snapshot, network: NetworkFacts, health: Health, broken: BrokenLink) -> FindingDraft:
+    links = [broken] if broken.is_unconfirmed else health.list_similar_links(broken)
+    clause = ". Peer ".join(link.reason for link in links)
+    clause = clause if broken.is_unconfirmed else f"Peer {clause}"
+    remedy = advise_on_state(snapshot, network, health, broken)
+    evidence = [link.error for link in links]
+    return _report_at(broken.state, "LEDGER-STATE", broken.state.node.release, clause, remedy, None, evidence)
 
 
 def _is_traced(check: CheckResult) -> bool:

@@ -35,7 +35,7 @@ _RETRY_SECONDS = 15.0
 _SPREADING_BLOCKS = 5
 _SPREADING_SECONDS = 3.0
 #: the broken links of a node that does not follow the chain
-_OFF_CHAIN_LINKS = frozenset({"peers", "blocks", "download", "ahead", "fork", "channel"})
+_OFF_CHAIN_LINKS = frozenset({"peers", "blocks", "download", "ahead", "fork", "state", "channel"})
 
 
 class _Witness(NamedTuple):

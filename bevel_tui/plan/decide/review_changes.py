@@ -56,6 +56,8 @@ def review_deployment(proposal: PlannedProposal) -> ReviewedProposal:
     proposal = proposal.add_effects(warn_about_critical_clusters(proposal))
     proposal = proposal.add_effects(check_stopped_peers(proposal))
     proposal = review_departures(proposal, present)
+    comparisons = list_additions_to_forks(proposal)
+    proposal = proposal.add_effects([effect for effect in comparisons if effect.action != "add-node"])
     effects = [
         *network_state.list_state_effects(proposal),
         Effect(action="use-data", steps=tuple(step.id for step in proposal.plan.steps)),
@@ -63,7 +65,7 @@ def review_deployment(proposal: PlannedProposal) -> ReviewedProposal:
         *decide_removals.list_for_deployment(proposal, present),
         *remaining_organizations.list_partial_changes(proposal),
         *list_forgotten_nodes(proposal),
-        *list_additions_to_forks(proposal),
+        *(effect for effect in comparisons if effect.action == "add-node"),
     ]
     proposal = proposal.evaluate(effects)
     kept_ids = loss_gate.list_kept_steps(proposal.refusals)

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from bevel_tui.network.ledger_forks import ChannelHashes
+from bevel_tui.network.ledger_forks import ChannelReadings
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.observed_state import ObservedState, Question
 from bevel_tui.platforms.common.quorums import LedgerNode
@@ -71,7 +71,7 @@ class NewestBlocks(Question[NodeReadings]):
 
 
 @dataclass(frozen=True, slots=True)
-class ComparedBlocks(Question[Mapping[str, ChannelHashes]]):
+class ComparedBlocks(Question[Mapping[str, ChannelReadings]]):
     """Query for the hashes that show whether and where this operator's running `nodes` have forked, by channel."""
 
     nodes: tuple[LedgerNode, ...]

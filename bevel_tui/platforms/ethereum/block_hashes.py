@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping, Sequence
 
+from bevel_tui.platforms.common.definition.recovery import BlockDigest, BlockDigests
 from bevel_tui.platforms.common.node_questions import QuestionSession
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
@@ -28,10 +29,13 @@ async def read_height(session: QuestionSession) -> int | None:
     return int(block.text("number"), 16)
 
 
-async def read_hashes(session: QuestionSession, blocks: Sequence[tuple[str, int]]) -> dict[tuple[str, int], str]:
+async def read_hashes(session: QuestionSession, blocks: Sequence[tuple[str, int]]) -> BlockDigests:
     """Return the hashes of the blocks that the node has."""
     headers = await _read_blocks(session, [hex(number) for _, number in blocks])
-    return {("", int(header.text("number"), 16)): header.text("hash").removeprefix("0x") for header in headers}
+    digests = {}
+    for header in headers:
+        digests["", int(header.text("number"), 16)] = BlockDigest(header.text("hash").removeprefix("0x"))
+    return digests
 
 
 async def _read_blocks(session: QuestionSession, tags: Sequence[str]) -> list[JsonView]:

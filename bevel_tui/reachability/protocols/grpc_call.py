@@ -23,6 +23,9 @@ from bevel_tui.reachability.protocols.streams import ProbeError, Streams, Target
 if TYPE_CHECKING:
     from h2.connection import H2Connection
 
+#: HTTP/2 starts with 64 KiB per round trip, at which a large block takes seconds to arrive from a distant cluster.
+_WINDOW_BYTES = 16 << 20
+
 
 class Status(IntEnum):
     """The gRPC status codes that callers need to distinguish."""
@@ -89,11 +92,14 @@ class GrpcConnection:
     def __init__(self, streams: Streams, authority: str) -> None:
         from h2.config import H2Configuration
         from h2.connection import H2Connection
+        from h2.settings import SettingCodes
 
         self._reader, self._writer = streams
         self._authority = authority
         self._connection = H2Connection(H2Configuration(client_side=True, header_encoding="utf-8"))
         self._connection.initiate_connection()
+        self._connection.update_settings({SettingCodes.INITIAL_WINDOW_SIZE: _WINDOW_BYTES})
+        self._connection.increment_flow_control_window(_WINDOW_BYTES)
         #: the first bytes from the server, kept as evidence in case it does not speak HTTP/2
         self.first_bytes = b""
         #: `time.perf_counter()` when the server first sent data or closed the connection

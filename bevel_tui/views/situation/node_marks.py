@@ -38,6 +38,7 @@ _LABELS: dict[NodeCode, str] = {
     "certificate": "bad certificate",
     "ahead": "ahead",
     "fork": "forked",
+    "state": "state differs",
     "never-joined": "not joined",
     "starting": "starting",
     "no-leader": "no leader",

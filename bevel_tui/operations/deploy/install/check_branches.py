@@ -12,7 +12,7 @@ from dataclasses import replace
 
 from bevel_tui.clusters.nodes.compared_blocks import read_compared_blocks
 from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks
-from bevel_tui.network.ledger_forks import find_divergences
+from bevel_tui.network.ledger_forks import describe_timeouts, find_divergences, select_hashes
 from bevel_tui.network.services import list_ledger_nodes
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, TaskHold
@@ -45,12 +45,17 @@ async def check_branches(ctx: RunContext, step: ReleaseStep, hold: TaskHold) -> 
     responding = tuple(node for node in nodes if node.id in responding_ids)
     hashes = await read_compared_blocks(ctx.clusters, ComparedBlocks(responding, ctx.network, plan))
     for channel, holders in hashes.items():
-        for divergence in find_divergences(holders):
+        for divergence in find_divergences(select_hashes(holders)):
             return Result.failed(
                 f"The new node was not installed, because {divergence.describe(channel)}.",
                 f"Repair the fork first, then deploy again. To see the steps, run: bevel-tui diagnose {ctx.network.name}",
                 code=Code.DESTRUCTIVE,
             )
+    for timeouts in filter(None, map(describe_timeouts, hashes.values())):
+        return Result.failed(
+            f"The new node was not installed, because {timeouts}.",
+            "Deploy again. If the connection is slow, raise probe.timeout in the preset.",
+        )
     return None
 
 

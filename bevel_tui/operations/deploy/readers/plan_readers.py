@@ -13,7 +13,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import Readers, list_namespace_questions, read_answers, start_observation
 from bevel_tui.clusters.read_revisions import unpack_record
 from bevel_tui.clusters.search_sites import list_site_readers
-from bevel_tui.network.ledger_forks import ChannelHashes
+from bevel_tui.network.ledger_forks import ChannelReadings
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.plan.decide.absence.missing_nodes import NodeStatesOf, ServiceStates
 from bevel_tui.plan.observed.cluster_identities import SYSTEM
@@ -53,7 +53,7 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
 
         return await read_newest_blocks(clusters, question)
 
-    async def compare_blocks(question: ComparedBlocks) -> Mapping[str, ChannelHashes]:
+    async def compare_blocks(question: ComparedBlocks) -> Mapping[str, ChannelReadings]:
         from bevel_tui.clusters.nodes.compared_blocks import read_compared_blocks  # only needed for a new node
 
         return await read_compared_blocks(clusters, question)

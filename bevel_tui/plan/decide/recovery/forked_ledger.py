@@ -3,6 +3,9 @@
 Such a node takes its blocks from whichever node it reaches first, so it may follow the branch that has to be given up.
 The running nodes are compared, and so are the stopped ones that the run would start, if a backup has read their last
 block. The repair therefore passes: once one branch's nodes are stopped and have no volumes, the rest agree.
+
+A node that is too slow to send its block does not count as agreeing, since another attempt can settle that. Any other
+node that cannot be compared, for example without permission, only causes a warning.
 """
 
 from __future__ import annotations
@@ -10,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 
-from bevel_tui.network.ledger_forks import find_divergences
+from bevel_tui.network.ledger_forks import ChannelReadings, describe_timeouts, find_divergences, select_hashes
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_ledger_nodes
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
@@ -57,16 +60,29 @@ def list_additions_to_forks(proposal: PlannedProposal) -> list[Effect]:
     for channel, candidates in downloads.items():
         holders = hashes.get(channel, {})
         newcomers = [node for node in candidates if node not in holders]
-        divergences = find_divergences(holders)
+        divergences = find_divergences(select_hashes(holders))
         if newcomers and divergences:
             effects.append(_describe_addition(proposal, newcomers, divergences[0].describe(channel)))
+        elif newcomers and (timeouts := describe_timeouts(holders)):
+            effects.append(replace(_describe_addition(proposal, newcomers, timeouts), code="ledger-uncompared"))
         elif newcomers and ready:
+            members = [node for node in ready if channel in _list_channels(facts.applied, node)]
+            effects += _warn_about_uncompared([node for node in members if node not in candidates], holders)
             downloading_ids = {node.id for node in candidates}
             resumed = {node: steps[node.id] for node in stopped if node.id not in downloading_ids}
             diverged = _find_diverged_volume(running, question, channel, resumed)
             if diverged is not None:
                 effects.append(_describe_resumption(proposal, newcomers, diverged, resumed[diverged]))
-    return effects
+    return list(dict.fromkeys(effects))
+
+
+def _warn_about_uncompared(members: list[LedgerNode], holders: ChannelReadings) -> list[Effect]:
+    unknown = [str(node) for node in members if node not in holders or holders[node].uncompared]
+    if len(members) < 2 or not unknown:
+        return []
+    names = join_names(unknown, most=3)
+    reason = f"The blocks of {names} could not be compared, so it is unknown whether all nodes have the same ledger."
+    return [Effect(kind="warning", code="blocks-uncompared", reason=reason)]
 
 
 def _find_diverged_volume(

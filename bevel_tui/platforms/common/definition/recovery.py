@@ -70,6 +70,18 @@ class RecoveryMembers(PlatformNaming):
         return cast("PrivateDataReader | None", import_optional(self.modules.get("private_data_reader")))
 
 
+class BlockDigest(NamedTuple):
+    """A block's hash in hex, and what a Fabric peer has recorded about validating and committing it."""
+
+    block_hash: str
+    commit_hash: str = ""
+    validation_codes: tuple[int, ...] = ()
+
+
+#: by channel and block number. A block that did not arrive in time is None
+BlockDigests = Mapping[tuple[str, int], BlockDigest | None]
+
+
 class HashReader(Protocol):
     """The `hash_reader` module, which reads block hashes from a node's forwarded port, to detect forks.
 
@@ -87,10 +99,8 @@ class HashReader(Protocol):
         """Return the number of a node's latest block. This is only called on platforms without metrics."""
         ...
 
-    async def read_hashes(
-        self, session: QuestionSession, blocks: Sequence[tuple[str, int]]
-    ) -> dict[tuple[str, int], str]:
-        """Return the hashes in hex by (channel, number), omitting the blocks that the node doesn't return."""
+    async def read_hashes(self, session: QuestionSession, blocks: Sequence[tuple[str, int]]) -> BlockDigests:
+        """Return the digests of the (channel, number) pairs, omitting the blocks that the node refuses or doesn't have."""
         ...
 
 

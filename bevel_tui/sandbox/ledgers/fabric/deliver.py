@@ -6,9 +6,9 @@ from collections.abc import Callable
 from functools import partial
 
 from bevel_tui.platforms.fabric.queries.private_blocks import DELIVER_WITH_PRIVATE_DATA
-from bevel_tui.protobuf import encode, read_number, read_text
+from bevel_tui.protobuf import encode, read_bytes, read_number, read_text
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
-from bevel_tui.sandbox.ledgers.fabric import blocks, private_data, replication
+from bevel_tui.sandbox.ledgers.fabric import blocks, lost_state, private_data, replication
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
 from bevel_tui.sandbox.workloads.shared_state import Component, World
 
@@ -38,6 +38,16 @@ def _encode_header(world: World, channel: SimulatedChannel, node: str, number: i
     return encode((2, encode((1, encode((1, number), (2, previous), (3, data))))))
 
 
+def _encode_with_metadata(world: World, channel: SimulatedChannel, node: str, number: int) -> bytes:
+    """Encode a block's header with the peer's validation codes and commit hash. The genesis block has no such hash."""
+    validated = lost_state.list_validated_blocks(world, channel.name, node)[:number]
+    codes = bytes([validated[-1].code if number else 0])
+    commit_hash = encode((1, lost_state.hash_commits(validated))) if number else b""
+    metadata = encode((1, b""), (1, b""), (1, codes), (1, b""), (1, commit_hash))
+    header = read_bytes(_encode_header(world, channel, node, number), 2, 1)
+    return encode((2, encode((1, header), (3, metadata))))
+
+
 def _encode_with_private_data(world: World, channel: SimulatedChannel, node: str, number: int) -> bytes:
     """Encode a block whose transaction has only its type and hashed writes, and the private data that a peer has."""
     blocks_of_peer = world.ledger(Ledgers).get_copies(node)[channel.name].blocks
@@ -60,6 +70,6 @@ def _encode_with_private_data(world: World, channel: SimulatedChannel, node: str
 
 DELIVER_METHODS = {
     DELIVER_WITH_PRIVATE_DATA: partial(_deliver, blocks.PEER_PORT, _encode_with_private_data),
-    "/protos.Deliver/Deliver": partial(_deliver, blocks.PEER_PORT, _encode_header),
+    "/protos.Deliver/Deliver": partial(_deliver, blocks.PEER_PORT, _encode_with_metadata),
     "/orderer.AtomicBroadcast/Deliver": partial(_deliver, blocks.ORDERER_PORT, _encode_header),
 }

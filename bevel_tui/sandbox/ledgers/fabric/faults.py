@@ -5,6 +5,7 @@ from __future__ import annotations
 from functools import partial
 
 from bevel_tui.sandbox.ledgers.fabric.blocks import COUCHDB_PORT
+from bevel_tui.sandbox.ledgers.fabric.lost_state import drop_database
 from bevel_tui.sandbox.ledgers.fabric.outside_changes import change_when_deployed, mistype_batch_timeout, mistype_policy
 from bevel_tui.sandbox.ledgers.fabric.unloaded_fault import UNLOADED_CHANNEL
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
@@ -27,6 +28,13 @@ FAULTS: tuple[Fault, ...] = (
         script=partial(change_when_deployed, mistype_policy),
     ),
     UNLOADED_CHANNEL,
+    Fault(
+        "state-dropped",
+        "LEDGER-STATE",
+        "a Fabric peer loses a chaincode's database",
+        scope="ledger",
+        script=partial(change_when_deployed, drop_database),
+    ),
     make_log_fault(
         "ca-missing", "FAB-CA", "a Fabric Job has no CA certificate", "CA certs not found in Kubernetes secret"
     ),

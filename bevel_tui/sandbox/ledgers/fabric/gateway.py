@@ -22,7 +22,7 @@ from bevel_tui.platforms.fabric.messages import gateway_messages as messages
 from bevel_tui.platforms.fabric.messages.block_format import VALIDATION_CODES
 from bevel_tui.protobuf import encode, read_bytes, read_fields, read_text
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
-from bevel_tui.sandbox.ledgers.fabric import blocks, replication, unloaded_channels
+from bevel_tui.sandbox.ledgers.fabric import blocks, lost_state, replication, unloaded_channels
 from bevel_tui.sandbox.ledgers.fabric.chaincode import find_launch_problem, is_endorsed
 from bevel_tui.sandbox.ledgers.fabric.config_messages import encode_config, encode_definitions
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, SimulatedDefinition, digest
@@ -95,7 +95,7 @@ def _read_call(world: World, component: Component, signed: bytes, proposal_paylo
 
 
 def _find_peers(
-    world: World, call: _Call, component: Component, targets: Container[str]
+    world: World, call: _Call, component: Component, targets: Container[str], *, compares_results: bool = False
 ) -> tuple[dict[str, str], list[bytes]]:
     """Find a peer that can run the chaincode in each organization, limited to `targets` if any are given.
 
@@ -111,11 +111,20 @@ def _find_peers(
         if is_hung or (targets and msp not in targets):
             continue
         problem = _find_connection_error(world, component, node) or _simulate_call(world, call, peer, node)
+        if not problem and compares_results and _has_other_state(world, call, component, peer):
+            problem = "ProposalResponsePayloads do not match"
         if problem:
             failures.append(encode((1, node.pod["metadata"]["name"]), (2, msp), (3, problem)))
         else:
             peers.setdefault(msp, peer)
     return dict(sorted(peers.items(), key=lambda item: (item[0] != read_text(call.creator, 1), item[0]))), failures
+
+
+def _has_other_state(world: World, call: _Call, component: Component, peer: str) -> bool:
+    """Return whether a peer's result differs from that of the gateway's own peer, which endorses first."""
+    pair = (peer, digest(component.certificate or b""))
+    states = {lost_state.has_lost_state(world, call.channel_name, one) for one in pair}
+    return call.chaincode not in _SYSTEM_CHAINCODES and len(states) > 1
 
 
 def _find_connection_error(world: World, component: Component, node: blocks.RunningNode) -> str:
@@ -205,7 +214,7 @@ def endorse(world: World, component: Component, request: bytes) -> bytes:
         raise _build_endorsement_error([])
     call = _read_call(world, component, signed, read_bytes(signed, 1, 2))
     endorsers = [msp.decode(errors="replace") for msp in read_fields(request).get(4, ())]
-    peers, failures = _find_peers(world, call, component, endorsers)
+    peers, failures = _find_peers(world, call, component, endorsers, compares_results=True)
     if not endorsers:
         groups = (list(group) for size in range(1, len(peers) + 1) for group in itertools.combinations(peers, size))
         endorsers = next((group for group in groups if is_endorsed(call.channel, call.definition, group)), [])
@@ -253,7 +262,8 @@ def submit(world: World, component: Component, request: bytes) -> bytes:
 def report_status(world: World, component: Component, signed: bytes) -> bytes:
     """Handle a Gateway.CommitStatus request."""
     channel = open_channel(world, component, read_text(signed, 1, 2), read_bytes(signed, 1, 3), signed)
-    for number, block in enumerate(channel.blocks, start=1):
+    validated = lost_state.list_validated_blocks(world, channel.name, digest(component.certificate or b""))
+    for number, block in enumerate(validated, start=1):
         if block.transaction["id"] == read_text(signed, 1, 1):
             return encode((1, block.code), (2, number))
     raise GrpcError(Status.DEADLINE_EXCEEDED, "context deadline exceeded")

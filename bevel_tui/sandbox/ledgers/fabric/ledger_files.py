@@ -19,6 +19,7 @@ from bevel_tui.sandbox.ledgers.fabric.ledgers import ChannelCopy, LedgerDisk, Le
 _BLOCK_FILE = re.compile(r"(?:ledgersData/chains/)?chains/([^/]+)/blockfile_000000")
 _WAL = "etcdraft/wal/{}/0000000000000000-0000000000000000.wal"
 _INDEX = "index/CURRENT"
+_LOST_STATES = "ledgersData/simulated-lost-states.json"
 _ENTRY_RECORD = 2
 _STATE_RECORD = 3
 
@@ -37,7 +38,14 @@ def generate_files(ledgers: Ledgers, volume: LedgerDisk) -> dict[str, bytes]:
             ledgers.saved[wal] = copy
     if volume.is_orderer:
         files[_INDEX] = json.dumps({name: copy.height for name, copy in volume.copies.items()}).encode()
+    if volume.lost_states:
+        files[_LOST_STATES] = json.dumps(volume.lost_states).encode()
     return files
+
+
+def load_lost_states(files: Mapping[str, bytes]) -> dict[str, int]:
+    """Return the `LedgerDisk.lost_states` in a volume's files."""
+    return dict(json.loads(files.get(_LOST_STATES, b"{}")))
 
 
 def load_copies(ledgers: Ledgers, files: Mapping[str, bytes], *, is_orderer: bool) -> dict[str, ChannelCopy]:

@@ -88,6 +88,8 @@ class LedgerDisk:
 
     is_orderer: bool
     copies: dict[str, ChannelCopy]
+    #: The first block of each channel that a peer has validated against the wrong state (see `lost_state`).
+    lost_states: dict[str, int] = field(default_factory=dict)
 
 
 @dataclass(slots=True)

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from bevel_tui.platforms.fabric.messages.block_format import VALIDATION_CODES
 from bevel_tui.sandbox.ledgers.common.process_counters import find_baseline
-from bevel_tui.sandbox.ledgers.fabric import blocks, replication
+from bevel_tui.sandbox.ledgers.fabric import blocks, lost_state, replication
 from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, PEER_PORT, RunningNode
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, WrittenBlock
 from bevel_tui.sandbox.ledgers.fabric.orderers import record_raft_progress
@@ -81,7 +81,8 @@ def _generate_channel_metrics(
     )
     if peer in channel.peers:
         copy = replication.read_copy(world, channel, peer)
-        yield from _count_transactions(name, copy.blocks[find_baseline(world, component, len(copy.blocks), name) :])
+        validated = lost_state.list_validated_blocks(world, name, peer)
+        yield from _count_transactions(name, validated[find_baseline(world, component, len(copy.blocks), name) :])
         yield f'ledger_blockchain_height{{channel="{name}"}} {copy.height}'
         known_count = _count_known_peers(world, channel, RunningNode(site, pod))
         yield f'gossip_membership_total_peers_known{{channel="{name}"}} {known_count}'

@@ -10,7 +10,7 @@ from functools import partial
 
 from bevel_tui.records.objects import Object
 from bevel_tui.sandbox.ledgers.fabric import blocks, replication, unloaded_channels
-from bevel_tui.sandbox.ledgers.fabric.ledger_files import generate_files, load_copies
+from bevel_tui.sandbox.ledgers.fabric.ledger_files import generate_files, load_copies, load_lost_states
 from bevel_tui.sandbox.ledgers.fabric.ledgers import LedgerDisk, Ledgers, SimulatedChannel
 from bevel_tui.sandbox.ledgers.fabric.submission import cache_endpoints
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
@@ -94,7 +94,7 @@ def _open_volume(context: PodContext, claim: Object, previous: LedgerDisk | None
     # Real control planes and storage drivers restore claims without any simulated files.
     if not copies and previous is not None and is_restored(context.site.view, context.pod, claim):
         copies = dict(previous.copies)
-    volume = LedgerDisk(is_orderer, copies)
+    volume = LedgerDisk(is_orderer, copies, load_lost_states(files.read_files(name)))
     ledgers.disks[context.site.name, name] = volume
     files.attach(name, partial(generate_files, ledgers, volume))
     return volume
