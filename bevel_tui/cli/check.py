@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import sys
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 import click
@@ -15,6 +16,7 @@ from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.stop_pause_retry import Cancellation
+    from bevel_tui.diagnosis.explanation.model import Explanation
     from bevel_tui.network.model import Network
     from bevel_tui.views.state import RunView
 
@@ -93,10 +95,11 @@ async def _run_checks(network: Network, run: api.RunOptions, output: str, color:
         if interval is not None:
             return await _watch_checks(network, run, output, color, interval, cancel)
         view = await _run_round(network, run, cancel)
+        explanation = await _explain_failures(network, run, view, cancel)
     finished = view.finished
     if finished is None or finished.exit_code not in _COMPLETED_CODES:
         return _show_failure(view)
-    _show_results(network, view, output, color)
+    _show_results(network, view, explanation, output, color)
     return finished.exit_code
 
 
@@ -109,14 +112,43 @@ async def _run_round(network: Network, run: api.RunOptions, cancel: Cancellation
     return view
 
 
-def _show_results(network: Network, view: RunView, output: str, color: str) -> None:
+async def _explain_failures(
+    network: Network, run: api.RunOptions, view: RunView, cancel: Cancellation
+) -> Explanation | None:
+    """Diagnose the network if a check has failed, and give the failed checks in `view` their causes.
+
+    Return None if there is no diagnosis, in which case the checks keep their own advice.
+    """
+    if view.finished is None or view.finished.exit_code != ExitCode.UNREACHABLE:
+        return None
+    from bevel_tui.records.events import CheckDone
+    from bevel_tui.views.local_findings import explain_results
+
+    try:
+        reading = api.snapshot([network], kubeconfig=run.kubeconfig, probe=True, probe_others=False)
+        snapshot = await cancel.unless_stopped(reading)
+    except BevelError:
+        return None
+    if snapshot is None:
+        return None
+    if run.vantage == "clusters":  # this machine may be unable to reach a private network
+        snapshot = replace(snapshot, checks=())
+    explanation, results = explain_results(view.checks, snapshot, network.name, run.kubeconfig)
+    for result in results:
+        view.apply(CheckDone(result=result))
+    return explanation
+
+
+def _show_results(network: Network, view: RunView, explanation: Explanation | None, output: str, color: str) -> None:
     from bevel_tui.cli.output import checks
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.views.hosts.link_grid import build_run_grid
 
     code = view.finished.exit_code if view.finished else None
     if output == "json":
-        text = checks.to_json(view.checks, network=network.name, simulated=view.simulated, exit_code=code)
+        text = checks.to_json(
+            view.checks, network=network.name, simulated=view.simulated, exit_code=code, explanation=explanation
+        )
         sys.stdout.write(text + "\n")
     elif output == "junit":
         from bevel_tui.cli.output.junit import to_junit
@@ -124,7 +156,14 @@ def _show_results(network: Network, view: RunView, output: str, color: str) -> N
         sys.stdout.write(to_junit(view.checks, network=network.name) + "\n")
     else:
         printer = results(colour=color)
-        checks.text(printer, view.checks, grid=build_run_grid(view), simulated=view.simulated, wide=output == "wide")
+        checks.text(
+            printer,
+            view.checks,
+            grid=build_run_grid(view),
+            simulated=view.simulated,
+            wide=output == "wide",
+            explanation=explanation,
+        )
 
 
 async def _watch_checks(
@@ -143,13 +182,19 @@ async def _watch_checks(
     code = int(ExitCode.OK)
     while True:
         view = await _run_round(network, run, cancel)
+        explanation = await _explain_failures(network, run, view, cancel)
         if cancel.stopping.is_set():
             return code
         finished = view.finished
         code = finished.exit_code if finished else int(ExitCode.FAILED)
         if output == "json":
             text = checks.to_json(
-                view.checks, network=network.name, simulated=view.simulated, exit_code=code, indent=None
+                view.checks,
+                network=network.name,
+                simulated=view.simulated,
+                exit_code=code,
+                indent=None,
+                explanation=explanation,
             )
             sys.stdout.write(text + "\n")
         elif code in _COMPLETED_CODES:

@@ -137,6 +137,7 @@ def _print_prompt(snapshot: Snapshot, diagnosis: Diagnosis, kubeconfig: str | No
 def _print_json(snapshot: Snapshot, diagnosis: Diagnosis) -> None:
     from bevel_tui.cli.output.diagnosis import to_json
     from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
+    from bevel_tui.views.network_state import explain_networks
 
     clusters = [
         {
@@ -152,7 +153,8 @@ def _print_json(snapshot: Snapshot, diagnosis: Diagnosis) -> None:
         {"name": name, "context": context, "state": "no-context", "version": "", "simulated": False}
         for name, context in snapshot.unseen.items()
     ]
-    sys.stdout.write(to_json(diagnosis, clusters=clusters, ledgers=list_ledger_lines(snapshot)) + "\n")
+    explanation = explain_networks(snapshot, diagnosis)
+    sys.stdout.write(to_json(explanation, clusters=clusters, ledgers=list_ledger_lines(snapshot)) + "\n")
 
 
 def exit_code(snapshot: Snapshot, diagnosis: Diagnosis) -> ExitCode:

@@ -43,10 +43,6 @@ def command(
     if output == "json":
         sys.stdout.write(status.to_json(overview(snapshot, diagnosis), diagnosis, snapshot) + "\n")
     else:
-        if diagnosis.findings:
-            from bevel_tui.views.local_findings import add_node_names  # skip this import for a healthy network
-
-            diagnosis = add_node_names(diagnosis, snapshot)
         unfinished = list_unfinished(evaluate_networks(snapshot, diagnosis))
         network_overview = overview(snapshot, diagnosis, unfinished=unfinished)
         printer = results(colour=color)

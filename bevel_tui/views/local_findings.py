@@ -7,36 +7,53 @@ installed.
 from __future__ import annotations
 
 import shutil
+from collections.abc import Sequence
 from dataclasses import replace
 
-from bevel_tui.diagnosis.catalogue import list_codes
+from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.explanation.failed_checks import explain_checks
+from bevel_tui.diagnosis.explanation.locations import add_node_names
+from bevel_tui.diagnosis.explanation.model import Explanation
 from bevel_tui.diagnosis.refused_deployments import list_deploy_refusals
-from bevel_tui.diagnosis.relations.network_presence import has_inventory, is_stopped, list_observed_steps
+from bevel_tui.diagnosis.relations.network_presence import has_inventory, is_stopped
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.views.network_state import explain_networks
 from bevel_tui.views.report.recorded_logs import complete_findings
-from bevel_tui.views.situation.causes import locate_roots
-from bevel_tui.views.snapshots.one_network import find_network_name
-
-#: the kinds of objects that represent a ledger node; others, such as machines and Secrets, keep their own names
-_NODE_KINDS = frozenset({"Pod", "StatefulSet", "Deployment", "Ledger"})
+from bevel_tui.views.snapshots.one_network import find_network_name, select_network
 
 
-def adapt_findings(diagnosis: Diagnosis, snapshot: Snapshot, *, preset_option: str = "") -> Diagnosis:
+def adapt_findings(
+    diagnosis: Diagnosis, snapshot: Snapshot, *, preset_option: str = "", is_in_dashboard: bool = False
+) -> Diagnosis:
     """Return the diagnosis with commands that work when pasted on this machine.
 
-    For `preset_option`, see `use_own_preset`.
+    For `preset_option`, see `use_own_preset`. The dashboard has its own key for undoing a manual change.
     """
     has_helm = shutil.which("helm") is not None
     findings = []
     for finding in add_node_names(complete_findings(diagnosis, snapshot), snapshot).findings:
-        remedy = None if has_helm else _advise_without_helm(finding, snapshot)
+        has_means = has_helm or (is_in_dashboard and _needs_undo(finding))
+        remedy = None if has_means else _advise_without_helm(finding, snapshot)
         advice = remedy or finding.advice
         command = use_own_preset(advice.command, snapshot, preset_option)
         findings.append(finding if command == finding.advice.command else finding.with_advice(advice, command))
     return diagnosis.model_copy(update={"findings": tuple(findings)})
+
+
+def explain_results(
+    results: Sequence[CheckResult], snapshot: Snapshot, network: str, kubeconfig: str | None
+) -> tuple[Explanation, list[CheckResult]]:
+    """Diagnose a snapshot together with the results of `check`, and return these with their causes."""
+    # The results have priority, because they were also traced from pods.
+    checks = {(one.id, one.cluster, one.target, one.vantage): one for one in (*snapshot.checks, *results)}
+    snapshot = replace(snapshot, checks=tuple(checks.values()))
+    snapshot, diagnosis = select_network(snapshot, diagnose(snapshot, kubeconfig), network)
+    explanation = explain_networks(snapshot, adapt_findings(diagnosis, snapshot))
+    return explanation, explain_checks(results, snapshot, explanation)
 
 
 def use_own_preset(command: ShellCommand | None, snapshot: Snapshot, preset_option: str) -> ShellCommand | None:
@@ -52,37 +69,6 @@ def use_own_preset(command: ShellCommand | None, snapshot: Snapshot, preset_opti
     return command
 
 
-def add_node_names(diagnosis: Diagnosis, snapshot: Snapshot) -> Diagnosis:
-    """Return the diagnosis with node names added.
-
-    If a root cause affects a single ledger node, that node's name and organization are added to its facts. A known
-    line in a Job's log gets the name of the Job's step.
-    """
-    named = {}
-    causes = [cause for network in snapshot.networks for cause in locate_roots(snapshot, diagnosis, network)]
-    for cause in causes:
-        root = cause.finding
-        if len(cause.nodes) == 1 and root.kind in _NODE_KINDS and root.code not in list_codes("names-no-node"):
-            facts = replace(root.facts, organization=cause.nodes[0].organization, node=cause.nodes[0].release)
-            named[root.id] = root.with_facts(facts)
-    findings = (named.get(finding.id, finding) for finding in diagnosis.findings)
-    return Diagnosis(findings=tuple(_add_job_step(finding, snapshot) for finding in findings))
-
-
-def _add_job_step(finding: Finding, snapshot: Snapshot) -> Finding:
-    cluster = snapshot.cluster(finding.cluster)
-    if cluster is None or not finding.facts.log_meaning:
-        return finding
-    pod = cluster.find("Pod", finding.namespace, finding.name)
-    if pod is None or pod.owner.kind != "Job":
-        return finding
-    job = f"Job/{finding.namespace}/{pod.owner.name}"
-    for _, _, step in list_observed_steps(snapshot):
-        if step.cluster == finding.cluster and step.organization and job in step.renders:
-            return finding.with_facts(replace(finding.facts, job_step=f"{step.organization}/{step.release}"))
-    return finding
-
-
 def _advise_without_helm(finding: Finding, snapshot: Snapshot) -> Remedy | None:
     """Return a remedy that restores a network's objects as a Helm rollback would, but without Helm.
 
@@ -94,10 +80,15 @@ def _advise_without_helm(finding: Finding, snapshot: Snapshot) -> Remedy | None:
     network = find_network_name(snapshot, finding.cluster, finding.namespace)
     if cluster is None or network is None or command is None or all(step.program != "helm" for step in command.steps):
         return None
-    if finding.code == "CHANGED" and not finding.facts.is_image_changed:
+    if _needs_undo(finding):
         dashboard = bevel_tui_command(network, "dashboard").bind(command.access)
         return Remedy("Select this finding in the dashboard, and undo the change.", dashboard)
     is_adopted = any(release.namespace == finding.namespace and release.network is None for release in cluster.releases)
     if is_adopted or list_deploy_refusals(snapshot, network) or command.program != "helm" or command.then:
         return None
     return Remedy("Deploy again to restore the release's objects.", bevel_tui_command(network).bind(command.access))
+
+
+def _needs_undo(finding: Finding) -> bool:
+    """Return whether a finding is about a manual change that deploying again would not revert."""
+    return finding.code == "CHANGED" and not finding.facts.is_image_changed

@@ -10,6 +10,9 @@ from collections.abc import Container, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
+from bevel_tui.diagnosis.explanation.finding_subject import is_lost_organization
+from bevel_tui.diagnosis.explanation.groups import group_by_cause, summarize_cause
+from bevel_tui.diagnosis.explanation.model import Explanation
 from bevel_tui.diagnosis.health.evaluate import EARLIER_STATUS_FACT, evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.model import Health
@@ -28,8 +31,6 @@ from bevel_tui.records.network_record import HOME, inventory_name
 from bevel_tui.text.display.state_labels import Span, glyph, plural
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import ledger
-from bevel_tui.views.findings.finding_groups import group_by_cause, summarize_cause
-from bevel_tui.views.findings.finding_subject import is_lost_organization
 from bevel_tui.views.snapshots.one_network import select_network
 
 if TYPE_CHECKING:
@@ -130,6 +131,11 @@ class NetworkState:
         return self.name not in ("stopped", "removed", "absent")
 
     @property
+    def is_unfinished(self) -> bool:
+        """Whether the last run has not finished."""
+        return self.name in ("waiting", "unfinished")
+
+    @property
     def is_about_ledger(self) -> bool:
         """Whether the state describes the ledger's health, as opposed to the progress of the deployment."""
         return self.name in ("running", "degraded", "down", "unknown")
@@ -181,7 +187,17 @@ def evaluate_networks(
 
 def list_unfinished(states: Mapping[str, NetworkState]) -> list[str]:
     """Return the names of the networks whose last run did not finish."""
-    return [name for name, state in states.items() if state.name in ("waiting", "unfinished")]
+    return [name for name, state in states.items() if state.is_unfinished]
+
+
+def explain_networks(snapshot: Snapshot, diagnosis: Diagnosis) -> Explanation:
+    """Return the causes of a diagnosis. What an unfinished deployment has yet to install is no fault."""
+    if not diagnosis.findings:
+        return Explanation()
+    from bevel_tui.diagnosis.explanation.explain import explain_diagnosis  # a healthy network does not need it
+
+    states = evaluate_networks(snapshot, diagnosis).values()
+    return explain_diagnosis(snapshot, diagnosis, is_unfinished={state.is_unfinished for state in states} == {True})
 
 
 def _evaluate_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bool, was_seen: bool) -> NetworkState:

@@ -187,6 +187,11 @@ class RunView:
         steps = self.list_steps("running", "cancelled", *BAD)
         return [step for step in steps if step.stall is not None and step.stall.is_holding]
 
+    def list_check_causes(self) -> list[Finding]:
+        """Return the errors that the diagnosis has given as the causes of failed check steps."""
+        steps = [step for step in self.list_steps(*BAD) if step.kind == "check"]
+        return [finding for step in steps for finding in step.findings if finding.severity == "error"]
+
     def list_stalled_steps(self) -> list[StepView]:
         """Return the running steps that make no progress. A link step's warning holds nothing up."""
         return [step for step in self.list_steps("running") if step.stall is not None and step.kind != "links"]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from functools import cache
 
+from bevel_tui.diagnosis.explanation.explain import explain_diagnosis
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
@@ -108,6 +109,10 @@ def besu_pages(peers, ages):
 def evaluate_snapshot(snapshot):
     verdict = evaluate_health(snapshot, snapshot.networks[0])
     return verdict.answer, sorted({"-".join(sorted(cut)) for cut in verdict.cuts})
+
+
+def locate_first_cause(snapshot, diagnosis):
+    return next((location for location, _ in explain_diagnosis(snapshot, diagnosis).list_places()), None)
 
 
 def per_cluster(east, west=0, north=0):

@@ -9,7 +9,6 @@ import pytest
 
 from bevel_tui.cli.common.status_preview import describe_progress
 from bevel_tui.diagnosis.diagnose import diagnose
-from bevel_tui.diagnosis.first_cause import locate_first_cause
 from bevel_tui.diagnosis.health.broken_path import list_all_path_pods
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
@@ -19,6 +18,7 @@ from bevel_tui.diagnosis.snapshot_file import from_tree, load, to_tree
 from bevel_tui.records.measurements import ConnectionCounts, MachineState, Measurements, ResourceUsage, VolumeSpace
 from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.views.network_state import evaluate_networks
+from tests.diagnosis.ledger_snapshots import locate_first_cause
 
 GIB = 1 << 30
 VALIDATOR = "supplychain-bes/besu-node-validator-2-0/validator-2-besu"
@@ -51,7 +51,7 @@ def measure(snapshot, cluster, *, containers=None, machines=None, available=GIB)
 def test_dead_machine_is_the_cause_before_kubernetes_notices():
     snapshot = measure(read("node-loss"), "east", machines={"east2": MachineState(35.0)})
     diagnosis = diagnose(from_tree(to_tree(snapshot)))
-    location = locate_first_cause(snapshot, diagnosis, snapshot.networks[0])
+    location = locate_first_cause(snapshot, diagnosis)
     assert location.finding.id == "NODE-NOTREADY/east//Node/east2"
     assert {"orderer2", "orderer3", "peer1"} <= {node.release for node in location.nodes}
     assert "carrier" in {node.organization for node in location.affected}
@@ -213,7 +213,7 @@ def lose_packets(snapshot, counts):
 
 def test_packet_loss_outranks_a_busy_machine():
     snapshot = lose_packets(read("besu-packet-loss"), ConnectionCounts(total=5, retransmitting=3))
-    location = locate_first_cause(snapshot, diagnose(snapshot), snapshot.networks[0])
+    location = locate_first_cause(snapshot, diagnose(snapshot))
     assert (location.finding.code, location.links) == ("NET-PARTITION", {("west", "east")})
     assert location.finding.cause.startswith(
         "Packets between west and east are being lost: 3 of 5 TCP connections to 203.0.113.10 are retransmitting."

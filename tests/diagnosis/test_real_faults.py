@@ -6,12 +6,12 @@ from pathlib import Path
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
-from bevel_tui.diagnosis.first_cause import locate_first_cause
+from bevel_tui.diagnosis.explanation.finding_subject import name_cause
 from bevel_tui.diagnosis.health.evaluate import evaluate_cluster_links, evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.refused_deployments import REFUSAL_CHECK
 from bevel_tui.diagnosis.snapshot_file import load
-from bevel_tui.views.findings.finding_subject import name_cause
+from tests.diagnosis.ledger_snapshots import locate_first_cause
 
 REAL = Path(__file__).parent / "real"
 SNAPSHOTS = {path.name.removesuffix(".json.gz"): path for path in REAL.parents[1].rglob("*.json.gz")}
@@ -93,7 +93,7 @@ FIRST_CAUSES = {
 
 
 def describe_first_cause(snapshot):
-    location = locate_first_cause(snapshot, diagnose(snapshot), snapshot.networks[0])
+    location = locate_first_cause(snapshot, diagnose(snapshot))
     if location is None:
         return None
     links = [f"{source}>{target}" for source, target in sorted(location.links)]

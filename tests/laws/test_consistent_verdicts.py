@@ -1,4 +1,4 @@
-"""Given the same evidence, `status`, `diagnose`, `check`, the dashboard and the stop rule agree.
+"""Given the same evidence, `status`, `diagnose`, `check`, the dashboard and the stop rule agree on verdict and causes.
 
 Each is called at its own entry point. `status` and `diagnose` read the evidence from a file, while `check` and the stop
 rule collect it from clusters and nodes that respond with it.
@@ -24,8 +24,12 @@ from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.diagnosis.health import stop_states
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.operations.deploy.probe import ledger_health
+from bevel_tui.operations.watch import watch
+from bevel_tui.operations.watch.run_diagnosis import BACKENDS
 from bevel_tui.plan.build import build
 from bevel_tui.records.measurements import Measurements
+from bevel_tui.views.local_findings import explain_results
+from bevel_tui.views.report.assistant_text import describe_findings
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from tests.diagnosis.ledger_snapshots import NOW
 from tests.laws.generated_ledgers import LAYOUTS, generate_ledger, observe_ledger
@@ -102,6 +106,8 @@ def check_agreement(world, folder, monkeypatch):
     assert (situation.state.name == "down") == (ledger["takes_transactions"] == "no")
     assert status_code == diagnose_code
     assert status_code == 7 or line.status != "failed"
+    assert reported["causes"] == diagnosed["causes"]
+    check_causes(snapshot, diagnosed["causes"], situation, line, monkeypatch)
 
     meter = next(meter for meter in situation.quorums if meter.role != "endorser")
     for node, is_permitted in may_stop.items():
@@ -109,6 +115,22 @@ def check_agreement(world, folder, monkeypatch):
         assert is_permitted == (not restart.objection), node
         if meter.answer == "yes":
             check_stop(world, meter, node, is_permitted)
+
+
+def check_causes(snapshot, causes, situation, line, monkeypatch):
+    """`check`, the dashboard, `mcp` and a stalled step have the faults of `diagnose`, in its order and with its advice."""
+    faults = [cause for cause in causes if cause["role"] in ("cause", "suspect")]
+    expected = [(fault["roots"][0], fault["place"], fault["effect"], fault["remedy"]) for fault in faults]
+    checked, (result,) = explain_results([line], snapshot, line.target, None)
+    monkeypatch.setattr(watch, "take_snapshot", AsyncMock(return_value=snapshot))
+    stalled = asyncio.run(BACKENDS.diagnose(read_shape(snapshot.networks[0].document).network, None, None))
+    shown = [chain.cause for chain in situation.causes if chain.cause]
+    for view, own in {"check": checked.faults, "stall": stalled.faults, "dashboard": shown}.items():
+        assert [(one.finding.id, one.place, one.effect, one.finding.remedy) for one in own] == expected, view
+    if result.status == "failed" and any(fault["effect"] for fault in faults):
+        assert result.remedy in [fault["remedy"] for fault in faults]
+    told = [text for text in describe_findings(snapshot, api.diagnose(snapshot)) if text.startswith("cause ")]
+    assert told == [f"cause {n}, at {one['place']}. {one['effect']}".rstrip() for n, one in enumerate(faults, 1)]
 
 
 def check_stop(world, meter, node, is_permitted):

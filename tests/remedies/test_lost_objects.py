@@ -15,11 +15,11 @@ import yaml
 
 from bevel_tui import api
 from bevel_tui.api.repairs import is_fix, list_repairs
+from bevel_tui.diagnosis.explanation.groups import describe_locations
 from bevel_tui.network.load import parse
 from bevel_tui.network.save import dump
 from bevel_tui.records.events import CheckDone
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.views.findings.finding_groups import describe_locations
 from tests.deployed import with_deployed_copy
 from tests.remedies.user import User
 

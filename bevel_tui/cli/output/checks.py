@@ -10,9 +10,13 @@ import json
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
+from itertools import accumulate
 
+from bevel_tui.cli.output.diagnosis import describe_causes, print_cause, print_cause_title, print_outlook
 from bevel_tui.cli.output.ledger_line import print_ledger_line
 from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.diagnosis.explanation.explained_check import get_cause
+from bevel_tui.diagnosis.explanation.model import Explanation
 from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.errors import ExitCode
@@ -20,6 +24,7 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.state_labels import Line, clean, plural, word
 from bevel_tui.text.display.text_width import Canvas, draw_headline, wrap
 from bevel_tui.views.checks import about, cells, format_phases, ordered
+from bevel_tui.views.findings.finding_groups import describe_cause
 from bevel_tui.views.findings.problems import draw_problem, from_check
 from bevel_tui.views.hosts import host_table
 from bevel_tui.views.hosts.host_rows import HERE, is_bad, list_rows_by_origin
@@ -61,6 +66,7 @@ def text(
     grid: LinkGrid | None = None,
     simulated: Sequence[str] = (),
     wide: bool = False,
+    explanation: Explanation | None = None,
 ) -> None:
     """Print the overall result, the grid and the problems or, with `wide`, every check and hostname.
 
@@ -69,8 +75,11 @@ def text(
     grid = grid or build_link_grid(results, ())
     if wide:
         _print_all(printer, results, grid, simulated)
+        print_ledger_line(printer, results, explanation)
+        if explanation is not None:
+            _print_faults(printer, explanation, len(explanation.faults))
     else:
-        print_reachability(printer, results, grid)
+        print_reachability(printer, results, grid, explanation=explanation)
     for result in results:
         if (result.id, result.status) == (TRANSACTION, "skipped"):
             printer.line(("Test", "bold"), "    ", printer.sign("skipped"), clean(result.summary), hang=10)
@@ -79,11 +88,17 @@ def text(
 
 
 def print_reachability(
-    printer: TextStream, results: Sequence[CheckResult], grid: LinkGrid, *, has_cause: bool = False
+    printer: TextStream,
+    results: Sequence[CheckResult],
+    grid: LinkGrid,
+    *,
+    has_cause: bool = False,
+    explanation: Explanation | None = None,
 ) -> None:
     """Print the overall result, the ledger's status, the grid of links and the first few problems.
 
-    `has_cause` means that the caller has already explained why the ledger fails.
+    `has_cause` means that the caller has already explained why the ledger fails. The faults of an `explanation`
+    replace the checks that they explain.
     """
     canvas = _make_canvas(printer)
     answer = draw_headline(canvas, *summarize_grid(grid))
@@ -91,11 +106,39 @@ def print_reachability(
     table: list[Line] = [(), *draw_link_grid(grid, replace(canvas, height=height)), ()] if grid.has_evidence else []
     for line in answer:
         printer.line(*line)
-    print_ledger_line(printer, results)
+    print_ledger_line(printer, results, explanation)
     for line in table:
         printer.line(*line)
+    room = _AVAILABLE_LINES - len(answer) - len(table)
+    if explanation is not None and any(map(get_cause, results)):
+        results = [result for result in results if _is_unexplained(result)]
+        _print_faults(printer, explanation, 1 if results else _count_fitting_faults(explanation, canvas, room))
+        room = 0
     problems = host_table.list_check_problems(one for one in results if not (has_cause and one.id == "ledger-works"))
-    _print_problems(printer, problems, canvas, _AVAILABLE_LINES - len(answer) - len(table))
+    _print_problems(printer, problems, canvas, room)
+
+
+def _is_unexplained(result: CheckResult) -> bool:
+    is_summary = result.id == "ledger-works" or result.code == "path-everywhere"
+    return result.status == "failed" and get_cause(result) is None and not is_summary
+
+
+def _count_fitting_faults(explanation: Explanation, canvas: Canvas, room: int) -> int:
+    """Return how many faults fit in `room` lines with their fixes, if each other one takes a line. One always does."""
+    faults = explanation.faults
+    problems = (describe_cause(explanation.diagnosis, fault.roots, is_brief=True) for fault in faults)
+    totals = accumulate(len(draw_problem(problem, canvas, evidence=False)) for problem in problems)
+    return max(1, sum(total <= room - len(faults) for total in totals))
+
+
+def _print_faults(printer: TextStream, explanation: Explanation, count: int) -> None:
+    """Print the first `count` faults with their fixes, and the titles of the others."""
+    print_outlook(printer, explanation)
+    for number, fault in enumerate(explanation.faults, start=1):
+        if number <= count:
+            print_cause(printer, explanation, fault)
+        else:
+            print_cause_title(printer, number, fault)
 
 
 def print_grid(printer: TextStream, grid: LinkGrid) -> None:
@@ -143,7 +186,6 @@ def _print_all(printer: TextStream, results: Sequence[CheckResult], grid: LinkGr
     _print_hostnames(printer, grid)
     print_grid(printer, grid)
     printer.line("")
-    print_ledger_line(printer, results)
 
 
 def _print_hostnames(printer: TextStream, grid: LinkGrid) -> None:
@@ -179,6 +221,7 @@ def to_json(
     simulated: Sequence[str] = (),
     exit_code: int | None = None,
     indent: int | None = 2,
+    explanation: Explanation | None = None,
 ) -> str:
     """Return the JSON document described in docs/reference/reachability.md, on one line if `indent` is None."""
     counts = Counter(result.status for result in results)
@@ -191,5 +234,6 @@ def to_json(
         "exit_code": int(verdict(results)) if exit_code is None else exit_code,
         "results": [result.model_dump(mode="json") for result in ordered(results)],
         "matrix": cells(results),
+        "causes": describe_causes(explanation) if explanation else [],
     }
     return json.dumps(document, indent=indent)

@@ -8,21 +8,19 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
+from dataclasses import asdict, replace
 
 from bevel_tui.cli.output.ledger_line import describe_ledgers
 from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.diagnosis.explanation.finding_subject import locate_subject, name_cause
+from bevel_tui.diagnosis.explanation.groups import describe_locations, group_by_cause, list_consequences
+from bevel_tui.diagnosis.explanation.model import ExplainedCause, Explanation
 from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.checks import CheckResult, name_connection
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.text.display.state_labels import few, plural
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.findings.finding_groups import (
-    describe_cause,
-    describe_locations,
-    group_by_cause,
-    list_consequences,
-)
-from bevel_tui.views.findings.finding_subject import locate_subject, name_cause
+from bevel_tui.views.findings.finding_groups import describe_cause
 from bevel_tui.views.findings.problems import list_paragraphs
 
 #: Without `-o wide`, how many causes are shown with their fix, and how many more get a single line.
@@ -31,9 +29,10 @@ _MAX_LISTED = 5
 
 
 def to_json(
-    diagnosis: Diagnosis, *, clusters: Sequence[Mapping[str, object]], ledgers: Sequence[CheckResult] = ()
+    explanation: Explanation, *, clusters: Sequence[Mapping[str, object]], ledgers: Sequence[CheckResult] = ()
 ) -> str:
-    """Return a JSON document with the clusters that were read and all findings, each with a one-sentence `summary`."""
+    """Return a JSON document with the clusters that were read, the causes, and all findings with a short `summary`."""
+    diagnosis = explanation.diagnosis
     findings = [
         {
             "id": finding.id,
@@ -45,43 +44,85 @@ def to_json(
     ]
     roots = [finding.id for finding in diagnosis.roots]
     document = {"clusters": clusters, "ledgers": describe_ledgers(ledgers), "roots": roots, "findings": findings}
-    return json.dumps(document, indent=1, ensure_ascii=False)
+    return json.dumps({**document, "causes": describe_causes(explanation)}, indent=1, ensure_ascii=False)
 
 
-def print_causes(printer: TextStream, diagnosis: Diagnosis, *, wide: bool = False) -> None:
-    """Print the root causes.
+def describe_causes(explanation: Explanation) -> list[dict[str, object]]:
+    """Return the causes for a JSON document. `roots` has the IDs of their findings."""
+    return [
+        {
+            "code": cause.finding.code,
+            "role": cause.role,
+            "place": cause.place,
+            "summary": cause.sentence,
+            "effect": cause.effect,
+            "evidence": cause.evidence,
+            "differences": [asdict(difference) for difference in cause.differences],
+            "remedy": cause.finding.remedy,
+            "command": describe_cause(explanation.diagnosis, cause.roots).command or None,
+            "restores_quorum": cause.is_enough,
+            "roots": [root.id for root in cause.roots],
+        }
+        for cause in explanation.causes
+    ]
+
+
+def print_outlook(printer: TextStream, explanation: Explanation) -> None:
+    """Print whether one repair is enough, if there are several faults."""
+    if explanation.outlook:
+        printer.line(("Repair", "bold"), "  ", explanation.outlook, hang=8)
+
+
+def print_causes(printer: TextStream, explanation: Explanation, *, wide: bool = False) -> None:
+    """Print the numbered causes.
 
     Without `wide`, a fix is shown only for the first cause with each code. If there are errors, warnings are listed
     without a fix.
     """
-    groups = group_by_cause(diagnosis.roots)
-    explained = groups if wide else _choose_explained(groups)
-    others = [group for group in groups if group not in explained]
-    for number, group in enumerate(explained, start=1):
-        printer.line("")
-        problem = describe_cause(diagnosis, group, is_brief=not wide)
-        first, *rest = list_paragraphs(problem, unicode=printer.unicode, evidence=wide, indent=3)
-        printer.paragraphs([first._replace(spans=((f"{number}. ", ""), *first.spans)), *rest])
-        if wide:
-            _print_consequences(printer, [below for root in group for below in list_consequences(diagnosis, root)])
-    if others:
-        printer.line("")
-    for number, group in enumerate(others[:_MAX_LISTED], start=len(explained) + 1):
-        root = group[0]
-        sign = printer.sign(root.severity)
-        printer.line(
-            f"{number}. ", sign, f"{name_cause(root)}: {describe_locations(group)}", (f"  [{root.code}]", "dim")
-        )
-    if len(others) > _MAX_LISTED:
-        printer.line(f"   and {len(others) - _MAX_LISTED} more")
-    printer.start_section((_format_details_hint(diagnosis, wide=wide, has_others=bool(others)), "dim"))
+    causes = explanation.causes
+    explained = causes if wide else _choose_explained(causes)
+    hidden = [cause for cause in causes if cause not in explained][_MAX_LISTED:]
+    for number, cause in enumerate(causes, start=1):
+        if cause in hidden:
+            continue
+        if cause in explained or causes[number - 2] in explained:
+            printer.line("")
+        if cause in explained:
+            print_cause(printer, explanation, cause, wide=wide)
+        else:
+            print_cause_title(printer, number, cause)
+    if hidden:
+        printer.line(f"   and {len(hidden)} more")
+    hint = _format_details_hint(explanation.diagnosis, wide=wide, has_others=len(explained) < len(causes))
+    printer.start_section((hint, "dim"))
 
 
-def _choose_explained(groups: Sequence[list[Finding]]) -> list[list[Finding]]:
-    by_code: dict[str, list[Finding]] = {}
-    for group in groups:
-        if group[0].severity == groups[0][0].severity:
-            by_code.setdefault(group[0].facts.symptom_code or group[0].code, group)
+def print_cause_title(printer: TextStream, number: int, cause: ExplainedCause) -> None:
+    """Print a cause and its place on one line."""
+    root = cause.finding
+    title = f"{name_cause(root)}: {describe_locations(cause.roots)}"
+    printer.line(f"{number}. ", printer.sign(root.severity), title, (f"  [{root.code}]", "dim"))
+
+
+def print_cause(printer: TextStream, explanation: Explanation, cause: ExplainedCause, *, wide: bool = False) -> None:
+    """Print a cause with its number and its fix. The effect of the only fault is already in the Ledger line."""
+    diagnosis = explanation.diagnosis
+    problem = describe_cause(diagnosis, cause.roots, is_brief=not wide)
+    if cause.effect and explanation.outlook:
+        problem = replace(problem, details=(*problem.details, cause.effect))
+    first, *rest = list_paragraphs(problem, unicode=printer.unicode, evidence=wide, indent=3)
+    number = explanation.causes.index(cause) + 1
+    printer.paragraphs([first._replace(spans=((f"{number}. ", ""), *first.spans)), *rest])
+    if wide:
+        _print_consequences(printer, [below for root in cause.roots for below in list_consequences(diagnosis, root)])
+
+
+def _choose_explained(causes: Sequence[ExplainedCause]) -> list[ExplainedCause]:
+    by_code: dict[str, ExplainedCause] = {}
+    for cause in causes:
+        root = cause.finding
+        if root.severity == causes[0].finding.severity:
+            by_code.setdefault(root.facts.symptom_code or root.code, cause)
     return list(by_code.values())[:_MAX_EXPLAINED]
 
 

@@ -9,10 +9,11 @@ import dataclasses
 import json
 from collections.abc import Collection, Sequence
 
-from bevel_tui.cli.output.diagnosis import print_causes
+from bevel_tui.cli.output.diagnosis import describe_causes, print_causes, print_outlook
 from bevel_tui.cli.output.ledger_line import describe_ledgers, print_ledger_line
 from bevel_tui.cli.output.status_table import print_clusters, print_organizations
 from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.diagnosis.explanation.model import Explanation
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.node_losses import list_node_losses
@@ -26,8 +27,16 @@ from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.text.display.state_labels import few, plural
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.text.shell import quoted
-from bevel_tui.views.findings.finding_groups import describe_harmless_changes, group_by_cause, state_group_cause
-from bevel_tui.views.network_state import SHOW_CAUSE, NetworkState, NextAction, evaluate_networks, has_failed_checks
+from bevel_tui.views.findings.finding_groups import describe_harmless_changes
+from bevel_tui.views.findings.problems import list_difference_paragraphs
+from bevel_tui.views.network_state import (
+    SHOW_CAUSE,
+    NetworkState,
+    NextAction,
+    evaluate_networks,
+    explain_networks,
+    has_failed_checks,
+)
 from bevel_tui.views.snapshots.one_network import select_network
 from bevel_tui.views.snapshots.overview import Overview
 
@@ -58,7 +67,7 @@ def text(
             print_organizations(printer, overview, network.name, wide=wide)
     if not overview.networks:
         printer.line("No network was found. To deploy one: bevel-tui deploy --preset FILE")
-        _print_causes(printer, diagnosis)
+        _print_causes(printer, explain_networks(snapshot, diagnosis))
     if not states or any(state.has_nodes for state in states.values()):
         print_clusters(printer, overview, wide=wide)
     printer.line("")
@@ -92,8 +101,9 @@ def _print_network(
     _print_state(printer, network, state, "No problems found." if is_healthy else "")
     if not state.has_nodes:
         return
-    print_ledger_line(printer, list_ledger_lines(snapshot))
-    _print_causes(printer, diagnosis, "Warning" if state.name == "running" else "Cause")
+    explanation = explain_networks(snapshot, diagnosis)
+    print_ledger_line(printer, list_ledger_lines(snapshot), explanation)
+    _print_causes(printer, explanation, "Warning" if state.name == "running" else "Cause")
     _print_changes(printer, snapshot, diagnosis)
     next_failure = describe_next_failure(evaluate_health(snapshot, network))
     _print_risk(printer, next_failure)
@@ -133,20 +143,22 @@ def _print_state(printer: TextStream, network: NetworkFacts, state: NetworkState
     printer.line("Network ", (network.name, "bold"), f" ({kind})" if kind else "", "  ", word, f" {sentence}".rstrip())
 
 
-def _print_causes(printer: TextStream, diagnosis: Diagnosis, label: str = "Cause") -> None:
-    """Print the first root cause, further errors and pending work on one line each, so that no fault hides behind another."""
-    groups = group_by_cause(diagnosis.roots)
-    errors = [group for group in groups[1:] if group[0].severity == "error"]
-    shown = [*groups[:1], *errors][:_MAX_CAUSES]
-    shown += [group for group in groups[1:] if group[0].code == "CHANGES-PENDING"]  # it may say who stays open
-    hidden = len(groups) - len(shown)
-    for group in shown:
-        heading = label if group is shown[0] else ""
-        more = f" ({plural(hidden, 'more problem')})" if hidden and group is shown[-1] else ""
-        root = group[0]
+def _print_causes(printer: TextStream, explanation: Explanation, label: str = "Cause") -> None:
+    """Print the first cause, further faults and pending work on one line each, so that no fault hides behind another."""
+    causes = explanation.causes
+    shown = explanation.faults[:_MAX_CAUSES] or list(causes[:1])
+    # pending work may say who stays open
+    shown += [cause for cause in causes if cause.finding.code == "CHANGES-PENDING" and cause not in shown]
+    hidden = len(causes) - len(shown)
+    for cause in shown:
+        heading = label if cause is shown[0] else ""
+        more = f" ({plural(hidden, 'more problem')})" if hidden and cause is shown[-1] else ""
+        root = cause.finding
         change = f" {root.kind} {root.name} was changed manually." if root.facts.symptom else ""
-        sentence = f"{state_group_cause(group)}{change}{more}"
+        sentence = f"{cause.sentence}{change}{more}"
         printer.line((heading, "bold"), " " * (8 - len(heading)), printer.sign(root.severity), sentence, hang=10)
+        printer.paragraphs(list_difference_paragraphs(cause.differences, " " * 10 + "Differs  ", is_brief=True))
+    print_outlook(printer, explanation)
 
 
 def _print_changes(printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis) -> None:
@@ -177,10 +189,12 @@ def print_diagnosis(
     for network, line in zip(snapshot.networks, list_ledger_lines(snapshot), strict=True):
         _print_state(printer, network, states[network.name])
         if states[network.name].has_nodes:
-            print_ledger_line(printer, [line])
+            explanation = explain_networks(*select_network(snapshot, diagnosis, network.name))
+            print_ledger_line(printer, [line], explanation)
+            print_outlook(printer, explanation)
             _print_risk(printer, describe_next_failure(evaluate_health(snapshot, network)))
     if diagnosis.findings:
-        print_causes(printer, diagnosis, wide=wide)
+        print_causes(printer, explain_networks(snapshot, diagnosis), wide=wide)
     else:
         _print_no_findings(printer, states.values(), wide=wide)
     _print_changes(printer, snapshot, diagnosis)
@@ -222,12 +236,13 @@ def to_json(overview: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> str
     """Return the status as a JSON document.
 
     Its keys are `version`, `state`, `networks`, `network_states`, `clusters` (with `organizations`), `ledgers`,
-    `fatal_losses`, `corrections`, `advisories` and `problems` (a count).
+    `causes`, `fatal_losses`, `corrections`, `advisories` and `problems` (a count).
     """
     problems = sum(finding.severity == "error" for finding in diagnosis.roots)
     document = {"version": JSON_VERSION, "state": overview.state, **dataclasses.asdict(overview), "problems": problems}
     document["network_states"] = {name: state.name for name, state in evaluate_networks(snapshot, diagnosis).items()}
     document["ledgers"] = describe_ledgers(list_ledger_lines(snapshot))
+    document["causes"] = describe_causes(explain_networks(snapshot, diagnosis))
     document["fatal_losses"] = [
         {
             "network": network.name,

@@ -16,7 +16,6 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.state_labels import Span, few, plural, word
 from bevel_tui.text.display.time_formats import duration
 from bevel_tui.views.deployment.address_access import describe_access
-from bevel_tui.views.deployment.check_causes import list_check_causes
 from bevel_tui.views.deployment.endpoint_commands import name_endpoint
 from bevel_tui.views.deployment.next_steps import NextStep, lines
 from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
@@ -131,7 +130,7 @@ def _print_failures(printer: TextStream, view: RunView, finished: RunFinished) -
     grid = build_run_grid(view)
     if any(check.status == "failed" for check in view.checks):
         printer.line("")
-        checks.print_reachability(printer, view.checks, grid, has_cause=bool(list_check_causes(view)))
+        checks.print_reachability(printer, view.checks, grid, has_cause=bool(view.list_check_causes()))
     elif grid.has_blocked_link:
         checks.print_grid(printer, grid)
 

@@ -127,7 +127,7 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[FindingDraft]:
     for result in snapshot.checks:
         code = choose_finding_code(result)
         if code is not None and (result.cluster not in waiting or result.code in _PERSISTENT_ERRORS):
-            results_by_subject.setdefault((code, _locate_check(snapshot, result, code)), []).append(result)
+            results_by_subject.setdefault((code, locate_check_subject(snapshot, result, code)), []).append(result)
     failing_clusters = {subject.cluster for _, subject in results_by_subject}
     blocked_hosts = {cluster: _report_blocked_hosts(snapshot, cluster) for cluster in failing_clusters}
     for (code, subject), results in results_by_subject.items():
@@ -229,7 +229,9 @@ def is_outdated(snapshot: Snapshot, result: CheckResult, seconds_ago: float) -> 
     code = choose_finding_code(result)
     if code not in list_codes("fails-in-rollout") or (result.trace is not None and result.trace.is_independent_of_node):
         return False
-    services = list_blamed_services(snapshot, result.cluster, _list_blames(_locate_check(snapshot, result, code)))
+    services = list_blamed_services(
+        snapshot, result.cluster, _list_blames(locate_check_subject(snapshot, result, code))
+    )
     return any(has_newly_ready_pod(*service, within=seconds_ago) for service in services)
 
 
@@ -336,7 +338,9 @@ def find_lagging_nodes(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Yield LEDGER-BEHIND for each node that a check found to be behind the others, even if it is just catching up."""
     for result in snapshot.checks:
         if (result.code, result.status) == ("ledger-behind", "warning"):
-            yield _report_results(snapshot, "LEDGER-BEHIND", _locate_check(snapshot, result, "LEDGER-BEHIND"), [result])
+            yield _report_results(
+                snapshot, "LEDGER-BEHIND", locate_check_subject(snapshot, result, "LEDGER-BEHIND"), [result]
+            )
 
 
 @snapshot_rule
@@ -390,7 +394,7 @@ def choose_finding_code(result: CheckResult) -> str | None:
     return _LEDGER_CODES.get(code) or _CODE_BY_CHECK.get(result.id) or _CODE_BY_CATEGORY.get(result.category)
 
 
-def _locate_check(snapshot: Snapshot, result: CheckResult, code: str) -> ClusterItem:
+def locate_check_subject(snapshot: Snapshot, result: CheckResult, code: str) -> ClusterItem:
     """Return the item that the finding for a check result should be about."""
     place = partial(ClusterItem, result.cluster)
     host, port = split_target(result.target)

@@ -39,6 +39,7 @@ def create_run_context(run: Run, proposal: Proposal) -> RunContext:
         control=run.control,
         progress=run.progress,
         stalls=run.stalls,
+        diagnose=run.backends.diagnose,
         work=run.work,
         tools=run.tools,
         checks=plan_final_checks(proposal, run.select_steps(proposal.plan.steps)),
@@ -50,7 +51,7 @@ async def execute_plan(run: Run, ctx: RunContext, steps: tuple[Step, ...]) -> No
     """Run `steps` and the tests of their new links, followed by the final checks."""
     await _order_steps(ctx, steps)
     links = await prepare_link_tests(ctx, steps)
-    causes = StallCauses(ctx, links.tester, run.backends.diagnose)
+    causes = StallCauses(ctx, links.tester)
     run.stalls.find_causes = causes.find
     progress = run.progress
     options = run.options

@@ -17,7 +17,6 @@ from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.operations.deploy.links import link_plan
 from bevel_tui.operations.deploy.links.link_tester import LinkTester
 from bevel_tui.operations.deploy.probe.check_step import is_served_by
-from bevel_tui.operations.deploy.run.backend_interface import Diagnoser
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.shared_results import SharedResults
 from bevel_tui.operations.deploy.run.stall_diagnosis import StallDiagnosis
@@ -49,10 +48,10 @@ class _BlockedLinks(NamedTuple):
 class StallCauses:
     """Examines the steps of one run. Call `close` at the end."""
 
-    def __init__(self, ctx: RunContext, tester: LinkTester, diagnose: Diagnoser | None) -> None:
+    def __init__(self, ctx: RunContext, tester: LinkTester) -> None:
         self._ctx = ctx
         self._tester = tester
-        self._diagnosis = StallDiagnosis(ctx.network, ctx.progress, ctx.clusters, ctx.options.kubeconfig, diagnose)
+        self._diagnosis = StallDiagnosis(ctx.network, ctx.progress, ctx.clusters, ctx.options.kubeconfig, ctx.diagnose)
         self._traces = SharedResults[list[Finding]](_SHARED_SECONDS)
 
     async def close(self) -> None:
@@ -142,8 +141,12 @@ class StallCauses:
             step.cluster, str(step.namespace), endpoints, {one.host for one in needed}
         )
         cutting = row.list_cutting_links([[endpoint] for endpoint in needed])
-        findings = list_link_findings(cutting, row.report, "error")
-        return _BlockedLinks(findings, {link.target.cluster for link in cutting}, row.report.skipped)
+        blocked_clusters = {link.target.cluster for link in cutting}
+        # A cluster that is away takes its names and its gateway with it, which says nothing about the link.
+        lost = await self._diagnosis.find_lost_clusters(blocked_clusters)
+        cutting = [link for link in cutting if link.target.cluster not in lost]
+        findings = [*lost.values(), *list_link_findings(cutting, row.report, "error")]
+        return _BlockedLinks(findings, blocked_clusters, row.report.skipped)
 
     async def _trace(self, step: ReleaseStep, blocked_clusters: Collection[str]) -> list[Finding]:
         from bevel_tui.operations.deploy.probe.needed_paths import trace_endpoints  # most runs never stall
@@ -153,7 +156,8 @@ class StallCauses:
         ready_ids = {one.id for gateway in gateways for one in gateway.list_served_endpoints()}
         endpoints = [one for one in needed if self._is_up(one) or (one.id in ready_ids and self._has_route(one))]
         key = (step.cluster, step.namespace, *(one.id for one in endpoints))
-        return await self._traces.get(key, partial(trace_endpoints, self._ctx, step, endpoints))
+        paths = await self._traces.get(key, partial(trace_endpoints, self._ctx, step, endpoints))
+        return await self._diagnosis.explain_paths(paths)
 
     def _is_up(self, endpoint: Endpoint) -> bool:
         """Return whether the node and its route are up, as far as this run is responsible for them."""

@@ -10,6 +10,8 @@ from textual.binding import Binding, BindingType
 from textual.content import Content
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
+from bevel_tui.diagnosis.explanation.finding_subject import is_traced_cause, locate_subject, name_cause, name_subject
+from bevel_tui.diagnosis.explanation.groups import describe_locations, group_by_cause, list_consequences
 from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.checks import name_connection
 from bevel_tui.records.findings import Diagnosis, Finding
@@ -20,13 +22,7 @@ from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, SourceScreen, subj
 from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.findings.finding_groups import (
-    describe_cause,
-    describe_locations,
-    group_by_cause,
-    list_consequences,
-)
-from bevel_tui.views.findings.finding_subject import is_traced_cause, locate_subject, name_cause, name_subject
+from bevel_tui.views.findings.finding_groups import describe_cause
 from bevel_tui.views.findings.problems import draw_problem
 from bevel_tui.views.snapshots.objects import ScreenSubject
 

@@ -12,12 +12,12 @@ from rich.cells import cell_len
 from rich.text import Text
 from textual.binding import BindingType
 
+from bevel_tui.diagnosis.explanation.finding_subject import name_cause
+from bevel_tui.diagnosis.explanation.groups import describe_locations, group_by_cause
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.text.display.state_labels import draw_sign
 from bevel_tui.ui.dashboard.base_screen import OPEN
 from bevel_tui.ui.widgets.outline import Outline, OutlineBranch
-from bevel_tui.views.findings.finding_groups import describe_locations, group_by_cause
-from bevel_tui.views.findings.finding_subject import name_cause
 
 #: Maximum widths of the cause and location columns, in cells
 _CAUSE_WIDTH = 60

@@ -1,6 +1,6 @@
 """The dashboard's Incident tab: the quorums, the chain from each cause to the outage, the fix and the evidence.
 
-Only the selected chain is unfolded, so several causes fit on a small terminal. On a wide one, the evidence and the log
+Several causes get one line each, above the selected one's chain and fix. On a wide terminal, the evidence and the log
 of the selected link stand on the right. While the ledger is healthy, the tab lists its warnings.
 """
 
@@ -27,11 +27,13 @@ from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.dashboard.suggested_fix import get_key, suggest_key
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.dashboard.incident_lines import (
+    draw_cause_rows,
     draw_evidence,
     draw_fix,
     draw_last_incident,
     draw_link,
     draw_meters,
+    draw_newest_differences,
     draw_rule,
 )
 from bevel_tui.views.dashboard.node_rows import find_main_container
@@ -70,19 +72,23 @@ class IncidentStory(Lines):
 
     help_text = (
         "Read from the cause down to its effect on the ledger. Select a line to see its evidence, or press Enter for "
-        "details.\n\nbevel-tui only runs repairs of this network's own objects, and asks first. You can copy any other command."
+        "details. With several causes, Up and Down select a cause, and Right and Left its effects."
+        "\n\nbevel-tui only runs repairs of this network's own objects, and asks first. You can copy any other command."
     )
     BINDINGS: ClassVar[list[BindingType]] = [
         OPEN,
         Binding("up,k", "move(-1)", "Up", show=False, id="tree.up"),
         Binding("down,j", "move(1)", "Down", show=False, id="tree.down"),
+        Binding("right", "follow(1)", "Effects", show=False, id="tree.open"),
+        Binding("left,h", "follow(-1)", "Cause", show=False, id="tree.close"),
     ]
 
     @dataclass
     class CursorMoved(Message):
-        """Posted when the user moves the cursor by a number of rows."""
+        """Posted when the user moves the cursor by a number of rows, or of links in the selected chain."""
 
         by: int
+        is_within_chain: bool = False
 
     @dataclass
     class LineClicked(Message):
@@ -95,6 +101,9 @@ class IncidentStory(Lines):
 
     def action_move(self, by: int) -> None:
         self.post_message(self.CursorMoved(by))
+
+    def action_follow(self, by: int) -> None:
+        self.post_message(self.CursorMoved(by, is_within_chain=True))
 
     def action_select_cursor(self) -> None:
         self.post_message(self.LinkOpened())
@@ -151,7 +160,8 @@ class IncidentTab(Horizontal):
             story.show(_indent(lines))
             return
         lines = self._draw_story(row, canvas, story.size.height)
-        is_cut = any(strip_styles(lines[number]).endswith(canvas.ellipsis) for number in self._list_lines(row))
+        sentence_lines = self._list_lines(row)[1 if row in self._list_causes() else 0 :]
+        is_cut = any(strip_styles(lines[number]).endswith(canvas.ellipsis) for number in sentence_lines)
         if is_wide:
             self._draw_side(row, is_cut=is_cut)
             lines += _indent(self._draw_recent_changes(Canvas(canvas.width, story.size.height - len(lines))))
@@ -173,16 +183,21 @@ class IncidentTab(Horizontal):
         """Draw the most spacious layout in which the selected chain and its fix are visible without scrolling."""
         # A link's evidence has priority once the user has moved on from the cause.
         is_fix_shown = selected.link.role == "cause" or self.query_one("#side").display
-        fix = _indent(self._draw_fix(selected.chain, canvas))
+        # The differences come last, so that they never push the fix off a small screen.
+        differences = draw_newest_differences(selected.chain.fix, 3 if self.app.size.height >= 30 else 1, canvas)
+        fix = _indent([*self._draw_fix(selected.chain, canvas), *differences])
+        listed = self._list_causes()
         lines: list[Line] = []
         for is_roomy, has_gaps, cause_lines in _LAYOUTS[0 if self.app.size.height >= 30 else 1 :]:
             gap: list[Line] = [()] if has_gaps else []
             lines = _indent(self._draw_meters(selected.situation, canvas, is_roomy=is_roomy))
-            lines += gap if lines else []
+            lines += gap if lines and not listed else []  # the list must not move with the cursor
             self._rows_by_line = {}
+            if listed:
+                self._add_cause_rows(lines, selected, canvas)
             for row in self._rows:
                 is_unfolded = row.chain is selected.chain
-                if is_unfolded or row.link.role == "cause":
+                if is_unfolded or (row.link.role == "cause" and row not in listed):
                     most = cause_lines if is_unfolded and row.link.role == "cause" else max(1, cause_lines - 1)
                     is_folded_warning = row.chain.is_warning and not is_unfolded
                     self._add_row(lines, row, Canvas(canvas.width, 1 if is_folded_warning else most))
@@ -190,32 +205,36 @@ class IncidentTab(Horizontal):
                     lines += [*gap, *fix, *(gap if row is not self._rows[-1] else ())]
             if len(lines) + (0 if is_fix_shown else len(gap) + len(fix)) <= height:
                 return lines
-        last_cause = [row for row in self._rows if row.link.role == "cause" and not row.chain.is_warning][-1:]
-        if any(number >= height for row in last_cause for number in self._list_lines(row)):
-            return self._draw_causes_first(selected, fix if is_fix_shown else [], canvas)
-        return lines
+        # The fix needs the room more than the meters, which the headline summarizes.
+        skipped = len(self._draw_meters(selected.situation, canvas, is_roomy=False))
+        self._rows_by_line = {number - skipped: row for number, row in self._rows_by_line.items()}
+        return lines[skipped:]
 
-    def _draw_causes_first(self, selected: IncidentRow, fix: list[Line], canvas: Canvas) -> list[Line]:
-        """List all causes before the selected one's effects and fix, which would push the others out of sight."""
+    def _add_cause_rows(self, lines: list[Line], selected: IncidentRow, canvas: Canvas) -> None:
+        """Add whether one repair is enough, and a line for each cause."""
+        causes = self._list_causes()
+        if selected.situation and selected.situation.explanation.outlook:
+            lines += _indent(wrap(canvas, selected.situation.explanation.outlook, hang=0))
+        drawn = draw_cause_rows([(row.situation, row.chain) for row in causes], canvas)
+        for row, line in zip(causes, drawn, strict=True):
+            self._rows_by_line[len(lines)] = row
+            cursor = "▌ " if row is selected else "> " if row.chain is selected.chain else "  "
+            lines.append(((cursor, "cyan"), *line))
+        lines += _indent([(("─" * canvas.width, "dim"),)])
+
+    def _list_causes(self) -> list[IncidentRow]:
+        """Return the rows that are listed above the selected chain. A single cause needs no list."""
         causes = [row for row in self._rows if row.link.role == "cause" and not row.chain.is_warning]
-        effects = [row for row in self._rows if row.link.role != "cause" and row.chain is selected.chain]
-        warnings = [row for row in self._rows if row.link.role == "cause" and row.chain.is_warning]
-        lines: list[Line] = []
-        self._rows_by_line = {}
-        for row in (*causes, *effects):
-            self._add_row(lines, row, Canvas(canvas.width, 1))
-        lines += fix
-        for row in warnings:
-            self._add_row(lines, row, Canvas(canvas.width, 1))
-        return lines
+        return causes if len(causes) > 1 else []
 
     def _add_row(self, lines: list[Line], row: IncidentRow, canvas: Canvas) -> None:
+        listed = self._list_causes()
         has_times = any(other.link.time for other in self._rows)
-        now = row.situation.taken if row.situation and has_times else None
+        now = row.situation.taken if row.situation and has_times and not listed else None
         link = row.link
         if link.role == "cause" and row.situation and len(self._source.situations) > 1:
             link = replace(link, sentence=f"{row.situation.network}: {link.sentence}")
-        cursor = ("▌ " if row is self.selected else "  ", "cyan")
+        cursor = ("▌ " if row is self.selected and row not in listed else "  ", "cyan")
         is_unfolded = self.selected is not None and row.chain is self.selected.chain
         for line in draw_link(link, row.chain.links.index(row.link), now, canvas, shows_change=is_unfolded):
             self._rows_by_line[len(lines)] = row
@@ -272,10 +291,15 @@ class IncidentTab(Horizontal):
 
     def on_incident_story_cursor_moved(self, event: IncidentStory.CursorMoved) -> None:
         row = self.selected
-        index = self._rows.index(row) + event.by if row else -1
-        if 0 <= index < len(self._rows):
-            self._select(self._rows[index])
-        else:
+        rows = self._rows
+        if row is not None and event.is_within_chain:
+            rows = [other for other in rows if other.chain is row.chain]
+        elif row in self._list_causes():
+            rows = [other for other in rows if other.link.role == "cause"]
+        index = rows.index(row) + event.by if row else -1
+        if 0 <= index < len(rows):
+            self._select(rows[index])
+        elif not event.is_within_chain:
             self.query_one(IncidentStory).scroll_relative(y=event.by, animate=False)
 
     def on_incident_story_line_clicked(self, event: IncidentStory.LineClicked) -> None:

@@ -32,6 +32,7 @@ from bevel_tui.ui.dashboard.action_dialog import (
 from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, subject_of
 from bevel_tui.ui.dashboard.changes_tab import ChangesTab
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
+from bevel_tui.ui.dashboard.dashboard_map import DashboardMap
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.incident_tab import IncidentTab
 from bevel_tui.ui.dashboard.network_screen import NETWORK_KEYS, NetworkScreen
@@ -52,6 +53,7 @@ from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.widgets.tabs import TabChosen
 from bevel_tui.views.dashboard.changes import ChangeEntry
 from bevel_tui.views.dashboard.node_rows import NodeRow
+from bevel_tui.views.dashboard.organization_table import list_organization_lines
 from bevel_tui.views.dashboard.place_details import index_places
 from bevel_tui.views.dashboard.repair_outcome import draw_outcome
 from bevel_tui.views.dashboard.state_lines import draw_notes, draw_states
@@ -63,6 +65,8 @@ from bevel_tui.views.snapshots.overview import ClusterRow, OrganizationRow
 
 #: Seconds after a key or a click in which the tab does not change by itself
 _BUSY_SECONDS = 10.0
+#: The lines that the table of organizations leaves for the rest of the screen
+_LINES_BESIDE_TABLE = 18
 
 
 class _Selection(NamedTuple):
@@ -118,7 +122,7 @@ class DashboardScreen(NetworkScreen):
 
     def body(self) -> ComposeResult:
         yield Lines(id="ledgers", can_focus=False)
-        yield NetworkMap()
+        yield DashboardMap()
         yield PulsePanel(self.source)
         yield OverviewTabs(self.source)
 
@@ -200,12 +204,17 @@ class DashboardScreen(NetworkScreen):
         height = self.app.size.height
         drawing = describe_snapshot(snapshot, self.source.overview, self.source.situations)
         room = 5 if height < 30 else height * 3 // 10
-        if self.source.has_incident:  # leave more room for the cause and fix
+        is_table = self.source.has_incident and height < 30
+        rows = list_organization_lines(self.source.situations.values()) if is_table else []
+        if rows:
+            room = max(3, height - _LINES_BESIDE_TABLE)
+        elif self.source.has_incident:  # leave more room for the cause and fix
             needs_caption = len(drawing.clusters) > 2 and bool(drawing.broken_links)
             room = (3 if height < 30 else height // 4) + needs_caption
         elif height >= 30 and sum(len(box.nodes) for box in drawing.clusters) > height // 4:  # or for a long table
             room = height // 6
-        network_map = self.query_one(NetworkMap)
+        network_map = self.query_one(DashboardMap)
+        network_map.use_rows(rows)
         network_map.display = self.source.has_nodes or not self.source.states or self._tabs.is_showing_place
         network_map.selectable = list(index_places(self.source.overview))
         network_map.show_drawing(drawing, room)
@@ -216,15 +225,8 @@ class DashboardScreen(NetworkScreen):
 
     def _draw_headlines(self) -> None:
         width, height = self.app.size
-        is_brief = self.source.has_incident
-        canvas = Canvas(width - 2, 2 if is_brief else 4)
-        lines = draw_states(
-            self.source.situations,
-            self.source.now,
-            canvas,
-            menu_key=self.get_key_label("menu"),
-            is_brief=is_brief,
-        )
+        canvas = Canvas(width - 2, 2 if self.source.has_incident else 4)
+        lines = draw_states(self.source.situations, self.source.now, canvas, menu_key=self.get_key_label("menu"))
         lines += self._notes
         box = self.query_one("#ledgers", Lines)
         box.styles.height = min(len(lines), height // 3)

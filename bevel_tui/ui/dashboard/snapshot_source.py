@@ -191,7 +191,7 @@ class SnapshotSource:
                 evaluate_health(snapshot, network, previous.recovery.health)  # the diagnosis then uses this health
         diagnosis = api.diagnose(snapshot, kubeconfig=self.kubeconfig)
         snapshot, diagnosis = select_network(snapshot, diagnosis, self._network)
-        return snapshot, adapt_findings(diagnosis, snapshot, preset_option=self._preset_option)
+        return snapshot, adapt_findings(diagnosis, snapshot, preset_option=self._preset_option, is_in_dashboard=True)
 
     def _has_preset_changed(self, networks: Sequence[Network]) -> bool:
         """Return whether the user's preset differs from the deployed network, or has become invalid."""

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
+from functools import reduce
 from typing import ClassVar
 
 from textual import on
 from textual.binding import Binding, BindingType
 
+from bevel_tui.diagnosis.explanation.explained_check import get_cause
+from bevel_tui.diagnosis.explanation.failed_checks import explain_checks
+from bevel_tui.diagnosis.explanation.model import Explanation
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import Line
@@ -26,16 +31,19 @@ from bevel_tui.ui.widgets.tabs import TabChosen
 from bevel_tui.views.dashboard.node_rows import list_node_rows
 from bevel_tui.views.dashboard.state_lines import draw_states
 from bevel_tui.views.hosts.host_rows import HostRow
-from bevel_tui.views.hosts.link_grid import LinkGrid, build_link_grid
+from bevel_tui.views.hosts.link_grid import LinkGrid, add_link_causes, build_link_grid
 from bevel_tui.views.snapshots.objects import ScreenSubject
 
 
-def _build_grid(snapshot: Snapshot) -> LinkGrid:
+def _build_grid(snapshot: Snapshot, explanations: Sequence[Explanation]) -> LinkGrid:
     """Build the grid for all clusters of the watched networks, including those that cannot be read."""
     clusters = list(dict.fromkeys(name for network in snapshot.networks for name in network.clusters))
     unreadable = {one.cluster for one in snapshot.clusters if one.access.state not in ("ok", "connecting")}
     away = [name for name in clusters if name in unreadable or name in snapshot.unseen]
-    return build_link_grid(snapshot.checks, clusters, away=away)
+    checks = list(snapshot.checks)
+    for explanation in explanations:
+        checks = explain_checks(checks, snapshot, explanation)
+    return reduce(add_link_causes, explanations, build_link_grid(checks, clusters, away=away))
 
 
 class WatchedReachability(ReachabilityScreen, NetworkScreen):
@@ -68,7 +76,7 @@ class WatchedReachability(ReachabilityScreen, NetworkScreen):
     def draw(self, snapshot: Snapshot) -> None:
         nodes = list_node_rows(snapshot, self.source.overview, self.source.situations)
         self._workloads_by_host = {each.host: node.workload for node in nodes for each in node.endpoints if each.host}
-        self.show_grid(_build_grid(snapshot))
+        self.show_grid(_build_grid(snapshot, [one.explanation for one in self.source.situations.values()]))
         titles = list(list_tab_titles(self.source, snapshot).values())
         keys = [get_place_key(self, tab) for tab in TABS]
         self.query_one(ReachabilityPanel).show_tabs(titles, list(TABS).index("checks"), keys)
@@ -108,9 +116,8 @@ class WatchedReachability(ReachabilityScreen, NetworkScreen):
         row = self._row
         if row is None:
             return
-        diagnosis = self.source.diagnosis
-        causes = (diagnosis.chain(finding)[-1] for finding in diagnosis.findings if finding.name == row.host)
-        target = next(causes, ScreenSubject(row.cluster, "Host", None, row.host))
+        cause = get_cause(row.problem)
+        target = cause.finding if cause else ScreenSubject(row.cluster, "Host", None, row.host)
         if isinstance(target, Finding) or self.source.actions(target) or not self.check_action("menu", ()):
             offer_actions(self, self.source, target)
         else:

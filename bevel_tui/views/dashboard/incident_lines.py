@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from itertools import groupby
 
 from bevel_tui.diagnosis.health.model import Answer
@@ -11,7 +12,7 @@ from bevel_tui.text.display.state_labels import Line, Span, glyph, style
 from bevel_tui.text.display.text_width import Canvas, command, measure, wrap, wrap_briefly, wrap_fact
 from bevel_tui.text.display.time_formats import format_moment, format_period
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.findings.problems import EFFECTS, has_separate_command
+from bevel_tui.views.findings.problems import EFFECTS, draw_difference_table, has_separate_command
 from bevel_tui.views.situation.model import CausalChain, ChainLink, QuorumMeter, Situation
 from bevel_tui.views.trace import describe_working_hops, draw_hops
 
@@ -85,6 +86,35 @@ def draw_link(link: ChainLink, depth: int, now: float | None, canvas: Canvas, *,
     if link.change and shows_change and canvas.height > 1:
         lines += wrap_briefly(Canvas(canvas.width, canvas.height - 1), " " * hang, link.change, hang=hang)
     return lines
+
+
+def draw_cause_rows(causes: Sequence[tuple[Situation | None, CausalChain]], canvas: Canvas) -> list[Line]:
+    """Draw one line for each cause, with its number, its place, what is wrong and, if it fits, its time."""
+    has_several_networks = len({situation and situation.network for situation, _ in causes}) > 1
+    places = []
+    for situation, chain in causes:
+        network = f"{situation.network}: " if situation and has_several_networks else ""
+        places.append(network + (chain.cause.place if chain.cause else ""))
+    place_width = min(max(map(len, places)), canvas.width * 2 // 5)
+    titles = [chain.cause.title if chain.cause else chain.links[0].sentence for _, chain in causes]
+    spare = canvas.width - len("✗ 1  ") - place_width - 2 - max(map(len, titles))
+    time_width = _TIME_WIDTH if spare >= _TIME_WIDTH and any(chain.links[0].time for _, chain in causes) else 0
+    lines = []
+    for index, (situation, chain) in enumerate(causes):
+        link = chain.links[0]
+        number = sum(other is situation for other, _ in causes[: index + 1])
+        time = format_moment(link.time, situation.taken) if time_width and link.time and situation else ""
+        start = ((glyph(link.state), style(link.state)), (f" {number:<3}", "bold"), (time.ljust(time_width), "dim"))
+        place = (canvas.column(places[index], place_width), "bold")
+        lines.append(canvas.fit(*start, place, "  ", titles[index]))
+    return lines
+
+
+def draw_newest_differences(fix: Problem, count: int, canvas: Canvas) -> list[Line]:
+    """Draw the first `count` of the terms in which a cause's nodes differ from their siblings."""
+    lines = draw_difference_table(replace(fix, differences=fix.differences[:count]), canvas)
+    hidden = len(fix.differences) - count
+    return [*lines, canvas.fit((f"         and {hidden} more in the details", "dim"))] if hidden > 0 else lines
 
 
 def draw_fix(fix: Problem, action: Sequence[tuple[str, str]], copy_key: str, canvas: Canvas) -> list[Line]:

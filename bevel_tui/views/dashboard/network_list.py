@@ -7,6 +7,8 @@ from dataclasses import dataclass, replace
 
 from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.certificate_list import expiry
+from bevel_tui.diagnosis.explanation.finding_subject import name_cause
+from bevel_tui.diagnosis.explanation.locations import add_node_names
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
@@ -16,9 +18,6 @@ from bevel_tui.text.display.time_formats import format_time_left
 from bevel_tui.views.checks import is_closable, list_exposures
 from bevel_tui.views.dashboard.node_rows import NodeRow, count_nodes, list_node_rows
 from bevel_tui.views.drawing import Drawing
-from bevel_tui.views.findings.finding_groups import group_by_cause
-from bevel_tui.views.findings.finding_subject import name_cause
-from bevel_tui.views.local_findings import add_node_names
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.network_state import RESUME, SHOW_CAUSE, NetworkState, list_unfinished
 from bevel_tui.views.situation.evaluate import evaluate_situations
@@ -84,7 +83,8 @@ def _summarize(facts: NetworkFacts, situation: Situation, snapshot: Snapshot, di
     own_clusters = tuple(cluster for cluster in snapshot.clusters if cluster.cluster in facts.clusters)
     snapshot = replace(snapshot, clusters=own_clusters)
     rows = overview(snapshot, diagnosis, unfinished=list_unfinished({facts.name: state}))
-    problems = [root for root in diagnosis.roots if root.severity != "info" and root.cluster in ("", *facts.clusters)]
+    roots = (cause.finding for cause in situation.explanation.causes)
+    problems = [root for root in roots if root.severity != "info" and root.cluster in ("", *facts.clusters)]
     title = PLATFORMS[facts.platform].title if facts.platform in PLATFORMS else facts.platform
     nodes = list_node_rows(snapshot, rows, {facts.name: situation}) if state.has_nodes else []
     return NetworkSummary(
@@ -106,7 +106,7 @@ def _describe_most_urgent(snapshot: Snapshot, rows: Overview, problems: Sequence
     certificates = expiry(snapshot).certificates if problems[0].code in list_codes("needs-renewal") else ()
     if certificates:
         return f"Certificates: {format_time_left(certificates[0].left)}"
-    others = len(group_by_cause(problems)) - 1
+    others = len(problems) - 1
     return name_cause(problems[0]) + (f", and {plural(others, 'more problem')}" if others else "")
 
 

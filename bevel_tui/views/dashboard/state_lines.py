@@ -10,7 +10,6 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import Line, plural
 from bevel_tui.text.display.text_width import Canvas, measure, wrap_briefly
 from bevel_tui.text.display.time_formats import format_period
-from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import list_exposures
 from bevel_tui.views.findings.finding_groups import describe_harmless_changes
 from bevel_tui.views.network_state import RESUME
@@ -20,26 +19,20 @@ from bevel_tui.views.situation.model import Situation
 _WIDE = 100
 
 
-def draw_states(
-    situations: Mapping[str, Situation], now: float, canvas: Canvas, *, menu_key: str, is_brief: bool = False
-) -> list[Line]:
+def draw_states(situations: Mapping[str, Situation], now: float, canvas: Canvas, *, menu_key: str) -> list[Line]:
     """Draw the headline of each network, in at most `canvas.height` lines each.
 
-    `menu_key` is the key that opens the network's actions, or empty if there are none. With `is_brief`, the reason
-    for an outage replaces the sentence, which only repeats the badge.
+    `menu_key` is the key that opens the network's actions, or empty if there are none. Once a cause is known, the
+    headline only states the effect, so that it cannot disagree with the list of causes.
     """
     lines: list[Line] = []
     for name, situation in situations.items():
         state = situation.state
         badge = state.draw_badge(_describe_duration(situation, now))
         label = f"{name}: " if len(situations) > 1 else ""
-        sentence = state.sentence
-        reason = f": {state.reason}" if state.reason else ""
-        if is_brief and state.name == "down" and state.reason:
-            sentence = state.reason
-            reason = ""
-        elif reason and (places := _locate_faults(situation)):
-            reason = f": {places}"
+        sentence = _state_effect(situation)
+        is_explained = bool(situation.explanation.faults) and state.is_about_ledger
+        reason = f": {state.reason}" if state.reason and not is_explained else ""
         line = (badge, (f"  {label}{sentence}", "bold"), (reason, ""))
         note = f"{menu_key} {RESUME.label}" if menu_key and state.action == RESUME else _count_nodes(situation)
         room = canvas.width - measure(line)
@@ -50,13 +43,16 @@ def draw_states(
     return lines
 
 
-def _locate_faults(situation: Situation) -> str:
-    """Name the clusters of several faults. The reason for the state would be about only one of them."""
-    roots = [chain.roots[0] for chain in situation.causes if chain.roots]
-    clusters = dict.fromkeys(root.cluster for root in roots)
-    if len(roots) < 2 or "" in clusters:
-        return ""
-    return f"faults in {join_names(clusters, most=3)}"
+def _state_effect(situation: Situation) -> str:
+    explanation = situation.explanation
+    state = situation.state
+    if state.name == "down" and explanation.faults:
+        return explanation.effect or state.sentence
+    health = situation.recovery.health if situation.recovery else None
+    is_usable = health is not None and health.answer == "yes" and not (health.blocked or health.is_joined)
+    if state.name == "degraded" and is_usable and len(explanation.faults) > 1:  # the sentence names only one of them
+        return f"Ledger accepts transactions despite {len(explanation.faults)} faults"
+    return state.sentence
 
 
 def _describe_duration(situation: Situation, now: float) -> str:

@@ -10,8 +10,8 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from bevel_tui.records.checks import CheckResult, split_target
+from bevel_tui.records.findings import Finding
 from bevel_tui.views.checks import CELL, find_links
-from bevel_tui.views.deployment.check_causes import find_release_step, list_check_causes
 from bevel_tui.views.deployment.run_problems import list_wrong_records
 from bevel_tui.views.deployment.run_topics import (
     CHECKS,
@@ -56,8 +56,8 @@ class _RunFaults(NamedTuple):
 
 def _locate_faults(view: RunView, topics: Mapping[str, RunTopic]) -> _RunFaults:
     problems = _list_host_problems(view.checks)
-    causes = list_check_causes(view)
-    steps = list(filter(None, (find_release_step(view, finding) for finding in causes)))
+    causes = view.list_check_causes()
+    steps = list(filter(None, (_find_release_step(view, finding) for finding in causes)))
     failed_topics = {(name, title) for name in view.clusters for title in _find_failed_topics(problems, name)}
     failed_topics |= {(step.cluster, topics[step.id].title) for step in steps}
     clusters = {finding.cluster for finding in causes if finding.cluster} | {name for name, _ in failed_topics}
@@ -275,3 +275,11 @@ def _evaluate_node(view: RunView, step: StepView) -> str:
     is_removal = view.command == "destroy" or (step.applied is not None and step.applied.action == "uninstall")
     state = _evaluate_step(view, step)
     return {"ok": "absent", PLANNED: "ok"}.get(state, state) if is_removal else state
+
+
+def _find_release_step(view: RunView, finding: Finding) -> StepView | None:
+    """Return the step whose release a finding is about. Charts name their objects after the release."""
+    place = (finding.cluster, finding.namespace)
+    steps = [step for step in view.steps.values() if step.release and (step.cluster, step.namespace) == place]
+    owners = [step for step in steps if f"-{step.release}-" in f"-{finding.name}-"]
+    return max(owners, key=lambda step: len(step.label), default=None)

@@ -9,13 +9,13 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
+from bevel_tui.diagnosis.explanation.finding_subject import name_cause
 from bevel_tui.text.display.state_labels import Line, Span, style, word
 from bevel_tui.text.display.text_filter import is_match
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.text.display.time_formats import clock
 from bevel_tui.views.deployment.run_progress import count_steps
 from bevel_tui.views.deployment.run_topics import name_step
-from bevel_tui.views.findings.finding_subject import name_cause
 from bevel_tui.views.run_parts import BAD, DONE, ClusterProgress, OrganizationView, ResourceView, StepView
 from bevel_tui.views.state import RunView
 

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
+from bevel_tui.diagnosis.explanation.groups import normalize_sentence
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.events import STEP_AWAITED, DnsChange, DnsWaiting
@@ -15,10 +16,8 @@ from bevel_tui.text.display.state_labels import Line, glyph, plural, style
 from bevel_tui.text.display.text_width import Canvas, draw_frame, wrap
 from bevel_tui.text.display.time_formats import duration
 from bevel_tui.views.checks import choose_ledger_state, ledger
-from bevel_tui.views.deployment.check_causes import list_check_causes
 from bevel_tui.views.deployment.run_stalls import draw_blocked_links, draw_unexplained_stalls
 from bevel_tui.views.deployment.run_topics import qualify_step_name
-from bevel_tui.views.findings.finding_normalization import normalize_sentence
 from bevel_tui.views.findings.problems import draw_problem_frame, from_check, from_finding, from_run, merge_equal
 from bevel_tui.views.hosts.host_table import list_check_problems
 from bevel_tui.views.run_parts import BAD, StepView, refused
@@ -63,7 +62,7 @@ def draw_action_items(view: RunView, canvas: Canvas, now: float = 0.0) -> list[L
 def _draw_impact(view: RunView, canvas: Canvas) -> list[Line]:
     """Draw the Ledger line above the causes of a run that waits for a retry. A finished run has it in its result."""
     line = ledger(view.checks)
-    if view.finished is not None or line is None or line.status != "failed" or not list_check_causes(view):
+    if view.finished is not None or line is None or line.status != "failed" or not view.list_check_causes():
         return []
     return wrap(canvas, canvas.sign(choose_ledger_state(line)), f"Ledger {line.summary}")
 
@@ -158,7 +157,7 @@ def list_failed_checks(view: RunView) -> list[tuple[str, Problem]]:
     repeated = {(check.id, check.target, check.vantage) for check in retried}
     checks = [check for check in view.checks if (check.id, check.target, check.vantage) not in repeated]
     checks = [check for check in checks if view.finished is not None or check.status == "failed"]
-    problems = _explain_checks(checks, has_cause=bool(list_check_causes(view)))
+    problems = _explain_checks(checks, has_cause=bool(view.list_check_causes()))
     titled = [(_CHECK_TITLES[problem.severity], problem) for problem in problems]
     for problem in list_check_problems(retried):
         titled.append(("Retrying a failed check", replace(problem, severity="warning")))

@@ -1,56 +1,31 @@
-"""Convert root causes to problems, merging identical ones so that `diagnose` and the dashboard show the same count."""
+"""Convert a group of equal root findings to one problem."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
+from bevel_tui.diagnosis.explanation.groups import (
+    describe_locations,
+    is_about_nodes,
+    list_consequences,
+    list_differences,
+    name_nodes,
+    state_job_cause,
+)
 from bevel_tui.diagnosis.rules.ledger_settings import LEDGER_CHANGED, LEDGER_SETTING
 from bevel_tui.diagnosis.rules.manual_changes import summarize_changes
-from bevel_tui.diagnosis.short_findings import split_cause
-from bevel_tui.records.checks import name_connection
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.text.display.state_labels import clean, plural
-from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.findings.finding_normalization import normalize_sentence
-from bevel_tui.views.findings.finding_subject import is_lost_organization, name_cause
+from bevel_tui.text.display.state_labels import plural
 from bevel_tui.views.findings.problems import from_finding, merge_equal
 
 #: the kinds of objects to count in a summary of consequences; the others are only intermediate links
 _COUNTED = {"Pod": "pod", "Host": "hostname"}
 #: a brief problem shows its details in full up to this many characters
 _BRIEF_DETAILS = 320
-#: words that keep their capital letter when a title continues a sentence
-_PROPER_NAMES = ("ConfigMap", "CouchDB", "Kubernetes", "OpenShift", "Secret", "Vault")
-
-
-def group_by_cause(findings: Sequence[Finding]) -> list[list[Finding]]:
-    """Group findings that have the same cause."""
-    groups: dict[tuple[str, ...], list[Finding]] = {}
-    for finding in findings:
-        groups.setdefault((finding.code, *_make_group_key(finding)), []).append(finding)
-    return list(groups.values())
-
-
-def _make_group_key(finding: Finding) -> tuple[str, ...]:
-    # cluster-wide warnings are grouped, even though each sentence contains its own cluster's name and numbers
-    if finding.severity != "error" and finding.name in ("", finding.cluster):
-        return ()
-    sentence = finding.facts.problem or finding.cause
-    facts = finding.facts
-    if facts.node:
-        sentence = normalize_sentence(sentence, (finding.name, finding.namespace or "", facts.node, facts.organization))
-    return sentence, finding.remedy
-
-
-def list_consequences(diagnosis: Diagnosis, finding: Finding) -> Iterator[Finding]:
-    """Yield all direct and indirect consequences of a finding."""
-    for consequence in diagnosis.consequences(finding):
-        yield consequence
-        yield from list_consequences(diagnosis, consequence)
 
 
 def describe_cause(diagnosis: Diagnosis, group: Sequence[Finding], *, is_brief: bool = False) -> Problem:
@@ -62,23 +37,10 @@ def describe_cause(diagnosis: Diagnosis, group: Sequence[Finding], *, is_brief: 
     consequences = [plural(kinds[kind], noun) for kind, noun in _COUNTED.items() if kinds[kind]]
     if kinds["Ledger"] and group[0].kind != "Ledger":
         consequences.append("the ledger")
-    problem = _describe_nodes(group) if _is_about_nodes(group) else merge_equal(map(from_finding, group))[0]
-    problem = replace(problem, cause=_state_job_cause(group) or problem.cause)
+    problem = _describe_nodes(group) if is_about_nodes(group) else merge_equal(map(from_finding, group))[0]
+    problem = replace(problem, cause=state_job_cause(group) or problem.cause, differences=list_differences(group))
     is_too_long = is_brief and sum(map(len, problem.details)) > _BRIEF_DETAILS
     return replace(problem, consequences=tuple(consequences), details=problem.details[: 1 if is_too_long else None])
-
-
-def _state_job_cause(group: Sequence[Finding]) -> str:
-    """Return what the logs of Jobs show, after their steps and clusters. Return "" for any other group."""
-    if not all(finding.facts.job_step for finding in group):
-        return ""
-    steps = join_names(dict.fromkeys(finding.facts.job_step for finding in group), most=3)
-    clusters = join_names(dict.fromkeys(finding.cluster for finding in group), most=3)
-    return f"{steps} in {clusters}: {group[0].facts.log_meaning}"
-
-
-def _is_about_nodes(group: Sequence[Finding]) -> bool:
-    return all(finding.facts.node for finding in group)
 
 
 def _describe_nodes(group: Sequence[Finding]) -> Problem:
@@ -89,22 +51,11 @@ def _describe_nodes(group: Sequence[Finding]) -> Problem:
     first = group[0]
     problem = from_finding(first, describe_locations(group) if len(group) > 1 or first.kind == "Ledger" else None)
     if first.code == "WL-ZERO":
-        nodes = _name_nodes(group, with_organization=len(group) == 1)  # several nodes are also listed as locations
+        nodes = name_nodes(group, with_organization=len(group) == 1)  # several nodes are also listed as locations
         problem = replace(problem, cause=f"{nodes} {'was' if len(group) == 1 else 'were'} scaled to 0.")
     if first.effect == "reads":
         return problem
     return replace(problem, command="; ".join(dict.fromkeys(one.command for one in group if one.command)))
-
-
-def _name_nodes(group: Sequence[Finding], *, with_organization: bool = True) -> str:
-    """List the affected nodes, such as ``acme/peer0``, ``acme's peer0 and peer1`` or ``acme/peer0 and bank/peer0``."""
-    nodes = list(dict.fromkeys((finding.facts.organization, finding.facts.node) for finding in group))
-    if len({organization for organization, _ in nodes}) > 1:
-        return join_names(map("/".join, nodes), most=3)
-    if len(nodes) == 1 and with_organization:
-        return "/".join(nodes[0])
-    names = join_names((node for _, node in nodes), most=3)
-    return f"{nodes[0][0]}'s {names}" if with_organization else names
 
 
 def _count_kinds(findings: Iterable[Finding]) -> Counter[str]:
@@ -116,49 +67,3 @@ def describe_harmless_changes(snapshot: Snapshot, diagnosis: Diagnosis) -> str:
     """Return a clause that summarizes the manual changes, or "" if one of them is already reported as a root cause."""
     is_reported = any(root.code in ("CHANGED", LEDGER_CHANGED, LEDGER_SETTING) for root in diagnosis.roots)
     return "" if is_reported else summarize_changes(snapshot)
-
-
-def summarize_cause(group: Sequence[Finding]) -> str:
-    """Return a clause that names a group's cause and location, such as ``a Service is missing (peer0 in west)``."""
-    if group[0].code == "WL-ZERO" and _is_about_nodes(group):
-        return clean(f"{_name_nodes(group)} {'was' if len(group) == 1 else 'were'} scaled to 0")
-    return f"{_continue_sentence(name_cause(group[0]))} ({describe_locations(group)})"
-
-
-def state_group_cause(group: Sequence[Finding]) -> str:
-    """Return one sentence for a group. Stopped nodes are named as nodes, and not by their workloads."""
-    if group[0].code == "WL-ZERO" and _is_about_nodes(group):
-        return f"{describe_locations(group)} {'was' if len(group) == 1 else 'were'} scaled to 0."
-    return _state_job_cause(group) or state_cause(group[0])
-
-
-def state_cause(finding: Finding) -> str:
-    """Return one sentence for a list of causes. For a manual change, it says what has broken and where."""
-    facts = finding.facts
-    if not facts.symptom:
-        return split_cause(finding)[0]
-    if facts.node:
-        return f"{describe_locations([finding])}: {_continue_sentence(name_cause(finding))}."
-    is_located = finding.trace is not None  # the cause of a failed request names its cluster
-    return facts.symptom if is_located else f"In {finding.cluster}: {facts.symptom}"
-
-
-def _continue_sentence(title: str) -> str:
-    title = title.removesuffix(".")
-    return title if title.startswith(_PROPER_NAMES) else title[:1].lower() + title[1:]
-
-
-def describe_locations(group: Sequence[Finding]) -> str:
-    """Return the location of a group of findings, short enough for a list row."""
-    first = group[0]
-    clusters = join_names(dict.fromkeys(each.cluster for each in group), most=3)
-    if _is_about_nodes(group):
-        return clean(f"{_name_nodes(group)} in {clusters}")
-    if len(group) > 1:
-        return clean(" in ".join(filter(None, (plural(len(group), "place"), clusters))))
-    if connection := name_connection(first.name):
-        return clean(connection)
-    if first.kind == "Ledger" or not first.cluster:
-        return clean(first.name)
-    name = first.namespace if is_lost_organization(first) else first.facts.deleted_object or first.name
-    return clean(first.cluster if name in (None, "", first.cluster) else f"{name} in {first.cluster}")

@@ -6,7 +6,7 @@ Screens, terminal output and reports all build on `list_paragraphs`, so a proble
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import accumulate, starmap
 from typing import TYPE_CHECKING, NamedTuple
@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.errors import BevelError
     from bevel_tui.records.events import RunFinished
     from bevel_tui.records.findings import Finding
+    from bevel_tui.records.node_traits import Difference
 
 EFFECTS = {"restarts": "The command restarts pods.", "destroys": "The command deletes data."}
 #: how many affected places to list, and their maximum total width; the rest are only counted
@@ -84,8 +85,8 @@ def from_finding(finding: Finding, place: str | None = None) -> Problem:
 
 def _describe_location(finding: Finding) -> str:
     from bevel_tui.diagnosis.catalogue import list_codes
+    from bevel_tui.diagnosis.explanation.finding_subject import name_subject
     from bevel_tui.records.checks import name_connection
-    from bevel_tui.views.findings.finding_subject import name_subject
 
     if connection := name_connection(finding.name):
         return connection
@@ -102,10 +103,23 @@ def _describe_location(finding: Finding) -> str:
 
 
 def from_check(check: CheckResult) -> Problem:
-    """Convert a failed check, or a check with a warning, to a problem."""
+    """Convert a failed check, or a check with a warning, to a problem. A diagnosed cause replaces the symptom."""
+    from bevel_tui.diagnosis.explanation.explained_check import get_cause
     from bevel_tui.views.checks import about
 
     command = check.advice.command
+    diagnosed = get_cause(check)
+    # These kinds of findings only summarize checks, so the check's own words are more exact.
+    if diagnosed is not None and (diagnosed.finding.kind not in ("Host", "Domain", "Path") or diagnosed.differences):
+        problem = replace(from_finding(diagnosed.finding), cause=diagnosed.sentence, differences=diagnosed.differences)
+        return replace(
+            problem,
+            code=check.code or "",
+            severity="error",
+            places=() if check.category == "clusters" else (check.target,),
+            evidence=(check.summary, *check.evidence),
+            trace=check.trace,
+        )
     traced_cause = check.trace.cause if check.trace else ""
     is_named = about(check) == check.summary and not traced_cause
     return Problem(
@@ -165,11 +179,7 @@ def list_paragraphs(
     paragraphs += _list_trace_paragraphs(problem, margin + labels.path, unicode=unicode)
     for name, text in ((labels.change, problem.change), (labels.places, _describe_affected(problem))):
         paragraphs += [Paragraph(((margin + name, "dim"), (text, "")), hang)] if text else []
-    if problem.differences:
-        from bevel_tui.views.findings.difference_table import draw_differences
-
-        table = draw_differences(problem.differences, margin + labels.differences, is_brief=not evidence)
-        paragraphs += starmap(Paragraph, table)
+    paragraphs += list_difference_paragraphs(problem.differences, margin + labels.differences, is_brief=not evidence)
     label = margin + labels.remedy
     for line in problem.remedy.splitlines():
         paragraphs.append(Paragraph(((label, "dim"), (line.strip(), "")), hang))
@@ -182,6 +192,17 @@ def list_paragraphs(
     if evidence:
         paragraphs += [Paragraph(((f"{margin}| {fact}", "dim"),), indent + 2) for fact in _list_evidence(problem)]
     return paragraphs
+
+
+def list_difference_paragraphs(
+    differences: Sequence[Difference], label: str = _ALIGNED.differences, *, is_brief: bool
+) -> list[Paragraph]:
+    """Return the table of how nodes differ from their siblings."""
+    if not differences:
+        return []
+    from bevel_tui.views.findings.difference_table import draw_differences
+
+    return list(starmap(Paragraph, draw_differences(differences, label, is_brief=is_brief)))
 
 
 def has_separate_command(problem: Problem) -> bool:
@@ -218,10 +239,15 @@ def draw_problem(problem: Problem, canvas: Canvas, *, evidence: bool = True) -> 
     return _wrap_paragraphs(list_paragraphs(problem, unicode=canvas.unicode, evidence=evidence), problem, canvas)
 
 
+def draw_difference_table(problem: Problem, canvas: Canvas) -> list[Line]:
+    """Draw only how a problem's nodes differ from their siblings."""
+    return _wrap_paragraphs(list_difference_paragraphs(problem.differences, is_brief=False), problem, canvas)
+
+
 def draw_problem_frame(problem: Problem, canvas: Canvas, *, evidence: bool = True, title: str = "") -> list[Line]:
     """Draw a problem in a frame. If `title` is empty, use the title of the problem's code."""
     from bevel_tui.diagnosis.catalogue import BY_CODE
-    from bevel_tui.views.findings.finding_subject import TRACED_TITLE, is_traced_cause
+    from bevel_tui.diagnosis.explanation.finding_subject import TRACED_TITLE, is_traced_cause
 
     if not title and is_traced_cause(problem):
         title = TRACED_TITLE

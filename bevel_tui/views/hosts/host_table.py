@@ -8,6 +8,7 @@ from dataclasses import replace
 from itertools import chain, groupby
 from typing import NamedTuple
 
+from bevel_tui.diagnosis.explanation.explained_check import get_cause
 from bevel_tui.records.checks import LINK_CHECK, CheckResult, split_target
 from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.state_labels import Line, Span, few, glyph, plural, style
@@ -307,7 +308,7 @@ def _draw_links(row: HostRow, canvas: Canvas) -> Iterator[Line]:
 def list_check_problems(checks: Iterable[CheckResult]) -> list[Problem]:
     """Convert checks to problems, with the likeliest root cause first.
 
-    Checks with the same code and remedy are merged.
+    Checks with the same cause or code, and the same remedy, are merged.
     """
     checks = list(checks)
     if any(check.status == "failed" and check.trace for check in checks):
@@ -316,7 +317,9 @@ def list_check_problems(checks: Iterable[CheckResult]) -> list[Problem]:
     groups: dict[tuple[str, str, str | None], list[CheckResult]] = {}
     for check in sorted(checks, key=_rank_problem):
         if is_bad(check.status) and (check.id != "ledger-works" or check.remedy):
-            groups.setdefault((check.status, check.code or check.id, check.remedy), []).append(check)
+            diagnosed = get_cause(check)
+            cause = diagnosed.finding.id if diagnosed else check.code or check.id
+            groups.setdefault((check.status, cause, check.remedy), []).append(check)
     return [_merge_checks(*group) for group in groups.values()]
 
 
@@ -333,7 +336,7 @@ def _rank_problem(check: CheckResult) -> tuple[bool, bool, bool, tuple[int, int]
 
 def _merge_checks(first: CheckResult, *others: CheckResult) -> Problem:
     problem = from_check(first)
-    if first.id == "ledger-works":  # its summary is worded to follow this label
+    if first.id == "ledger-works" and not get_cause(first):  # its summary is worded to follow this label
         return replace(problem, cause=f"Ledger: {problem.cause}")
     if others and all(check.summary == first.summary and check.category == "objects" for check in others):
         return replace(problem, places=())  # several ports of one object

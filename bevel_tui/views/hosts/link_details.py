@@ -10,7 +10,7 @@ from bevel_tui.text.display.state_labels import Line, plural
 from bevel_tui.text.display.text_filter import is_match
 from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.findings.problems import draw_problem, from_check
+from bevel_tui.views.findings.problems import draw_problem, from_check, from_finding
 from bevel_tui.views.hosts import host_table
 from bevel_tui.views.hosts.host_rows import HERE, PENDING, HostRow, is_bad, name_origin
 from bevel_tui.views.hosts.host_table import TableLine
@@ -57,6 +57,8 @@ def explain_link(link: ClusterLink, canvas: Canvas) -> list[Line]:
     """Describe a link's state, followed by the cause and the fix of its problem, or else by the evidence."""
     title = (f"From {name_origin(link.origin)} to {link.target}: ", "bold")
     lines = wrap(canvas, title, _STATE_WORDS[link.state], f", {link.reason}" if link.reason else "")
+    if link.cause is not None:
+        return lines + draw_problem(from_finding(link.cause), canvas, evidence=False)
     if link.problem is not None:
         return lines + draw_problem(from_check(link.problem), canvas, evidence=False)
     for clause in _list_evidence(link):

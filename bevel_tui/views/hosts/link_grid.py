@@ -19,6 +19,8 @@ from bevel_tui.views.checks import CELL
 from bevel_tui.views.hosts.host_rows import HERE, PENDING, HostRow, list_rows_by_origin, name_origin
 
 if TYPE_CHECKING:
+    from bevel_tui.diagnosis.explanation.model import Explanation
+    from bevel_tui.records.findings import Finding
     from bevel_tui.views.state import RunView
 
 #: a link's states in addition to `PENDING`, named after the display states that draw them
@@ -52,6 +54,8 @@ class ClusterLink:
     reason: str = ""
     result: CheckResult | None = None
     rows: tuple[HostRow, ...] = ()
+    #: the diagnosed cause of a link that no check could test
+    cause: Finding | None = None
 
     @property
     def ends(self) -> LinkEnds:
@@ -112,7 +116,7 @@ def _rank_link(link: ClusterLink) -> tuple[bool, ...]:
     is_blocked = link.state == BLOCKED
     problem = link.problem
     has_failed = problem is not None and problem.status == "failed"
-    return not (is_blocked and link.is_early), not is_blocked, not has_failed, problem is None
+    return not (is_blocked and link.is_early), not is_blocked, not has_failed, link.cause is None, problem is None
 
 
 def build_link_grid(
@@ -152,6 +156,18 @@ def build_link_grid(
             link = replace(link, state=PENDING)
         links[ends] = link
     return LinkGrid(names, links, results, rows_by_origin, is_running, tuple(away))
+
+
+def add_link_causes(grid: LinkGrid, explanation: Explanation) -> LinkGrid:
+    """Give each unproven link the diagnosed fault that lies on it, or that keeps one of its clusters away."""
+    faults = {ends: fault for fault in explanation.faults for place in fault.locations for ends in place.links}
+    links = dict(grid.links)
+    for ends, link in grid.links.items():
+        absences = (explanation.find_cluster_cause(name) for name in ends if name in grid.away)
+        fault = faults.get(ends) or next(absences, None)
+        if fault is not None and link.state == UNPROVEN:
+            links[ends] = replace(link, cause=fault.finding)
+    return replace(grid, links=links)
 
 
 def build_run_grid(view: RunView, planned: Collection[tuple[str, str]] = ()) -> LinkGrid:
@@ -319,6 +335,8 @@ class _GridColumns:
             sign = glyph(problem.status, unicode=self._canvas.unicode)
             answer = next(row.answer for row in link.rows if row.problem is problem)
             outcome = "a check failed" if problem.status == "failed" else "warning"
+            if problem.code == "ledger-unfinished":
+                answer = outcome = "nodes not installed"
             texts = [f"{sign} {link.target}: {answer}", f"{sign} {link.target}: {outcome}", sign]
             kind = style(problem.status)
         else:

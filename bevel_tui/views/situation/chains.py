@@ -8,6 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
+from bevel_tui.diagnosis.explanation.explain import explain_diagnosis
+from bevel_tui.diagnosis.explanation.groups import describe_locations, list_consequences
+from bevel_tui.diagnosis.explanation.model import ExplainedCause
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.object_fields import list_recent_events
 from bevel_tui.diagnosis.recovery import find_change
@@ -18,17 +21,10 @@ from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import KubeEvent, KubeObject, Pod, parse_time
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import ChangedObject, Snapshot
-from bevel_tui.text.display.state_labels import CAUSE, SUSPECT, plural
+from bevel_tui.text.display.state_labels import plural
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.drawing import find_worst
-from bevel_tui.views.findings.finding_groups import (
-    describe_cause,
-    describe_locations,
-    group_by_cause,
-    list_consequences,
-    state_cause,
-)
-from bevel_tui.views.situation.causes import MarkedCause, is_expected
+from bevel_tui.views.findings.finding_groups import describe_cause
 from bevel_tui.views.situation.model import CausalChain, ChainLink, MarkedNode, QuorumMeter, Situation
 from bevel_tui.views.situation.node_marks import is_about_node
 from bevel_tui.views.situation.periods import convert_time, find_failure_time
@@ -49,29 +45,22 @@ _MAX_EVENTS = 4
 
 def list_cluster_chains(snapshot: Snapshot, diagnosis: Diagnosis) -> list[CausalChain]:
     """Return the chains for a snapshot without networks, in which there is no ledger to lead to."""
-    chains = []
-    for roots in group_by_cause(diagnosis.roots):
-        mark = CAUSE if roots[0].severity == "error" else roots[0].severity
-        chains.append(_start_chain(snapshot, diagnosis, roots, mark))
-    return chains
+    return [_start_chain(snapshot, diagnosis, cause) for cause in explain_diagnosis(snapshot, diagnosis).causes]
 
 
-def list_chains(
-    snapshot: Snapshot, diagnosis: Diagnosis, health: Health, situation: Situation, causes: Sequence[MarkedCause]
-) -> list[CausalChain]:
-    """Return a network's causes, followed by its warnings. `situation` must have everything but its chains."""
-    marks = {cause.location.finding.id: cause.mark for cause in causes}
-    at_gateways = [cause.location.finding for cause in causes if cause.location.part == "gateway"]
+def list_chains(snapshot: Snapshot, health: Health, situation: Situation) -> list[CausalChain]:
+    """Return a chain for each of a network's causes and warnings. `situation` must have everything but its chains."""
+    diagnosis = situation.explanation.diagnosis
     chains = []
-    for roots in group_by_cause(diagnosis.roots):
-        root = roots[0]
-        mark = marks.get(root.id, CAUSE if root.severity == "error" else root.severity)
-        chain = _start_chain(snapshot, diagnosis, roots, "waiting" if is_expected(root, situation.state) else mark)
-        if root in at_gateways and root.kind not in ("Host", "Pod") and len(roots) == 1 and not root.facts.symptom:
+    for cause in situation.explanation.causes:
+        root = cause.finding
+        chain = _start_chain(snapshot, diagnosis, cause)
+        is_at_gateway = [location.part for location in cause.locations] == ["gateway"]
+        if is_at_gateway and root.kind not in ("Host", "Pod") and not root.facts.symptom:
             link = chain.links[0]  # an object's name does not show that it belongs to a gateway
             chain = replace(chain, links=(replace(link, sentence=f"Gateway in {root.cluster}: {link.sentence}"),))
         if not chain.is_warning:
-            effects = _follow_cause(snapshot, diagnosis, health, situation, roots)
+            effects = _follow_cause(snapshot, diagnosis, health, situation, cause)
             chain = replace(chain, links=(*chain.links, *effects))
         chains.append(_shorten_scaling(snapshot, chain, situation) if root.code == "WL-ZERO" else chain)
     needs_story = situation.onset is not None or situation.state.name == "unknown"
@@ -80,8 +69,9 @@ def list_chains(
     return sorted(chains, key=lambda chain: chain.is_warning)
 
 
-def _start_chain(snapshot: Snapshot, diagnosis: Diagnosis, roots: Sequence[Finding], mark: str) -> CausalChain:
-    root = roots[0]
+def _start_chain(snapshot: Snapshot, diagnosis: Diagnosis, cause: ExplainedCause) -> CausalChain:
+    roots = cause.roots
+    root = cause.finding
     fix = describe_cause(diagnosis, roots)
     if root.facts.owner_command and root.advice.command:
         fix = replace(fix, command=root.facts.owner_command.bind(root.advice.command.access).render(), effect="changes")
@@ -90,7 +80,7 @@ def _start_chain(snapshot: Snapshot, diagnosis: Diagnosis, roots: Sequence[Findi
     time = convert_time(snapshot, root.cluster, parse_time(change.when)) if change else None
     manual_change = _describe_edit(change) if change and root.facts.symptom else ""
     if manual_change:
-        sentence = state_cause(root)
+        sentence = cause.sentence
     elif change and root.code == "CHANGED":
         sentence = describe_manual_change(change)
         if root.facts.also_changed:
@@ -103,9 +93,9 @@ def _start_chain(snapshot: Snapshot, diagnosis: Diagnosis, roots: Sequence[Findi
         sentence += f" This affects {describe_locations(roots)}."
     evidence = _list_cause_evidence(snapshot, diagnosis, roots, fix)
     link = ChainLink(
-        root.id, "cause", mark, sentence, _get_subject(root), evidence, root, root.trace, time, manual_change
+        root.id, "cause", cause.role, sentence, _get_subject(root), evidence, root, root.trace, time, manual_change
     )
-    return CausalChain(tuple(roots), (link,), fix, is_warning=mark not in (CAUSE, SUSPECT))
+    return CausalChain(cause, (link,), fix)
 
 
 def _list_cause_evidence(
@@ -122,9 +112,10 @@ def _list_cause_evidence(
 
 
 def _follow_cause(
-    snapshot: Snapshot, diagnosis: Diagnosis, health: Health, situation: Situation, roots: Sequence[Finding]
+    snapshot: Snapshot, diagnosis: Diagnosis, health: Health, situation: Situation, cause: ExplainedCause
 ) -> Iterator[ChainLink]:
-    root = roots[0]
+    roots = cause.roots
+    root = cause.finding
     consequences = [finding for one in roots for finding in list_consequences(diagnosis, one)]
     nodes = [node for node in situation.nodes if node.cause in roots]
     symptoms = [finding for finding in consequences if finding.code != OUTAGE]
@@ -147,8 +138,13 @@ def _follow_cause(
     closed = list_closed_clusters(situation.places)
     if is_harmless and closed and root.cluster not in closed:
         return  # the doubt about that cluster's clients belongs to its own cause
-    if situation.state.is_about_ledger and (is_harmful or is_harmless):
-        yield from _describe_outcome(health, situation)
+    if not (situation.state.is_about_ledger and (is_harmful or is_harmless)):
+        return
+    *shortage, outcome = _describe_outcome(health, situation)
+    if cause.effect and len(situation.explanation.faults) > 1 and outcome.state == "failed":
+        yield replace(outcome, sentence=cause.effect)  # the headline has the effect of all faults together
+    else:
+        yield from (*shortage, outcome)
 
 
 def _shorten_scaling(snapshot: Snapshot, chain: CausalChain, situation: Situation) -> CausalChain:
@@ -160,7 +156,7 @@ def _shorten_scaling(snapshot: Snapshot, chain: CausalChain, situation: Situatio
     changes = filter(None, (find_change(snapshot, root) for root in chain.roots))
     evidence = tuple(map(describe_manual_change, changes)) or tuple(root.cause for root in chain.roots)
     sentence = f"{_name_nodes(nodes)} {'was' if len(nodes) == 1 else 'were'} scaled to 0."
-    cause = replace(cause, sentence=sentence, evidence=(*evidence, *chain.fix.details, situation.state.text))
+    cause = replace(cause, sentence=sentence, evidence=(*evidence, *chain.fix.details))
     return replace(chain, links=(cause, *(link for link in effects if link.role != "node")))
 
 
@@ -187,7 +183,7 @@ def _describe_unexplained(snapshot: Snapshot, health: Health, situation: Situati
         links.append(_describe_nodes(snapshot, nodes, ()))
     if snapshot.unseen:
         remedy = f"The kubeconfig has no context for these clusters: {', '.join(snapshot.unseen)}. {remedy}"
-    return CausalChain((), (*links, *_describe_outcome(health, situation)), Problem(link.sentence, remedy))
+    return CausalChain(None, (*links, *_describe_outcome(health, situation)), Problem(link.sentence, remedy))
 
 
 def _name_nodes(nodes: Sequence[MarkedNode]) -> str:

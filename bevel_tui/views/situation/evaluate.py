@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
+from bevel_tui.diagnosis.explanation.explain import explain_diagnosis
 from bevel_tui.diagnosis.health.model import Answer, Health, QuorumCount
 from bevel_tui.diagnosis.recovery import follow_recovery
 from bevel_tui.diagnosis.relations.network_presence import is_run_active
@@ -13,7 +14,6 @@ from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.network_state import evaluate_networks
-from bevel_tui.views.situation.causes import mark_causes
 from bevel_tui.views.situation.chains import list_chains
 from bevel_tui.views.situation.model import (
     CausalChain,
@@ -54,9 +54,9 @@ def _evaluate(snapshot: Snapshot, diagnosis: Diagnosis, previous: Situation | No
     state = evaluate_networks(snapshot, diagnosis, is_asking=is_asking, seen=seen)[network.name]
     if state.name == "running" and recovery.unconfirmed:
         state = replace(state, name="degraded", sentence=f"{state.sentence}, but {recovery.unconfirmed}")
-    diagnosis = recovery.diagnosis
-    causes = list(mark_causes(snapshot, diagnosis, network, state))
-    nodes = tuple(mark_nodes(snapshot, diagnosis, network, causes))
+    explanation = explain_diagnosis(snapshot, recovery.diagnosis, is_unfinished=state.is_unfinished)
+    causes = explanation.list_places()
+    nodes = tuple(mark_nodes(snapshot, explanation.diagnosis, network, causes))
     places = mark_places(snapshot, causes, nodes)
     situation = Situation(
         network.name,
@@ -67,12 +67,13 @@ def _evaluate(snapshot: Snapshot, diagnosis: Diagnosis, previous: Situation | No
         recovery=recovery,
         clients={name: one.answer for name, one in health.organizations.items()},
         quorums=list_meters(health, nodes, places),
+        explanation=explanation,
         nodes=nodes,
         places=places,
         links=mark_links(snapshot, health, causes, places),
     )
     situation = add_periods(situation, previous, snapshot, network)
-    chains = list_chains(snapshot, diagnosis, health, situation, causes)
+    chains = list_chains(snapshot, health, situation)
     situation = replace(situation, chains=tuple(_date_links(chain, situation, previous) for chain in chains))
     return replace(situation, last_incident=_summarize_incident(situation, previous))
 

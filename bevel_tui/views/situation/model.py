@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
-from bevel_tui.diagnosis.first_cause import Part
+from bevel_tui.diagnosis.explanation.model import ExplainedCause, Explanation, Part
 from bevel_tui.diagnosis.health.model import Answer, Direction
 from bevel_tui.diagnosis.recovery import Recovery
 from bevel_tui.records.findings import Finding
@@ -168,15 +168,21 @@ class ChainLink:
 
 @dataclass(frozen=True, slots=True)
 class CausalChain:
-    """A cause, followed by what it leads to. `roots` are its equal root findings, and `fix` has their remedy.
+    """A cause, followed by what it leads to. `cause` is None if it is unknown, and `fix` has its repair."""
 
-    A mere warning does not explain the network's state. `roots` is empty if the cause is unknown.
-    """
-
-    roots: tuple[Finding, ...]
+    cause: ExplainedCause | None
     links: tuple[ChainLink, ...]
     fix: Problem
-    is_warning: bool = False
+
+    @property
+    def roots(self) -> tuple[Finding, ...]:
+        """The cause's equal root findings."""
+        return self.cause.roots if self.cause else ()
+
+    @property
+    def is_warning(self) -> bool:
+        """Whether it is a mere warning, which does not explain the network's state."""
+        return self.cause is not None and not self.cause.is_fault
 
     @property
     def key(self) -> str:
@@ -203,6 +209,7 @@ class Situation:
     #: whether each organization's clients can send transactions
     clients: Mapping[str, Answer] = field(default_factory=dict)
     quorums: tuple[QuorumMeter, ...] = ()
+    explanation: Explanation = field(default_factory=Explanation, repr=False)
     chains: tuple[CausalChain, ...] = ()
     nodes: tuple[MarkedNode, ...] = ()
     #: drawing states. A place or link without an entry is drawn plain.

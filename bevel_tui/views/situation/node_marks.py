@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from bevel_tui.diagnosis.catalogue import list_codes
-from bevel_tui.diagnosis.first_cause import CauseLocation
+from bevel_tui.diagnosis.explanation.model import CauseLocation, MarkedCause
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Health, NodeCode, Participation
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
@@ -20,7 +20,6 @@ from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot, SnapshotStep
 from bevel_tui.text.display.state_labels import CAUSE, SUSPECT
 from bevel_tui.views.drawing import AFFECTED, name_role
-from bevel_tui.views.situation.causes import MarkedCause
 from bevel_tui.views.situation.model import MarkedNode, NodeCondition
 from bevel_tui.views.snapshots.objects import ScreenSubject, find_pods
 

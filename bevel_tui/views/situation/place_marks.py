@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from bevel_tui.diagnosis.explanation.model import MarkedCause
 from bevel_tui.diagnosis.health.evaluate import evaluate_cluster_links
 from bevel_tui.diagnosis.health.model import Direction, Health
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import CAUSE
 from bevel_tui.views.checks import find_links
 from bevel_tui.views.drawing import AFFECTED, CONNECTED, find_common_end, find_worst
-from bevel_tui.views.situation.causes import MarkedCause
 from bevel_tui.views.situation.model import MapPlace, MarkedNode
 
 

@@ -2,7 +2,9 @@ import io
 
 from bevel_tui.cli.output.diagnosis import print_causes
 from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.diagnosis.explanation.explain import explain_diagnosis
 from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.snapshot import Snapshot
 
 
 def make(code, name, **fields):
@@ -12,7 +14,9 @@ def make(code, name, **fields):
 
 def printed(findings, **options):
     stream = io.StringIO()
-    print_causes(TextStream(stream), Diagnosis(findings=tuple(findings)), **options)
+    print_causes(
+        TextStream(stream), explain_diagnosis(Snapshot(0.0, ()), Diagnosis(findings=tuple(findings))), **options
+    )
     return stream.getvalue()
 
 

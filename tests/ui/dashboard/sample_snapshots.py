@@ -20,6 +20,8 @@ from bevel_tui.network.model import Network
 from bevel_tui.records.chain_reading import ChainReading
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.findings import Diagnosis
+from bevel_tui.records.node_traits import Difference
 from bevel_tui.records.snapshot import Access, ClusterSnapshot, LedgerMetrics, Snapshot
 
 FILE = Path(__file__).parent / "besu-two-clusters.snapshot.json.gz"
@@ -49,6 +51,18 @@ def partitioned() -> Snapshot:
 def two_faults() -> Snapshot:
     """`fabric-three-clusters` after two edits: west's gateway selects no pod, and north's orderer requests 200 CPUs."""
     return load(FILE.with_name("fabric-two-faults.snapshot.json.gz"))
+
+
+def two_lost_endorsers() -> Snapshot:
+    """Of three peers, bank's was scaled to 0, and the Service of carrier's has the selector app=typo."""
+    return load(FILE.with_name("fabric-two-endorsers.snapshot.json.gz"))
+
+
+def add_difference(diagnosis: Diagnosis) -> Diagnosis:
+    """Let the first finding's node run another image than its sibling."""
+    difference = Difference("bank/peer0", "image", "image of peer0", "d98c", "6dce", ("maker/peer0",))
+    first, *others = diagnosis.findings
+    return Diagnosis(findings=(first.model_copy(update={"differences": (difference,)}), *others))
 
 
 def _with(snapshot: Snapshot, name: str, **changes: Any) -> Snapshot:

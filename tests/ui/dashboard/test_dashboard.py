@@ -13,6 +13,7 @@ from textual.pilot import Pilot
 from textual.widgets import ContentSwitcher, Log, Tree
 
 from bevel_tui import api
+from bevel_tui.diagnosis.explanation.groups import group_by_cause
 from bevel_tui.records.actions import Action, ActionDone
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.findings import Diagnosis, Finding
@@ -36,7 +37,6 @@ from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.wizard.session import Setup
-from bevel_tui.views.findings.finding_groups import group_by_cause
 from bevel_tui.views.findings.problems import draw_problem, from_finding
 from tests.sample_events import T0
 from tests.ui.contrast import assert_legible
@@ -164,8 +164,8 @@ async def test_every_screen_can_be_read_in_every_theme() -> None:
         for keys, kind in (
             ("1", DashboardScreen),
             ("2", WatchedReachability),
-            ("enter", CheckScreen),
-            ("escape escape 3", DashboardScreen),
+            ("enter enter", CheckScreen),
+            ("escape escape escape 3", DashboardScreen),
             ("4", DashboardScreen),
             ("1 enter", FindingScreen),
             ("a", Dialog),

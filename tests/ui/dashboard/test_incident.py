@@ -23,9 +23,11 @@ from tests.sample_events import T0
 from tests.ui.dashboard.dashboard_driver import open_dashboard, read_tab_text, wait_until_drawn
 from tests.ui.dashboard.sample_snapshots import (
     FakeWatch,
+    add_difference,
     healthy,
     scaled_to_zero,
     two_faults,
+    two_lost_endorsers,
     with_missing_image,
     with_unreachable_cluster,
 )
@@ -58,10 +60,37 @@ async def test_a_new_incident_opens_the_page_once_the_user_is_idle():
 async def test_two_faults_are_both_named_with_their_places(size):
     async with open_dashboard(FakeWatch(two_faults()), size) as (pilot, _):
         shown = read_screen(pilot.app)
-        assert ": faults in west and north" in " ".join(shown.split())
+        assert "2 causes. It is unknown whether one repair is enough." in shown
+        assert re.search(r"✗ 1 .*gateway in west", shown)
         assert "The gateway's Service in west selects no ready pod." in shown
-        assert "manufacturer/orderer-manufacturer-1 in north: no Kubernetes" in shown
+        assert re.search(r"✗ 2 .*manufacturer/orderer-.* No Kubernetes node", shown)
         assert re.search(r"1 Incident.* 2 Reachability.* 3 Nodes +4 Changes", shown)
+
+
+async def test_a_small_terminal_has_a_row_for_each_organization_and_each_cause():
+    async with open_dashboard(FakeWatch(two_lost_endorsers()), (80, 24)) as (pilot, _):
+        shown = " ".join(read_screen(pilot.app).split())
+        assert "DOWN 1 of 3 endorsers is left, and orders needs 2" in shown
+        assert "north bank ✓ ✓ ✓ ✗ 1 ✗ cannot write west carrier ✓ ✓ ✓ ✗ 2 ✗ cannot write" in shown
+        assert re.search(r"✗ 1 .*bank/peer0 Scaled to 0 .* ✗ 2 .*carrier/peer0 A Service does not select", shown)
+        await pilot.press("down")
+        await settle(pilot)
+        assert "bevel-tui dashboard" not in read_screen(pilot.app)
+        await pilot.press("2")
+        await wait_for_text(pilot, "bank/peer0 in north was scaled to 0.")
+        await pilot.press("right")
+        await wait_for_text(pilot, "(app=typo)")
+
+
+async def test_the_incident_and_reachability_tabs_show_how_a_node_differs(monkeypatch):
+    snapshot = two_lost_endorsers()
+    diagnosis = add_difference(api.diagnose(snapshot))
+    monkeypatch.setattr(api, "diagnose", lambda *_, **__: diagnosis)
+    async with open_dashboard(FakeWatch(snapshot), (80, 24)) as (pilot, _):
+        for key in "12":
+            await pilot.press(key)
+            await settle(pilot)
+            assert re.search(r"bank/peer0 +d98c.*\n.*maker/peer0 +6dce", read_screen(pilot.app)), key
 
 
 async def test_every_cause_is_visible_on_a_small_terminal_even_after_a_long_fix():
@@ -70,11 +99,11 @@ async def test_every_cause_is_visible_on_a_small_terminal_even_after_a_long_fix(
         chains = []
         for number in range(8):
             cause = replace(chain.links[0], key=str(number), sentence=f"Fault number {number}.")
-            chains.append(replace(chain, links=(cause, *chain.links[1:])))
+            chains.append(replace(chain, cause=None, links=(cause, *chain.links[1:])))
         source.situations[situation.network] = replace(situation, chains=tuple(chains))
         pilot.app.screen.query_one(IncidentTab).draw()
         await settle(pilot)
-        assert re.findall(r"Fault number (\d)", read_screen(pilot.app)) == list("01234567")
+        assert re.findall(r"✗ \d .*Fault number (\d)", read_screen(pilot.app)) == list("01234567")
 
 
 async def test_an_outage_takes_the_cursor_and_a_recovery_leaves_a_busy_user_on_the_page():
@@ -108,10 +137,10 @@ async def test_the_cursor_walks_through_independent_causes_and_opens_a_links_obj
     async with open_dashboard(FakeWatch(with_unreachable_cluster(with_missing_image())), (80, 24)) as (pilot, _):
         tab = pilot.app.screen.query_one(IncidentTab)
         first = tab.selected.chain
-        await pilot.press(*["down"] * len(first.links))
+        await pilot.press("down")
         await settle(pilot)
         assert {first.fix.code, tab.selected.chain.fix.code} == {"POD-IMG-NOTFOUND", "API-DOWN"}
-        await pilot.press("down", "enter")
+        await pilot.press("right", "enter")
         await settle(pilot)
         assert isinstance(pilot.app.screen, ObjectScreen)
 

@@ -57,7 +57,7 @@ async def test_a_stopped_network_gets_a_map_on_request():
 async def test_the_mouse_reaches_the_map_and_the_hostnames():
     async with open_dashboard(FakeWatch(with_failed_checks()), (80, 24)) as (pilot, _):
         await click_last(pilot, "5 Map")
-        await click_last(pilot, "west ─")
+        await click_last(pilot, "west     carrier")
         await click_last(pilot, "(gateway)")
         await click_last(pilot, "(gateway)")
         assert (pilot.app.screen.place.cluster, pilot.app.screen.place.organization) == ("west", None)

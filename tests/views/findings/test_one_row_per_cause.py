@@ -4,14 +4,15 @@ import dns.update
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.explanation.groups import describe_locations, group_by_cause
+from bevel_tui.diagnosis.explanation.locations import add_node_names
 from bevel_tui.records.events import DnsChange, DnsRecord, DnsWaiting
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.sandbox.name_server import NameServer
 from bevel_tui.text.display.state_labels import strip_styles
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.deployment.run_problems import draw_action_items, list_run_problems
-from bevel_tui.views.findings.finding_groups import describe_cause, describe_locations, group_by_cause
-from bevel_tui.views.local_findings import add_node_names
+from bevel_tui.views.findings.finding_groups import describe_cause
 from bevel_tui.views.state import RunView
 from tests.sample_events import SampleRuns
 from tests.ui.dashboard.sample_snapshots import scaled_to_zero

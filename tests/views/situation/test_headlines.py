@@ -8,6 +8,8 @@ import pytest
 from bevel_tui.cli.output import status
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.explanation.groups import state_group_cause
+from bevel_tui.diagnosis.explanation.locations import add_node_names
 from bevel_tui.diagnosis.finish import finish_finding
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.explorer.explorer_rows import count_arrivals
@@ -16,9 +18,8 @@ from bevel_tui.platforms.common.quorums import NodeQuorum, Service
 from bevel_tui.records.ledger import NodeHeight
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot, SnapshotStep
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.views.findings.finding_groups import describe_cause, state_group_cause
+from bevel_tui.views.findings.finding_groups import describe_cause
 from bevel_tui.views.findings.problems import from_finding
-from bevel_tui.views.local_findings import add_node_names
 from bevel_tui.views.report import facts
 from bevel_tui.views.situation.evaluate import name_scopes
 from bevel_tui.views.snapshots.overview import overview

@@ -8,6 +8,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.cli.output import status
 from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.diagnosis.explanation.locations import add_node_names
 from bevel_tui.explorer.explorer_rows import LedgerView
 from bevel_tui.plan import render
 from bevel_tui.records import events
@@ -20,7 +21,6 @@ from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_problems import draw_action_items, list_failed_checks
 from bevel_tui.views.deployment.run_progress import summarize_result
 from bevel_tui.views.hosts.host_rows import HERE, list_rows_by_origin
-from bevel_tui.views.local_findings import add_node_names
 from bevel_tui.views.situation.chains import list_current_events
 from bevel_tui.views.snapshots.objects import ScreenSubject
 from bevel_tui.views.snapshots.overview import overview

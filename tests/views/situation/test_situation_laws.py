@@ -8,6 +8,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.explanation.locations import add_node_names
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.diagnosis.snapshot_file import from_tree, load
 from bevel_tui.network.save import dump
@@ -22,7 +23,6 @@ from bevel_tui.views.dashboard.node_rows import list_node_rows
 from bevel_tui.views.dashboard.repair_outcome import AppliedRepair, evaluate_repair
 from bevel_tui.views.dashboard.state_lines import draw_states
 from bevel_tui.views.drawing import draw
-from bevel_tui.views.local_findings import add_node_names
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.situation.chains import list_cluster_chains
 from bevel_tui.views.situation.evaluate import evaluate_situations

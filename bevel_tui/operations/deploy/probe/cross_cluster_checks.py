@@ -26,7 +26,7 @@ from bevel_tui.clusters.endpoint_addresses import find_gateway_step
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.operations.deploy.probe import check_step
 from bevel_tui.operations.deploy.probe.check_step import STOPPED, choose_retry_time, summarize_results
-from bevel_tui.operations.deploy.probe.ledger_health import check_ledger_health, find_first_cause
+from bevel_tui.operations.deploy.probe.ledger_health import check_ledger_health, list_ledger_faults
 from bevel_tui.operations.deploy.run.check_barriers import CheckProgress, CheckRounds
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_context import RunContext
@@ -274,8 +274,7 @@ async def _check_ledger(ctx: RunContext, step: CheckStep) -> CheckResult | None:
         ctx.proposal, ctx.clusters, results, revise, retry, holds_lease=True, is_unchanged=is_unchanged
     )
     if line.status == "failed":
-        cause = await find_first_cause(ctx.proposal, ctx.clusters, results)
-        if cause:
+        for cause in await list_ledger_faults(ctx, results):
             ctx.emit(FindingRaised(step=step.id, finding=cause))
     return line
 

@@ -30,10 +30,12 @@ from bevel_tui.diagnosis.relations.clocks import read_cluster_time
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
 from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters, read_listed_voters
+from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.network_facts import describe_network
 from bevel_tui.platforms.common.pod_commands import FailedNodes
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.network_record import HOME, inventory_name
 from bevel_tui.records.objects import KubeObject, Object
@@ -166,19 +168,18 @@ def _list_clients(clusters: Mapping[str, ConnectedCluster]) -> dict[str, Cluster
     return {name: access.client for name, access in clusters.items()}
 
 
-async def find_first_cause(
-    proposal: Proposal, clusters: Mapping[str, ConnectedCluster], results: Sequence[CheckResult]
-) -> Finding | None:
-    """Return the root cause that `diagnose` would report for `results`, or None if the ledger is not impaired.
-
-    The caller must be the run that holds the Lease.
-    """
-    from bevel_tui.diagnosis.diagnose import diagnose  # imported lazily: only needed on failure
-
-    snapshot = await _read_snapshot(proposal, clusters, results, holds_lease=True)
+async def list_ledger_faults(ctx: RunContext, results: Sequence[CheckResult]) -> list[Finding]:
+    """Return the causes that `diagnose` would report for `results`, or none if the ledger is not impaired."""
+    if ctx.diagnose is None:
+        return []
+    snapshot = await _read_snapshot(ctx.proposal, ctx.clusters, results, holds_lease=True)
     if not evaluate_health(snapshot, snapshot.networks[0]).is_impaired:
-        return None
-    return next(iter(diagnose(snapshot).roots), None)
+        return []
+    try:
+        explanation = await ctx.diagnose(ctx.network, ctx.options.kubeconfig, snapshot)
+    except (ApiError, BevelError):  # the failed check keeps its own advice
+        return []
+    return [root for fault in explanation.faults for root in fault.roots]
 
 
 async def read_health(proposal: Proposal, clusters: Mapping[str, ConnectedCluster]) -> Health:

@@ -15,14 +15,16 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.observed.ledger_members import LedgerMembers
-from bevel_tui.records.findings import Diagnosis
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.helm.driver import HelmDriver
+    from bevel_tui.diagnosis.explanation.model import Explanation
+    from bevel_tui.records.snapshot import Snapshot
 
 MemberSource = Callable[[Mapping[str, ConnectedCluster], LedgerMembers], Awaitable[Mapping[str, Mapping[str, str]]]]
-#: takes a network and a kubeconfig, and returns what `bevel-tui diagnose --no-checks` would report
-Diagnoser = Callable[[Network, str | None], Awaitable[Diagnosis]]
+#: takes a network and a kubeconfig, and returns the causes that `bevel-tui diagnose --no-checks` would report.
+#: The third argument can add the run's own checks and the nodes' responses.
+Diagnoser = Callable[[Network, str | None, "Snapshot | None"], Awaitable["Explanation"]]
 
 
 class BackendFactories(Protocol):

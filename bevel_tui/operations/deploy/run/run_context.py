@@ -17,6 +17,7 @@ from bevel_tui.clusters.read_answers import Readers, start_observation
 from bevel_tui.clusters.state.lease import Lease
 from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl, WorkSignal
 from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.run.backend_interface import Diagnoser
 from bevel_tui.operations.deploy.run.check_barriers import CheckProgress
 from bevel_tui.operations.deploy.run.event_log import Emitter
 from bevel_tui.operations.deploy.run.handoffs import Handoffs
@@ -71,6 +72,7 @@ class RunContext:
     stalls: StallWatch
     #: Initially the proposal's decisions. A step's entry is replaced if it is re-evaluated after a failure or removal.
     decisions: dict[str, Decision]
+    diagnose: Diagnoser | None = None
     work: WorkSignal = field(default_factory=WorkSignal)
     schedule: Schedule = field(default_factory=Schedule)
     checks: CheckProgress = field(default_factory=CheckProgress)

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import AsyncIterator, Collection, Sequence
+from dataclasses import replace
 from functools import partial
 
 from bevel_tui.clusters.kube.api_errors import ApiError
+from bevel_tui.diagnosis.explanation.model import Explanation
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.backend_interface import Diagnoser
 from bevel_tui.operations.deploy.run.shared_results import SharedResults
@@ -34,8 +36,8 @@ class StallDiagnosis:
     ) -> None:
         self._progress = progress
         self._clusters = clusters
-        self._diagnose = diagnose and partial(diagnose, network, kubeconfig)
-        self._diagnoses = SharedResults[Diagnosis](_SHARED_SECONDS)
+        self._diagnose = diagnose and partial(diagnose, network, kubeconfig, None)
+        self._diagnoses = SharedResults[Explanation](_SHARED_SECONDS)
 
     async def close(self) -> None:
         """Stop a diagnosis that is still running."""
@@ -48,13 +50,34 @@ class StallDiagnosis:
     async def find_causes(self, step_id: str) -> list[Finding]:
         """Return the root causes that concern a step, or none if the clusters cannot be read."""
         step = self._progress.steps.get(step_id)
-        if self._diagnose is None or step is None:
+        if step is None:
             return []
-        with contextlib.suppress(ApiError, BevelError):
-            diagnosis = await self._diagnoses.get("", self._diagnose)
-            causes = [root for root in diagnosis.roots if self._is_related(step, diagnosis, root)]
-            return sorted(causes, key=lambda cause: cause.cluster != step.cluster)[:3]
-        return []
+        explanation = await self._explain()
+        roots = (root for fault in explanation.faults for root in fault.roots)
+        causes = [root for root in roots if self._is_related(step, explanation.diagnosis, root)]
+        return sorted(causes, key=lambda cause: cause.cluster != step.cluster)[:3]
+
+    async def find_lost_clusters(self, clusters: Collection[str]) -> dict[str, Finding]:
+        """Return the finding for each of `clusters` that does not respond at all."""
+        faults = (await self._explain()).faults if clusters else ()
+        roots = (root for fault in faults for root in fault.roots)
+        return {root.cluster: root for root in roots if root.code == "API-DOWN" and root.cluster in clusters}
+
+    async def explain_paths(self, paths: Sequence[Finding]) -> list[Finding]:
+        """Return traced paths. Those that end at a node with a diagnosed fault get its cause and repair."""
+        if not any(path.trace and path.trace.stops_at in ("service", "pod") for path in paths):
+            return list(paths)
+        from bevel_tui.diagnosis.explanation.failed_checks import explain_path  # most runs never stall
+
+        explanation = await self._explain()
+        faults = tuple(fault for fault in explanation.faults if fault.finding.code not in _UNRELATED_CODES)
+        return [explain_path(path, replace(explanation, causes=faults)) for path in paths]
+
+    async def _explain(self) -> Explanation:
+        if self._diagnose is not None:
+            with contextlib.suppress(ApiError, BevelError):
+                return await self._diagnoses.get("", self._diagnose)
+        return Explanation()
 
     def _is_related(self, step: Step, diagnosis: Diagnosis, root: Finding) -> bool:
         """Return whether a cause can hold up a step. Only a step of the ledger can wait for objects other than its own."""

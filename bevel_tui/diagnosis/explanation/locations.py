@@ -1,55 +1,27 @@
-"""Locate a network's first root cause in its topology, so that a view can highlight it."""
+"""Locate root findings in a network's topology."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from dataclasses import dataclass
-from typing import Literal
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
 
 from bevel_tui.diagnosis.catalogue import BY_CODE, list_codes
 from bevel_tui.diagnosis.causes.ledger_causes import belongs_to
+from bevel_tui.diagnosis.explanation.groups import list_consequences
+from bevel_tui.diagnosis.explanation.model import CauseLocation, Part
 from bevel_tui.diagnosis.health.broken_path import list_path_nodes
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Direction, Health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
+from bevel_tui.diagnosis.relations.network_presence import list_observed_steps
 from bevel_tui.diagnosis.rules.cluster_resolvers import RESOLVER
 from bevel_tui.diagnosis.rules.outages import PARTITION
-from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
-Part = Literal["nodes", "organization", "gateway", "name", "link", "cluster"]
-
-
-@dataclass(frozen=True, slots=True)
-class CauseLocation:
-    """The location of a root cause. `cluster` is the cluster's name in the snapshot, and `part` is what to highlight:
-
-    - ``nodes``: the ledger nodes in `nodes`. If the cause is a machine, these are the nodes that run on it.
-    - ``organization``: a component of `organization` other than a ledger node, such as its CA.
-    - ``gateway``: the cluster's gateway and its load balancer.
-    - ``name``: the DNS name `host`.
-    - ``link``: the (from, to) connections between clusters in `links`.
-    - ``cluster``: the API server, or something that all of the cluster's pods share.
-
-    `affected` lists the other affected nodes: those on a broken path, and those whose clients cannot send transactions.
-    """
-
-    finding: Finding
-    part: Part
-    cluster: str
-    organization: str = ""
-    nodes: tuple[LedgerNode, ...] = ()
-    host: str = ""
-    links: frozenset[Direction] = frozenset()
-    affected: tuple[LedgerNode, ...] = ()
-
-
-def locate_first_cause(snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts) -> CauseLocation | None:
-    """Locate the root cause that `status` and `diagnose` show first. Return None if the network has no findings."""
-    roots = (root for root in diagnosis.roots if belongs_to(network, root))
-    return next((locate_cause(snapshot, diagnosis, network, root) for root in roots), None)
+#: the kinds of objects that represent a ledger node; others, such as machines and Secrets, keep their own names
+_NODE_KINDS = frozenset({"Pod", "StatefulSet", "Deployment", "Ledger"})
 
 
 def locate_cause(snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts, root: Finding) -> CauseLocation:
@@ -77,6 +49,7 @@ def locate_cause(snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts
         root.name if root.kind in {"Domain", "Host"} else "",
         links,
         tuple(dict.fromkeys(state.node for state in affected_states if state.node not in nodes)),
+        frozenset(host for state in states if state.node in nodes for host in state.hosts),
     )
 
 
@@ -165,3 +138,42 @@ def _is_about(snapshot: Snapshot, finding: Finding, state: NodeState) -> bool:
         return finding.name in {state.node.release, *(endpoint.service_name for endpoint in state.endpoints)}
     key = f"{finding.kind}/{finding.namespace}/{finding.name}"
     return key in state.workloads or (finding.kind == "Pod" and any(pod.name == finding.name for pod in pods))
+
+
+def locate_roots(snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts) -> Iterator[CauseLocation]:
+    """Yield the locations of the root findings that concern a network, directly or through a consequence."""
+    for root in diagnosis.roots:
+        findings = (root, *list_consequences(diagnosis, root))
+        if root.severity != "info" and any(belongs_to(network, finding) for finding in findings):
+            yield locate_cause(snapshot, diagnosis, network, root)
+
+
+def add_node_names(diagnosis: Diagnosis, snapshot: Snapshot) -> Diagnosis:
+    """Return the diagnosis with node names added.
+
+    If a root cause affects a single ledger node, that node's name and organization are added to its facts. A known
+    line in a Job's log gets the name of the Job's step.
+    """
+    named = {}
+    causes = [cause for network in snapshot.networks for cause in locate_roots(snapshot, diagnosis, network)]
+    for cause in causes:
+        root = cause.finding
+        if len(cause.nodes) == 1 and root.kind in _NODE_KINDS and root.code not in list_codes("names-no-node"):
+            facts = replace(root.facts, organization=cause.nodes[0].organization, node=cause.nodes[0].release)
+            named[root.id] = root.with_facts(facts)
+    findings = (named.get(finding.id, finding) for finding in diagnosis.findings)
+    return Diagnosis(findings=tuple(_add_job_step(finding, snapshot) for finding in findings))
+
+
+def _add_job_step(finding: Finding, snapshot: Snapshot) -> Finding:
+    cluster = snapshot.cluster(finding.cluster)
+    if cluster is None or not finding.facts.log_meaning:
+        return finding
+    pod = cluster.find("Pod", finding.namespace, finding.name)
+    if pod is None or pod.owner.kind != "Job":
+        return finding
+    job = f"Job/{finding.namespace}/{pod.owner.name}"
+    for _, _, step in list_observed_steps(snapshot):
+        if step.cluster == finding.cluster and step.organization and job in step.renders:
+            return finding.with_facts(replace(finding.facts, job_step=f"{step.organization}/{step.release}"))
+    return finding
