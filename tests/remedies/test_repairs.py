@@ -104,6 +104,17 @@ async def test_undoing_a_changed_config_map_restarts_the_pod_that_reads_it(deplo
     assert user.site.view.read("Pod", "carrier-net", pod.name).uid != pod.uid
 
 
+@with_deployed_copy("fabric-two-clusters")
+async def test_undoing_a_selector_needs_no_turn_to_restart(deployed):
+    user = User(deployed, "bevel-west", "carrier-net")
+    await user.run("""k patch service peer0 -p '{"spec":{"selector":{"app":"typo"}}}'""")
+    finding = await user.look(30)
+    repair = list_repairs(user.snapshot, finding)[0]
+    assert (repair.kind, bool(repair.node), repair.objection) == ("put-back", False, "")
+    await user.follow(finding)
+    await user.expect_healthy()
+
+
 def test_a_node_that_exits_with_0_gets_the_same_remedy_without_its_log():
     snapshot = from_tree(read_fixture(FIXTURES / "pod-crash" / "must-ended-well.yaml")["snapshot"])
     (cluster,) = snapshot.clusters

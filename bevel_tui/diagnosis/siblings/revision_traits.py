@@ -6,45 +6,40 @@ latest revisions with the same labels is the planned one.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import takewhile
 
 from bevel_tui.diagnosis.siblings.object_traits import make_trait, name_pod_field, read_pod_fields
 from bevel_tui.diagnosis.siblings.replicas import Replica
 from bevel_tui.kubernetes_objects.changed_objects import WORKLOADS, mask_field_names, show_value
-from bevel_tui.plan.observed.release_records import KEPT, SECRET_PREFIX, ReleaseRecord
-from bevel_tui.records.labels import DIGEST, US
 from bevel_tui.records.node_traits import Trait
-from bevel_tui.records.objects import KubeObject, Workload, parse_time
+from bevel_tui.records.objects import Object, Workload
+from bevel_tui.records.release_revision import Record, group_revisions
 from bevel_tui.text.structured_files import FieldPath, join_path, read_fields
 
 
-def find_compared_records(replica: Replica) -> tuple[str, str] | None:
-    """Return the names of the Secrets with the planned and the current revision, unless these are the same."""
-    prefix = f"{SECRET_PREFIX}{replica.node.release}.v"
-    records = {}
-    for secret in replica.cluster.of("Secret"):
-        revision = secret.name.removeprefix(prefix)
-        if secret.namespace == replica.node.namespace and secret.name.startswith(prefix) and revision.isdecimal():
-            records[int(revision)] = secret
-    newest_first = [records[revision] for revision in sorted(records, reverse=True)]
-    if not newest_first or newest_first[0].labels.get(DIGEST, KEPT) == KEPT:
+def find_compared_records(replica: Replica) -> tuple[Record, Record] | None:
+    """Return the planned and the current revision, unless these are the same or no deployment has labelled them."""
+    secrets = (one for one in replica.cluster.of("Secret") if one.namespace == replica.node.namespace)
+    records = group_revisions(secrets).get(replica.node.release)
+    if not records or not records[-1].digest:
         return None
-    current, *earlier = newest_first
-    alike = takewhile(lambda record: _select_own_labels(record) == _select_own_labels(current), earlier)
-    complete = [record for record in alike if record.labels.get("status") in {"superseded", "deployed"}]
-    return (complete[-1].name, current.name) if complete else None
+    current, *earlier = reversed(records)
+    alike = takewhile(lambda record: _identify_plan(record) == _identify_plan(current), earlier)
+    complete = [record for record in alike if record.status in {"superseded", "deployed"}]
+    return (complete[-1], current) if complete else None
 
 
-def _select_own_labels(record: KubeObject) -> dict[str, str]:
-    return {name: value for name, value in record.labels.items() if US in name}
+def _identify_plan(record: Record) -> Record:
+    return replace(record, revision=0, status="", secret="", modified=None)
 
 
-def describe_upgrade(replica: Replica, planned: ReleaseRecord, current: ReleaseRecord) -> Iterator[Trait]:
-    """Yield the fields of the pod's template and of the ConfigMaps in which two revisions differ."""
-    before = _read_release_fields(planned)
-    after = _read_release_fields(current)
+def describe_upgrade(
+    replica: Replica, planned: Record, current: Record, manifests: Sequence[Sequence[Object]]
+) -> Iterator[Trait]:
+    """Yield the fields of the pod's template and of the ConfigMaps in which the two revisions' `manifests` differ."""
+    before, after = map(_read_release_fields, manifests)
     for key in {**before, **after}:
         name, path = key
         if before.get(key) != after.get(key):
@@ -52,14 +47,14 @@ def describe_upgrade(replica: Replica, planned: ReleaseRecord, current: ReleaseR
                 make_trait("revision", replica.generalize(name), path, after.get(key, "")),
                 planned=show_value(path, before.get(key, "")),
                 origin=f"Revision/{planned.revision}",
-                since=parse_time(current.modified),
+                since=current.modified,
             )
 
 
-def _read_release_fields(record: ReleaseRecord) -> dict[tuple[str, FieldPath], str]:
+def _read_release_fields(manifest: Sequence[Object]) -> dict[tuple[str, FieldPath], str]:
     """Return the values by their fields' names and paths."""
     fields = {}
-    for obj in map(Workload, record.objects):
+    for obj in map(Workload, manifest):
         if obj.kind in WORKLOADS:
             for path, value in read_pod_fields(obj.template, obj.template).items():
                 fields[name_pod_field(path), path] = value

@@ -19,7 +19,7 @@ from bevel_tui.diagnosis.siblings.object_traits import describe_admission, descr
 from bevel_tui.diagnosis.siblings.process_traits import READ_SURROUNDINGS, describe_surroundings, describe_warnings
 from bevel_tui.diagnosis.siblings.revision_traits import describe_upgrade, find_compared_records
 from bevel_tui.diagnosis.suspects import ComparedPod
-from bevel_tui.plan.observed.release_records import decode
+from bevel_tui.plan.observed.release_records import KEPT, decode
 from bevel_tui.records.node_traits import PodReading, Trait, TraitSource
 from bevel_tui.records.objects import KubeObject, Pod, Workload
 from bevel_tui.records.steps import ObjectRef
@@ -128,11 +128,12 @@ class _PodReader:
         return [("Secret", one.name) for one in secrets if one.name.rpartition("-")[0] == self._replica.node.release]
 
     async def _read_revisions(self) -> None:
-        names = find_compared_records(self._replica)
-        if names:
-            planned, current = await gather_or_stop(*(self._get("v1", "Secret", name) for name in names))
+        records = find_compared_records(self._replica)
+        if records and records[0].digest != KEPT:  # all revisions of an adopted release have that digest
+            secrets = await gather_or_stop(*(self._get("v1", "Secret", record.secret) for record in records))
             with suppress(ValueError):  # a record is damaged, or has just been deleted
-                self._record(describe_upgrade(self._replica, decode(planned), decode(current)), "revision")
+                manifests = [decode(secret).objects for secret in secrets]
+                self._record(describe_upgrade(self._replica, *records, manifests), "revision")
 
     async def _read_logs(self) -> None:
         traits: list[Trait] = []

@@ -26,6 +26,7 @@ from bevel_tui.plan.observed.release_records import SECRET_PREFIX
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.actions import Action
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, build_rollback, kubectl
+from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot, ReleaseState, Snapshot, object_key
 from bevel_tui.text.shell import quoted
@@ -211,7 +212,7 @@ def _add_objection(snapshot: Snapshot, action: Action) -> Action:
         return action.model_copy(update={"effect": objection, "objection": objection})
     if action.kind == "restart-pod":
         restart = evaluate_restart(snapshot, action.cluster, action.namespace, pod=action.name)
-    elif action.kind in {"rollback", "put-back"}:
+    elif action.kind == "rollback" or (action.kind == "put-back" and not _is_only_rerouting(snapshot, action)):
         restart = evaluate_restart(snapshot, action.cluster, action.namespace, release=action.name)
     else:
         return action
@@ -219,6 +220,14 @@ def _add_objection(snapshot: Snapshot, action: Action) -> Action:
     return action.model_copy(
         update={"effect": effect, "objection": restart.objection, **_locate_node(snapshot, action)}
     )
+
+
+def _is_only_rerouting(snapshot: Snapshot, action: Action) -> bool:
+    """Return whether all manual changes to the action's release are to Services or routes, so that no pod stops."""
+    cluster = snapshot.cluster(action.cluster)
+    changes = cluster.changed if cluster else ()
+    kinds = {one.kind for one in changes if (one.namespace, one.release) == (action.namespace, action.name)}
+    return bool(kinds) and kinds <= {"Service", *ROUTE_KINDS}
 
 
 def _locate_node(snapshot: Snapshot, action: Action) -> dict[str, object]:

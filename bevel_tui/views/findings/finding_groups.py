@@ -66,4 +66,5 @@ def _count_kinds(findings: Iterable[Finding]) -> Counter[str]:
 def describe_harmless_changes(snapshot: Snapshot, diagnosis: Diagnosis) -> str:
     """Return a clause that summarizes the manual changes, or "" if one of them is already reported as a root cause."""
     is_reported = any(root.code in ("CHANGED", LEDGER_CHANGED, LEDGER_SETTING) for root in diagnosis.roots)
-    return "" if is_reported else summarize_changes(snapshot)
+    is_in_table = any(row.source in ("release", "genesis") for root in diagnosis.roots for row in root.differences)
+    return "" if is_reported or is_in_table else summarize_changes(snapshot)
