@@ -16,7 +16,7 @@ from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.stop_pause_retry import Cancellation
-    from bevel_tui.diagnosis.explanation.model import Explanation
+    from bevel_tui.diagnosis.explanation.model import CauseList
     from bevel_tui.network.model import Network
     from bevel_tui.views.state import RunView
 
@@ -114,7 +114,7 @@ async def _run_round(network: Network, run: api.RunOptions, cancel: Cancellation
 
 async def _explain_failures(
     network: Network, run: api.RunOptions, view: RunView, cancel: Cancellation
-) -> Explanation | None:
+) -> CauseList | None:
     """Diagnose the network if a check has failed, and give the failed checks in `view` their causes.
 
     Return None if there is no diagnosis, in which case the checks keep their own advice.
@@ -139,7 +139,7 @@ async def _explain_failures(
     return explanation
 
 
-def _show_results(network: Network, view: RunView, explanation: Explanation | None, output: str, color: str) -> None:
+def _show_results(network: Network, view: RunView, explanation: CauseList | None, output: str, color: str) -> None:
     from bevel_tui.cli.output import checks
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.views.hosts.link_grid import build_run_grid
@@ -198,7 +198,7 @@ async def _watch_checks(
             )
             sys.stdout.write(text + "\n")
         elif code in _COMPLETED_CODES:
-            watcher.round(view.checks, grid=build_run_grid(view), simulated=view.simulated)
+            watcher.round(view.checks, grid=build_run_grid(view), simulated=view.simulated, explanation=explanation)
         else:
             watcher.print_error(
                 finished.error if finished and finished.error else "bevel-tui could not run the checks."

@@ -41,6 +41,10 @@ def command(
     snapshot, network = get_snapshot(file, preset, kubeconfig, probe=not no_checks, probe_others=False)
     snapshot, diagnosis = select_network(snapshot, api.diagnose(snapshot, kubeconfig=kubeconfig), network)
     if output == "json":
+        if diagnosis.findings:
+            from bevel_tui.views.local_findings import adapt_findings
+
+            diagnosis = adapt_findings(diagnosis, snapshot)
         sys.stdout.write(status.to_json(overview(snapshot, diagnosis), diagnosis, snapshot) + "\n")
     else:
         unfinished = list_unfinished(evaluate_networks(snapshot, diagnosis))

@@ -7,9 +7,10 @@ gaps. If a request is forbidden, fails or is too slow, its values are left unmea
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Container, Sequence
+from collections.abc import Awaitable, Callable, Container, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.api_errors import ApiError
@@ -38,18 +39,18 @@ async def measure_pods(client: ClusterClient, path_pods: Sequence[PathPod]) -> M
     responding = {one.pod.pod_spec.node_name for one in path_pods if one.state and one.state.has_any_response}
     reader = _MeasurementReader(client, path_pods[0].cluster, pods, responding)
     machines = list(reader.machines)
-    await _run_optional([*map(reader.read_lease, machines), *map(reader.read_summary, machines)])
+    await _run_optional([partial(read, name) for read in (reader.read_lease, reader.read_summary) for name in machines])
     running = [pod for pod in pods if not reader.machines[pod.pod_spec.node_name].is_dead]
     readers = (reader.read_metrics, reader.read_free_space, reader.read_sockets)
-    await _run_optional([read(pod) for read in readers for pod in running])
+    await _run_optional([partial(read, pod) for read in readers for pod in running])
     return Measurements(reader.containers, reader.volumes, reader.machines, count_connections(reader.socket_tables))
 
 
-async def _run_optional(requests: Sequence[Awaitable[None]]) -> None:
-    async def run(request: Awaitable[None]) -> None:
+async def _run_optional(requests: Sequence[Callable[[], Awaitable[None]]]) -> None:
+    async def run(request: Callable[[], Awaitable[None]]) -> None:
         with suppress(ApiError, TimeoutError, ValueError):
             async with asyncio.timeout(_TIMEOUT_SECONDS):
-                await request
+                await request()
 
     await gather_all(map(run, requests))
 

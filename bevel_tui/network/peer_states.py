@@ -89,14 +89,21 @@ def summarize_states(
     for channel, peers in members.items():
         own = readings.get(channel, {})
         by_peer: dict[LedgerNode, StateOutcome] = dict.fromkeys(peers if len(peers) > 1 else (), "unknown")
-        for one, other in permutations(own, 2):
-            if own[one].height == 0 or (has_same_state(own[one], own[other]) and not own[one].uncompared):
-                by_peer[one] = "same"
+        for node, reading in own.items() if len(own) > 1 else ():
+            witnesses = [other for other in own if other != node and _is_confirmed_by(reading, own[other])]
+            if reading.height == 0 or len(witnesses) + 1 >= count_majority(len(peers)):
+                by_peer[node] = "same"
         for difference in find_state_differences(own, len(peers)):
             by_peer[difference.node] = "wrong" if difference.is_wrong else "differs"
         for peer, outcome in by_peer.items():
             outcomes.setdefault(peer, {})[channel] = outcome
     return outcomes
+
+
+def _is_confirmed_by(own: LedgerMetrics, other: LedgerMetrics) -> bool:
+    """Return whether another peer has the same state. One that is far behind says nothing about the later blocks."""
+    is_level = (other.height or 0) >= (own.height or 0) - _RECENT_BLOCKS
+    return is_level and not own.uncompared and has_same_state(own, other)
 
 
 def has_same_state(one: LedgerMetrics, other: LedgerMetrics) -> bool:

@@ -10,7 +10,7 @@ from pydantic import BaseModel, ConfigDict, PrivateAttr
 
 from bevel_tui.records.advised_record import AdvisedRecord
 from bevel_tui.records.commands import CommandEffect, ShellCommand
-from bevel_tui.records.node_traits import Difference
+from bevel_tui.records.node_traits import NodeDifference
 from bevel_tui.records.remedy import Basis, Remedy, choose_remedy, make_remedy
 from bevel_tui.records.trace import HopOutcome, PathTrace
 
@@ -108,7 +108,7 @@ class FindingDraft:
     blames: tuple[str, ...] = ()
     caused_by: str | None = None
     trace: PathTrace | None = None
-    differences: tuple[Difference, ...] = ()
+    differences: tuple[NodeDifference, ...] = ()
 
     @property
     def id(self) -> str:
@@ -168,7 +168,7 @@ class Finding(AdvisedRecord):
     blames: tuple[str, ...] = ()
     caused_by: str | None = None
     trace: PathTrace | None = None
-    differences: tuple[Difference, ...] = ()
+    differences: tuple[NodeDifference, ...] = ()
     _facts: Facts = PrivateAttr(default_factory=Facts)
 
     @property

@@ -62,7 +62,7 @@ class PodReading:
 
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
-class Difference:
+class NodeDifference:
     """A term in which `node` has `value`, while the nodes in `others` have `usual`. An empty value is not set.
 
     Without `others`, the node was compared with its own release. `age` is in seconds, or null if it is unknown.

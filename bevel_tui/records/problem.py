@@ -37,7 +37,7 @@ from dataclasses import KW_ONLY, dataclass, replace
 from typing import TYPE_CHECKING, Literal
 
 if TYPE_CHECKING:
-    from bevel_tui.records.node_traits import Difference
+    from bevel_tui.records.node_traits import NodeDifference
     from bevel_tui.records.trace import PathTrace
 
 Severity = Literal["error", "warning", "info"]
@@ -77,7 +77,7 @@ class Problem:
     #: the hops of a failed request
     trace: PathTrace | None = None
     #: how the failing nodes differ from their working siblings
-    differences: tuple[Difference, ...] = ()
+    differences: tuple[NodeDifference, ...] = ()
 
     @property
     def is_certain(self) -> bool:

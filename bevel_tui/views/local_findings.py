@@ -13,7 +13,7 @@ from dataclasses import replace
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.explanation.failed_checks import explain_checks
 from bevel_tui.diagnosis.explanation.locations import add_node_names
-from bevel_tui.diagnosis.explanation.model import Explanation
+from bevel_tui.diagnosis.explanation.model import CauseList
 from bevel_tui.diagnosis.refused_deployments import list_deploy_refusals
 from bevel_tui.diagnosis.relations.network_presence import has_inventory, is_stopped
 from bevel_tui.records.checks import CheckResult
@@ -46,7 +46,7 @@ def adapt_findings(
 
 def explain_results(
     results: Sequence[CheckResult], snapshot: Snapshot, network: str, kubeconfig: str | None
-) -> tuple[Explanation, list[CheckResult]]:
+) -> tuple[CauseList, list[CheckResult]]:
     """Diagnose a snapshot together with the results of `check`, and return these with their causes."""
     # The results have priority, because they were also traced from pods.
     checks = {(one.id, one.cluster, one.target, one.vantage): one for one in (*snapshot.checks, *results)}

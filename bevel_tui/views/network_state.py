@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Literal, NamedTuple
 
 from bevel_tui.diagnosis.explanation.finding_subject import is_lost_organization
 from bevel_tui.diagnosis.explanation.groups import group_by_cause, summarize_cause
-from bevel_tui.diagnosis.explanation.model import Explanation
+from bevel_tui.diagnosis.explanation.model import CauseList
 from bevel_tui.diagnosis.health.evaluate import EARLIER_STATUS_FACT, evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.model import Health
@@ -190,10 +190,10 @@ def list_unfinished(states: Mapping[str, NetworkState]) -> list[str]:
     return [name for name, state in states.items() if state.is_unfinished]
 
 
-def explain_networks(snapshot: Snapshot, diagnosis: Diagnosis) -> Explanation:
+def explain_networks(snapshot: Snapshot, diagnosis: Diagnosis) -> CauseList:
     """Return the causes of a diagnosis. What an unfinished deployment has yet to install is no fault."""
     if not diagnosis.findings:
-        return Explanation()
+        return CauseList()
     from bevel_tui.diagnosis.explanation.explain import explain_diagnosis  # a healthy network does not need it
 
     states = evaluate_networks(snapshot, diagnosis).values()

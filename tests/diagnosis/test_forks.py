@@ -9,7 +9,7 @@ from bevel_tui.clusters.nodes.block_hashes import list_shared_blocks
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.network.ledger_forks import find_divergences, list_next_queries
-from bevel_tui.network.peer_states import find_state_differences, list_state_queries
+from bevel_tui.network.peer_states import find_state_differences, list_state_queries, summarize_states
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.reachability.channel_health import evaluate_channels
 from bevel_tui.records.snapshot import LedgerMetrics, RequestCounts
@@ -184,6 +184,23 @@ def test_peer_that_a_majority_contradicts_is_no_endorser(fields, block):
     assert read_line(snapshot)[:2] == ("failed", "no")
 
 
+def test_wrong_peer_keeps_its_volumes_until_an_orderer_has_its_blocks():
+    snapshot = compare_peers(commit_hashes={7: "aa", 8: "cc"})
+    snapshot = replace(snapshot, ledgers=tuple(one for one in snapshot.ledgers if one.node.startswith("peer")))
+    answers = (replace(one, state="silent") if one.program == "orderer" else one for one in snapshot.answers)
+    findings = diagnose(replace(snapshot, answers=tuple(answers))).findings
+    (finding,) = (one for one in findings if one.code == "LEDGER-STATE")
+    assert "kubectl" not in finding.remedy
+
+
+@pytest.mark.parametrize(("height", "count", "outcome"), [(400, 3, "same"), (10, 3, "unknown"), (400, 5, "unknown")])
+def test_only_a_current_majority_confirms_a_state(height, count, outcome):
+    peers = [LedgerNode("bank", "east", "net", f"peer{number}", "peer") for number in range(count)]
+    reading = LedgerMetrics("east", "bank", "peer0", 400, hashes={height: "aa"}, commit_hashes={height: "bb"})
+    readings = {peers[0]: reading, peers[1]: replace(reading, height=height)}
+    assert summarize_states({"orders": readings}, {"orders": peers})[peers[0]] == {"orders": outcome}
+
+
 def test_peers_without_a_majority_only_differ():
     snapshot = change(compare_peers(commit_hashes={7: "aa", 8: "cc"}), "maker/peer1", hashes={})
     (root,) = diagnose(snapshot).roots
@@ -217,8 +234,14 @@ def test_uncompared_node_is_named_but_is_no_fault():
 
 @pytest.mark.parametrize(
     ("fields", "proposals", "is_suspected"),
-    [({}, 100, True), ({}, 0, False), ({"height": 7}, 100, False), ({"validation_codes": {8: (0, 0)}}, 100, False)],
-    ids=["in-use", "just-restarted", "behind", "compared"],
+    [
+        ({}, 100, True),
+        ({}, 0, False),
+        ({"height": 7}, 100, False),
+        ({"uncompared": "forbidden"}, 100, False),
+        ({"validation_codes": {8: (0, 0)}}, 100, False),
+    ],
+    ids=["in-use", "just-restarted", "behind", "forbidden", "compared"],
 )
 def test_counters_only_raise_a_suspicion(fields, proposals, is_suspected):
     snapshot = change(compare_peers(**{"commit_hashes": {}, "validation_codes": {}} | fields), "", committed=0)

@@ -19,7 +19,7 @@ from bevel_tui.diagnosis.siblings.process_traits import READ_SURROUNDINGS, descr
 from bevel_tui.diagnosis.siblings.replicas import list_replicas
 from bevel_tui.diagnosis.snapshot_file import from_tree, load, to_tree
 from bevel_tui.diagnosis.suspects import list_compared_pods
-from bevel_tui.records.node_traits import Difference, PodReading, Trait
+from bevel_tui.records.node_traits import NodeDifference, PodReading, Trait
 from bevel_tui.records.objects import KubeObject, Pod, Workload
 from bevel_tui.views.findings.difference_table import draw_differences
 
@@ -186,7 +186,7 @@ def test_another_architecture_or_tag_is_normal(old, new, count):
 
 
 def test_the_table_has_a_row_for_the_node_and_one_for_the_others():
-    difference = Difference("bank/peer0", "pod", "env[GOGC] in container peer", "1", "", ("maker/peer0",), 240)
+    difference = NodeDifference("bank/peer0", "pod", "env[GOGC] in container peer", "1", "", ("maker/peer0",), 240)
     lines = draw_differences([difference], "Differs  ", is_brief=True)
     assert ["".join(text for text, _ in line) for line, _ in lines] == [
         "Differs  env[GOGC] in container peer  (4 minutes ago)",

@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from bevel_tui.cli.output import checks, choose_renderer
 from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.diagnosis.explanation.model import CauseList
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.text.display.state_labels import style, word
 from bevel_tui.text.display.time_formats import time_of_day
@@ -37,7 +38,12 @@ class CheckWatcher:
         self._last_error = ""
 
     def round(
-        self, results: Sequence[CheckResult], *, grid: LinkGrid | None = None, simulated: Sequence[str] = ()
+        self,
+        results: Sequence[CheckResult],
+        *,
+        grid: LinkGrid | None = None,
+        simulated: Sequence[str] = (),
+        explanation: CauseList | None = None,
     ) -> None:
         """Print all results for the first round, and only the changes for later rounds."""
         current = {(r.id, r.cluster, r.target, r.vantage): r for r in results}
@@ -45,7 +51,9 @@ class CheckWatcher:
         self._known = current
         self._last_error = ""
         if previous is None:
-            checks.text(self._printer, results, grid=grid, simulated=simulated, wide=self._wide)
+            checks.text(
+                self._printer, results, grid=grid, simulated=simulated, wide=self._wide, explanation=explanation
+            )
             return
         changed_results = [result for key, result in current.items() if _has_changed(previous.get(key), result)]
         removed_results = [result for key, result in previous.items() if key not in current]

@@ -16,7 +16,7 @@ from bevel_tui.cli.output.diagnosis import describe_causes, print_cause, print_c
 from bevel_tui.cli.output.ledger_line import print_ledger_line
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.explanation.explained_check import get_cause
-from bevel_tui.diagnosis.explanation.model import Explanation
+from bevel_tui.diagnosis.explanation.model import CauseList
 from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.errors import ExitCode
@@ -66,7 +66,7 @@ def text(
     grid: LinkGrid | None = None,
     simulated: Sequence[str] = (),
     wide: bool = False,
-    explanation: Explanation | None = None,
+    explanation: CauseList | None = None,
 ) -> None:
     """Print the overall result, the grid and the problems or, with `wide`, every check and hostname.
 
@@ -93,7 +93,7 @@ def print_reachability(
     grid: LinkGrid,
     *,
     has_cause: bool = False,
-    explanation: Explanation | None = None,
+    explanation: CauseList | None = None,
 ) -> None:
     """Print the overall result, the ledger's status, the grid of links and the first few problems.
 
@@ -123,7 +123,7 @@ def _is_unexplained(result: CheckResult) -> bool:
     return result.status == "failed" and get_cause(result) is None and not is_summary
 
 
-def _count_fitting_faults(explanation: Explanation, canvas: Canvas, room: int) -> int:
+def _count_fitting_faults(explanation: CauseList, canvas: Canvas, room: int) -> int:
     """Return how many faults fit in `room` lines with their fixes, if each other one takes a line. One always does."""
     faults = explanation.faults
     problems = (describe_cause(explanation.diagnosis, fault.roots, is_brief=True) for fault in faults)
@@ -131,7 +131,7 @@ def _count_fitting_faults(explanation: Explanation, canvas: Canvas, room: int) -
     return max(1, sum(total <= room - len(faults) for total in totals))
 
 
-def _print_faults(printer: TextStream, explanation: Explanation, count: int) -> None:
+def _print_faults(printer: TextStream, explanation: CauseList, count: int) -> None:
     """Print the first `count` faults with their fixes, and the titles of the others."""
     print_outlook(printer, explanation)
     for number, fault in enumerate(explanation.faults, start=1):
@@ -221,7 +221,7 @@ def to_json(
     simulated: Sequence[str] = (),
     exit_code: int | None = None,
     indent: int | None = 2,
-    explanation: Explanation | None = None,
+    explanation: CauseList | None = None,
 ) -> str:
     """Return the JSON document described in docs/reference/reachability.md, on one line if `indent` is None."""
     counts = Counter(result.status for result in results)

@@ -14,7 +14,7 @@ from bevel_tui.cli.output.ledger_line import describe_ledgers
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.explanation.finding_subject import locate_subject, name_cause
 from bevel_tui.diagnosis.explanation.groups import describe_locations, group_by_cause, list_consequences
-from bevel_tui.diagnosis.explanation.model import ExplainedCause, Explanation
+from bevel_tui.diagnosis.explanation.model import CauseList, ExplainedCause
 from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.checks import CheckResult, name_connection
 from bevel_tui.records.findings import Diagnosis, Finding
@@ -29,7 +29,7 @@ _MAX_LISTED = 5
 
 
 def to_json(
-    explanation: Explanation, *, clusters: Sequence[Mapping[str, object]], ledgers: Sequence[CheckResult] = ()
+    explanation: CauseList, *, clusters: Sequence[Mapping[str, object]], ledgers: Sequence[CheckResult] = ()
 ) -> str:
     """Return a JSON document with the clusters that were read, the causes, and all findings with a short `summary`."""
     diagnosis = explanation.diagnosis
@@ -47,7 +47,7 @@ def to_json(
     return json.dumps({**document, "causes": describe_causes(explanation)}, indent=1, ensure_ascii=False)
 
 
-def describe_causes(explanation: Explanation) -> list[dict[str, object]]:
+def describe_causes(explanation: CauseList) -> list[dict[str, object]]:
     """Return the causes for a JSON document. `roots` has the IDs of their findings."""
     return [
         {
@@ -67,13 +67,13 @@ def describe_causes(explanation: Explanation) -> list[dict[str, object]]:
     ]
 
 
-def print_outlook(printer: TextStream, explanation: Explanation) -> None:
+def print_outlook(printer: TextStream, explanation: CauseList) -> None:
     """Print whether one repair is enough, if there are several faults."""
     if explanation.outlook:
         printer.line(("Repair", "bold"), "  ", explanation.outlook, hang=8)
 
 
-def print_causes(printer: TextStream, explanation: Explanation, *, wide: bool = False) -> None:
+def print_causes(printer: TextStream, explanation: CauseList, *, wide: bool = False) -> None:
     """Print the numbered causes.
 
     Without `wide`, a fix is shown only for the first cause with each code. If there are errors, warnings are listed
@@ -104,7 +104,7 @@ def print_cause_title(printer: TextStream, number: int, cause: ExplainedCause) -
     printer.line(f"{number}. ", printer.sign(root.severity), title, (f"  [{root.code}]", "dim"))
 
 
-def print_cause(printer: TextStream, explanation: Explanation, cause: ExplainedCause, *, wide: bool = False) -> None:
+def print_cause(printer: TextStream, explanation: CauseList, cause: ExplainedCause, *, wide: bool = False) -> None:
     """Print a cause with its number and its fix. The effect of the only fault is already in the Ledger line."""
     diagnosis = explanation.diagnosis
     problem = describe_cause(diagnosis, cause.roots, is_brief=not wide)

@@ -14,11 +14,11 @@ from bevel_tui.text.display.state_labels import clean
 from bevel_tui.views.checks import choose_ledger_state, ledger
 
 if TYPE_CHECKING:
-    from bevel_tui.diagnosis.explanation.model import Explanation
+    from bevel_tui.diagnosis.explanation.model import CauseList
 
 
 def print_ledger_line(
-    printer: TextStream, results: Sequence[CheckResult], explanation: Explanation | None = None
+    printer: TextStream, results: Sequence[CheckResult], explanation: CauseList | None = None
 ) -> None:
     """Print whether the ledger is working and what was not tested, unless no node was queried."""
     line = ledger(results)

@@ -13,7 +13,7 @@ from bevel_tui.cli.output.diagnosis import describe_causes, print_causes, print_
 from bevel_tui.cli.output.ledger_line import describe_ledgers, print_ledger_line
 from bevel_tui.cli.output.status_table import print_clusters, print_organizations
 from bevel_tui.cli.output.text_stream import TextStream
-from bevel_tui.diagnosis.explanation.model import Explanation
+from bevel_tui.diagnosis.explanation.model import CauseList
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.node_losses import list_node_losses
@@ -143,7 +143,7 @@ def _print_state(printer: TextStream, network: NetworkFacts, state: NetworkState
     printer.line("Network ", (network.name, "bold"), f" ({kind})" if kind else "", "  ", word, f" {sentence}".rstrip())
 
 
-def _print_causes(printer: TextStream, explanation: Explanation, label: str = "Cause") -> None:
+def _print_causes(printer: TextStream, explanation: CauseList, label: str = "Cause") -> None:
     """Print the first cause, further faults and pending work on one line each, so that no fault hides behind another."""
     causes = explanation.causes
     shown = explanation.faults[:_MAX_CAUSES] or list(causes[:1])
@@ -191,7 +191,8 @@ def print_diagnosis(
         if states[network.name].has_nodes:
             explanation = explain_networks(*select_network(snapshot, diagnosis, network.name))
             print_ledger_line(printer, [line], explanation)
-            print_outlook(printer, explanation)
+            if len(snapshot.networks) == 1:  # the causes below are numbered across all networks
+                print_outlook(printer, explanation)
             _print_risk(printer, describe_next_failure(evaluate_health(snapshot, network)))
     if diagnosis.findings:
         print_causes(printer, explain_networks(snapshot, diagnosis), wide=wide)

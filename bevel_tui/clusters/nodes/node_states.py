@@ -61,7 +61,8 @@ class NodeReader:
         self._metrics = self._checks.node_metrics(network)
         self._answers = NO_ANSWERS
         #: the channels in which each peer has the wrong state, or None before the first comparison
-        self._wrong_channels: dict[LedgerNode, tuple[str, ...]] | None = None
+        self._wrong_channels: dict[LedgerNode, tuple[str, ...]] = {}
+        self._compared_ids: set[str] = set()
         #: for each halted channel, its height and the event loop time at which it was first seen at that height
         self._halts: dict[str, tuple[int | None, float]] = {}
         #: whether a chain has advanced while its blocks seemed overdue, as they do if this machine's clock is ahead
@@ -119,7 +120,9 @@ class NodeReader:
         height, since = self._halts.setdefault(channel, (count.height, now))
         if count.height != height:
             self._halts[channel] = (count.height, now)
-            self.is_clock_suspect = count.answer == "no" and count.block_time is not None
+            self.is_clock_suspect = count.block_time is not None and (
+                count.answer == "no" or count.block_time > time.time()
+            )
             return not self.is_clock_suspect
         return now - since < self._measure_halt_limit() or any(state.settled > time.time() for state in voters)
 
@@ -151,19 +154,19 @@ class NodeReader:
         return judge_snapshot(snapshot, facts, shape, previous, testimony)
 
     async def _find_wrong_channels(self, ready: Sequence[NodeState]) -> Mapping[LedgerNode, tuple[str, ...]]:
-        """Compare the peers' states once per run. That is enough, because no restart repairs a wrong state."""
+        """Compare each peer's state once per run. That is enough, because no restart repairs a wrong state."""
         peer_ids = {state.node.id for state in ready if state.node.role == "peer" and state.figures}
-        if self._wrong_channels is None and len(peer_ids) > 2:  # fewer cannot outvote a peer
+        if peer_ids - self._compared_ids and len(peer_ids) > 2:  # fewer cannot outvote a peer
             from bevel_tui.clusters.nodes.compared_blocks import read_peer_states
 
             outcomes = await read_peer_states(
                 self.clusters, self.network, self._plan.steps, self.steps.keys() - peer_ids
             )
-            self._wrong_channels = {}
+            self._compared_ids |= peer_ids
             for node, own in outcomes.items():
                 if channels := tuple(channel for channel in own if own[channel] == "wrong"):
                     self._wrong_channels[node] = channels
-        return self._wrong_channels or {}
+        return self._wrong_channels
 
     async def _read_cluster(self, name: str, nodes: Collection[LedgerNode]) -> ClusterSnapshot | None:
         """Return the pods in the nodes' namespaces, or None if none of them can be read."""

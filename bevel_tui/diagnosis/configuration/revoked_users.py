@@ -50,9 +50,10 @@ def _list_users(snapshot: Snapshot, network: NetworkFacts) -> Iterator[tuple[str
     namespaces = {node.organization: node.namespace for node in shape.nodes}
     for organization in shape.network.organizations:
         cluster = snapshot.cluster(network.organizations.get(organization.name, organization.cluster))
-        if cluster is None or organization.fabric is None or organization.name not in namespaces:
+        roles = getattr(organization, "fabric", None)
+        if cluster is None or roles is None or organization.name not in namespaces:
             continue
-        for user in organization.fabric.users:
+        for user in roles.users:
             yield organization.name, user.name, _read_serials(cluster, namespaces[organization.name], user.name)
 
 

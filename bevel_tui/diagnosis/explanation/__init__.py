@@ -1,6 +1,6 @@
 """The one list of causes that every command, screen and stalled deployment shows. Start at `explain.explain_diagnosis`.
 
-    model             `Explanation` and `ExplainedCause`
+    model             `CauseList` and `ExplainedCause`
     groups            which findings are the same cause, and the words for it
     finding_subject   the title of a finding
     locations         where a cause lies: in nodes, a gateway, a name, a link or a cluster

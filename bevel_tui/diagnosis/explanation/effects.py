@@ -9,14 +9,14 @@ from __future__ import annotations
 from collections.abc import Sequence, Set
 from dataclasses import replace
 
-from bevel_tui.diagnosis.explanation.model import ExplainedCause, Explanation
+from bevel_tui.diagnosis.explanation.model import CauseList, ExplainedCause
 from bevel_tui.diagnosis.health.model import Answer, Health, QuorumCount
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.text.display.state_labels import plural
 from bevel_tui.text.enumerations import join_names
 
 
-def add_effects(explanation: Explanation, health: Health) -> Explanation:
+def add_effects(explanation: CauseList, health: Health) -> CauseList:
     """Return the explanation with the effect of each fault and of all of them, and with the outlook for repairs."""
     faults = explanation.faults
     node_sets = [_list_failing_nodes(fault, health) for fault in faults]
@@ -26,12 +26,21 @@ def add_effects(explanation: Explanation, health: Health) -> Explanation:
         is_enough = _judge_repair(health, node_sets[index], others) if health.is_down else None
         if is_enough and any(one.role == "suspect" for one in faults):
             is_enough = "unknown"
+        if is_enough == "yes" and _is_behind_other_fault(node_sets[index], faults[:index] + faults[index + 1 :]):
+            is_enough = "unknown"
         judged.append(replace(fault, effect=_describe_effect(health, node_sets[index]), is_enough=is_enough))
     causes = (*judged, *explanation.causes[len(faults) :])
     outlook = _describe_outlook(judged, health)
     effect = _describe_shortage(health)
     summary = _summarize_outage(judged, health, effect)
     return replace(explanation, causes=causes, effect=effect, outlook=outlook, ledger_summary=summary)
+
+
+def _is_behind_other_fault(nodes: Set[LedgerNode], others: Sequence[ExplainedCause]) -> bool:
+    """Return whether repaired nodes would return in a cluster whose gateway, names or shared services are broken."""
+    clusters = {node.cluster for node in nodes}
+    locations = (location for other in others for location in other.locations)
+    return any(one.cluster in clusters and one.part in ("gateway", "name", "cluster") for one in locations)
 
 
 def _summarize_outage(faults: Sequence[ExplainedCause], health: Health, effect: str) -> str:

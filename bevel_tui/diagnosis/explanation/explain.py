@@ -1,4 +1,4 @@
-"""Build the `Explanation` of a diagnosis."""
+"""Build the `CauseList` of a diagnosis."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from bevel_tui.diagnosis.explanation.effects import add_effects
 from bevel_tui.diagnosis.explanation.groups import group_by_cause, list_consequences
 from bevel_tui.diagnosis.explanation.locations import add_node_names, locate_cause, locate_roots
-from bevel_tui.diagnosis.explanation.model import CauseLocation, CauseRole, ExplainedCause, Explanation
+from bevel_tui.diagnosis.explanation.model import CauseList, CauseLocation, CauseRole, ExplainedCause
 from bevel_tui.diagnosis.health.broken_path import list_path_nodes
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
@@ -15,7 +15,7 @@ from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 
-def explain_diagnosis(snapshot: Snapshot, diagnosis: Diagnosis, *, is_unfinished: bool = False) -> Explanation:
+def explain_diagnosis(snapshot: Snapshot, diagnosis: Diagnosis, *, is_unfinished: bool = False) -> CauseList:
     """Return the causes of a diagnosis. Their effects are only worked out if the snapshot has a single network.
 
     `is_unfinished` means that the last deployment has not finished, so missing releases are no fault.
@@ -33,7 +33,7 @@ def explain_diagnosis(snapshot: Snapshot, diagnosis: Diagnosis, *, is_unfinished
         role = "waiting" if is_expected else _choose_role(snapshot, diagnosis, roots)
         causes.append(ExplainedCause(tuple(roots), role, own_locations))
     causes.sort(key=lambda cause: not cause.is_fault)
-    explanation = Explanation(diagnosis, tuple(causes))
+    explanation = CauseList(diagnosis, tuple(causes))
     if len(snapshot.networks) != 1:
         return explanation
     return add_effects(explanation, evaluate_health(snapshot, snapshot.networks[0]))
@@ -44,6 +44,8 @@ def _choose_role(snapshot: Snapshot, diagnosis: Diagnosis, roots: Sequence[Findi
     root = roots[0]
     if root.severity == "error":
         return "cause"
+    if root.code == "LEDGER-IDLE":
+        return "suspect"
     if root.severity == "info" or any(other.severity == "error" for other in diagnosis.roots):
         return root.severity
     for network, line in zip(snapshot.networks, list_ledger_lines(snapshot), strict=True):

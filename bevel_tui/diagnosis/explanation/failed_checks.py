@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from bevel_tui.diagnosis.explanation.explained_check import attach_cause
-from bevel_tui.diagnosis.explanation.model import ExplainedCause, Explanation
+from bevel_tui.diagnosis.explanation.model import CauseList, ExplainedCause
 from bevel_tui.diagnosis.health.evaluate import WORKS
 from bevel_tui.diagnosis.rules.reachability import choose_finding_code, locate_check_subject
 from bevel_tui.records.checks import CheckResult
@@ -13,7 +13,7 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 
 
-def explain_checks(checks: Iterable[CheckResult], snapshot: Snapshot, explanation: Explanation) -> list[CheckResult]:
+def explain_checks(checks: Iterable[CheckResult], snapshot: Snapshot, explanation: CauseList) -> list[CheckResult]:
     """Return the checks. A failure with a known cause carries that cause and its repair."""
     explained = []
     for check in checks:
@@ -22,7 +22,7 @@ def explain_checks(checks: Iterable[CheckResult], snapshot: Snapshot, explanatio
     return explained
 
 
-def explain_path(path: Finding, explanation: Explanation) -> Finding:
+def explain_path(path: Finding, explanation: CauseList) -> Finding:
     """Give a step's broken path the cause and the repair of the node at which its trace stops, if these are known."""
     trace = path.trace
     cause = explanation.find_host_cause(trace.host) if trace and trace.stops_at in ("service", "pod") else None
@@ -32,11 +32,14 @@ def explain_path(path: Finding, explanation: Explanation) -> Finding:
     return path.model_copy(update=update).with_advice(cause.repair)
 
 
-def _find_cause(check: CheckResult, snapshot: Snapshot, explanation: Explanation) -> ExplainedCause | None:
+def _find_cause(check: CheckResult, snapshot: Snapshot, explanation: CauseList) -> ExplainedCause | None:
     findings = explanation.diagnosis.findings
     if check.id == WORKS:
         symptoms = (explanation.find_cause(finding) for finding in findings if finding.kind == "Ledger")
-        return next((fault for fault in explanation.faults if fault.effect), None) or next(symptoms, None)
+        candidates = [fault for fault in explanation.faults if fault.is_enough == "yes"]
+        candidates += (cause for cause in symptoms if cause and cause.is_fault)
+        candidates += (fault for fault in explanation.faults if fault.effect)
+        return next(iter(candidates), None)
     if check.id == "cluster-api":
         return explanation.find_cluster_cause(check.cluster)
     code = choose_finding_code(check)

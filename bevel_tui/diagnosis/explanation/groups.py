@@ -9,7 +9,7 @@ from bevel_tui.diagnosis.explanation.finding_subject import is_lost_organization
 from bevel_tui.diagnosis.short_findings import split_cause
 from bevel_tui.records.checks import name_connection
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.records.node_traits import Difference
+from bevel_tui.records.node_traits import NodeDifference
 from bevel_tui.text.display.state_labels import clean, plural
 from bevel_tui.text.enumerations import join_names
 
@@ -52,7 +52,7 @@ def list_consequences(diagnosis: Diagnosis, finding: Finding) -> Iterator[Findin
         yield from list_consequences(diagnosis, consequence)
 
 
-def list_differences(group: Sequence[Finding]) -> tuple[Difference, ...]:
+def list_differences(group: Sequence[Finding]) -> tuple[NodeDifference, ...]:
     """Return how the nodes of a group differ from their siblings."""
     return tuple(dict.fromkeys(difference for finding in group for difference in finding.differences))
 

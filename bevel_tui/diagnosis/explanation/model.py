@@ -17,7 +17,7 @@ from bevel_tui.diagnosis.health.model import Answer, Direction
 from bevel_tui.diagnosis.short_findings import list_new_evidence
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.records.node_traits import Difference
+from bevel_tui.records.node_traits import NodeDifference
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.text.enumerations import join_names
 
@@ -110,7 +110,7 @@ class ExplainedCause:
         return tuple(filter(None, (self.finding.facts.change, *list_new_evidence(self.finding))))
 
     @property
-    def differences(self) -> tuple[Difference, ...]:
+    def differences(self) -> tuple[NodeDifference, ...]:
         """How its nodes differ from their working siblings."""
         return list_differences(self.roots)
 
@@ -121,7 +121,7 @@ class ExplainedCause:
 
 
 @dataclass(frozen=True, slots=True)
-class Explanation:
+class CauseList:
     """The causes of a `diagnosis`, with the faults first. The diagnosis has the names of the nodes added."""
 
     diagnosis: Diagnosis = field(default_factory=Diagnosis, repr=False)

@@ -79,7 +79,9 @@ def _find_suspects(channel: str, members: Sequence[NodeState]) -> Iterator[Broke
     """
     for state in members:
         figures = state.find_figures(channel)
-        if figures is None or figures.validation_codes or figures.committed != 0 or figures.asked < state.settled:
+        if figures is None or figures.validation_codes or figures.uncompared:
+            continue
+        if figures.committed != 0 or figures.asked < state.settled:
             continue
         proposals = sum(counts.passed for counts in state.requests if counts.contract and counts.channel == channel)
         if proposals < _MIN_PROPOSALS or _count_accepted_since(state, figures) != 0:

@@ -72,6 +72,8 @@ def _translate(health: Health, state: NodeState, finding: Participation, channel
     if finding.answer == "no":
         is_apart = finding.code == "behind" and any(state.cluster in cut for cut in health.cuts)
         return "cut-off" if is_apart else _STATES.get(finding.code, "inactive")
+    if finding.code == "behind" and state.node.role == "orderer":  # it cannot confirm a new block yet
+        return "unknown"
     has_leader = channel in health.channels and health.channels[channel].has_leader
     # The genesis block's timestamp is arbitrary, so a chain that has no other block may be about to start.
     is_at_genesis = state.node.role == "validator" and [figures.height for figures in state.figures] == [0]

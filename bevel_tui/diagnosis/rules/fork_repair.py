@@ -20,7 +20,7 @@ from bevel_tui.platforms.common.quorums import LedgerNode, count_majority
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
 from bevel_tui.records.labels import PEER_STATE
 from bevel_tui.records.remedy import Remedy
-from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, Snapshot
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.text.shell import quoted
 
@@ -34,6 +34,10 @@ _NO_STATE_MAJORITY = (
     "No state is known to have a majority of the channel's peers, so find out which peer is wrong before you delete "
     "anything. Start any stopped peers, or add a peer, which validates all blocks again, and repeat the diagnosis. You can "
     "also ask another operator for that block's commit hash. See docs/reference/forks.md."
+)
+_NO_SOURCE = (
+    "The peer must be rebuilt, but no orderer is known to have all of its blocks. Keep its volumes, get the orderers "
+    "working, and repeat the diagnosis. See docs/reference/forks.md."
 )
 _NO_STATE_EVIDENCE = (
     "This snapshot lacks the peer's commit hashes and validation codes, so only its counters suggest this. Run `bevel-tui "
@@ -50,11 +54,22 @@ def advise_on_state(snapshot: Snapshot, network: NetworkFacts, health: Health, b
     if broken.is_unconfirmed:
         return Remedy(_NO_STATE_EVIDENCE if broken.step == COUNTED_STEP else _NO_STATE_MAJORITY)
     states = [link.state for link in health.list_similar_links(broken)]
+    if not all(_has_source(health, figures) for state in states for figures in state.figures):
+        return Remedy(_NO_SOURCE)
     remedy = Remedy(
         f"Rebuild {_join_nodes(states)} from the orderers' blocks. A restart or a new state database is not enough. A "
         "rebuilt peer loses the private data that no other peer has, except for the copy that you save."
     )
     return remedy + _list_steps(snapshot, network, states, has_wrong_state=True)
+
+
+def _has_source(health: Health, own: LedgerMetrics) -> bool:
+    """Return whether the orderers can give a peer its blocks again. Their heights may have been read a moment earlier."""
+    consensus = health.verdict.find_consensus(own.channel)
+    if consensus is not None and consensus.answer == "yes":
+        return True
+    orderers = (state.find_figures(own.channel) for state in health.nodes if state.node.role == "orderer")
+    return any(figures and (figures.height or 0) >= (own.height or 0) for figures in orderers)
 
 
 def advise_on_fork(snapshot: Snapshot, network: NetworkFacts, health: Health) -> Remedy:

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from bevel_tui.diagnosis.object_fields import age, quote
 from bevel_tui.diagnosis.siblings.replicas import Replica
 from bevel_tui.masking.redaction import mask_text
-from bevel_tui.records.node_traits import Difference, PodReading, Trait, TraitSource
+from bevel_tui.records.node_traits import NodeDifference, PodReading, Trait, TraitSource
 
 #: Traits from these sources are deviations from the node's own release, so they need no sibling to be compared with.
 _DEVIATIONS: frozenset[TraitSource] = frozenset({"release", "revision", "pod", "edit", "resolver", "process", "log"})
@@ -31,14 +31,14 @@ class Deviation(NamedTuple):
         """Return the deviation as one that is shown, but not blamed."""
         return self._replace(trait=replace(self.trait, is_suspect=False))
 
-    def publish(self) -> Difference:
+    def publish(self) -> NodeDifference:
         """Return the row of the table."""
         trait = self.trait
         texts = trait.name, trait.value, self.usual.value if self.usual else trait.planned
         name, value, usual = (quote(mask_text(text)) for text in texts)
         others = tuple(dict.fromkeys(str(other.node) for other in self.others))
         seconds = None if trait.since is None else round(age(self.replica.cluster, trait.since))
-        return Difference(str(self.replica.node), trait.source, name, value, usual, others, seconds)
+        return NodeDifference(str(self.replica.node), trait.source, name, value, usual, others, seconds)
 
 
 def list_deviations(replica: Replica, others: Sequence[Replica], descriptions: Descriptions) -> Iterator[Deviation]:

@@ -17,7 +17,7 @@ from bevel_tui.diagnosis.siblings.repairs import advise_on_deviation
 from bevel_tui.diagnosis.siblings.replicas import Replica, add_chaincode_servers, list_working_siblings, select_failing
 from bevel_tui.diagnosis.siblings.snapshot_traits import describe_replica
 from bevel_tui.records.findings import Clue, Facts, FindingDraft, list_causes
-from bevel_tui.records.node_traits import Difference
+from bevel_tui.records.node_traits import NodeDifference
 from bevel_tui.records.remedy import Basis, Remedy
 from bevel_tui.records.snapshot import NetworkFacts
 from bevel_tui.text.enumerations import join_names
@@ -164,8 +164,8 @@ def _advise_on_warnings(root: FindingDraft, deviations: Sequence[Deviation]) -> 
     return Clue(remedy=remedy if has_no_remedy(root) else remedy + " " + root.advice, basis=Basis.RELATED)
 
 
-def _make_table(deviations: Sequence[Deviation]) -> tuple[Difference, ...]:
-    rows: dict[tuple[str, str, str], Difference] = {}
+def _make_table(deviations: Sequence[Deviation]) -> tuple[NodeDifference, ...]:
+    rows: dict[tuple[str, str, str], NodeDifference] = {}
     for deviation in deviations:
         trait = deviation.trait
         is_crowded = trait.source == "log" and sum(source == "log" for source, *_ in rows) >= _MAX_WARNINGS

@@ -10,6 +10,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.exec_streams import CommandFailed
@@ -59,9 +60,9 @@ class _PodReader:
         return PodReading(tuple(sources), tuple(trait for source in sources for trait in self._traits[source]))
 
     async def read(self) -> None:
-        reads = [self._read_genesis()]
+        reads = [self._read_genesis]
         if self._compared.is_read_in_full:
-            reads += (self._read_pod(), self._read_configuration(), self._read_revisions(), self._read_logs())
+            reads += (self._read_pod, self._read_configuration, self._read_revisions, self._read_logs)
         await gather_or_stop(*map(_run_optional, reads))
 
     def _record(self, traits: Iterable[Trait], *sources: TraitSource) -> None:
@@ -86,7 +87,9 @@ class _PodReader:
         listed = self._replica.pod
         pod = Pod(await self._get("v1", "Pod", listed.name))
         if pod.uid == listed.uid:
-            await gather_or_stop(_run_optional(self._read_template(pod)), _run_optional(self._read_surroundings(pod)))
+            await gather_or_stop(
+                _run_optional(partial(self._read_template, pod)), _run_optional(partial(self._read_surroundings, pod))
+            )
 
     async def _read_template(self, pod: Pod) -> None:
         if pod.owner and (owner := await self._get("apps/v1", pod.owner.kind, pod.owner.name)):
@@ -146,6 +149,6 @@ class _PodReader:
         self._record(traits, "log")
 
 
-async def _run_optional(read: Awaitable[None]) -> None:
+async def _run_optional(read: Callable[[], Awaitable[None]]) -> None:
     with suppress(ApiError):
-        await read
+        await read()

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bevel_tui.diagnosis.explanation.model import Explanation
+from bevel_tui.diagnosis.explanation.model import CauseList
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 
-async def _diagnose_network(network: Network, kubeconfig: str | None, observed: Snapshot | None) -> Explanation:
+async def _diagnose_network(network: Network, kubeconfig: str | None, observed: Snapshot | None) -> CauseList:
     """Diagnose the objects, events and logs. It runs no checks, because they would fail for every missing node."""
     from bevel_tui.diagnosis.diagnose import diagnose  # imported lazily: most runs never stall
     from bevel_tui.diagnosis.explanation.explain import explain_diagnosis

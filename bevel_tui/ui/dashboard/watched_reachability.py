@@ -12,7 +12,7 @@ from textual.binding import Binding, BindingType
 
 from bevel_tui.diagnosis.explanation.explained_check import get_cause
 from bevel_tui.diagnosis.explanation.failed_checks import explain_checks
-from bevel_tui.diagnosis.explanation.model import Explanation
+from bevel_tui.diagnosis.explanation.model import CauseList
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import Line
@@ -35,7 +35,7 @@ from bevel_tui.views.hosts.link_grid import LinkGrid, add_link_causes, build_lin
 from bevel_tui.views.snapshots.objects import ScreenSubject
 
 
-def _build_grid(snapshot: Snapshot, explanations: Sequence[Explanation]) -> LinkGrid:
+def _build_grid(snapshot: Snapshot, explanations: Sequence[CauseList]) -> LinkGrid:
     """Build the grid for all clusters of the watched networks, including those that cannot be read."""
     clusters = list(dict.fromkeys(name for network in snapshot.networks for name in network.clusters))
     unreadable = {one.cluster for one in snapshot.clusters if one.access.state not in ("ok", "connecting")}

@@ -49,7 +49,7 @@ class OrganizationLine(NamedTuple):
 
 def list_organization_lines(situations: Iterable[Situation]) -> list[OrganizationLine]:
     """Return a row for each organization that has nodes, in the order of the plan."""
-    rows = []
+    rows: list[OrganizationLine] = []
     for situation in situations:
         nodes_by_part: dict[DrawingPart, list[MarkedNode]] = {}
         for node in situation.nodes:

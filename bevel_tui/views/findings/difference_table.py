@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from bevel_tui.diagnosis.configuration.descriptions import describe_age
-from bevel_tui.records.node_traits import Difference
+from bevel_tui.records.node_traits import NodeDifference
 from bevel_tui.text.display.state_labels import Line, plural
 
 #: how many differences a short view shows
@@ -14,7 +14,9 @@ _BRIEF_COUNT = 3
 _NAMES_WIDTH = 26
 
 
-def draw_differences(differences: Sequence[Difference], label: str, *, is_brief: bool) -> Iterator[tuple[Line, int]]:
+def draw_differences(
+    differences: Sequence[NodeDifference], label: str, *, is_brief: bool
+) -> Iterator[tuple[Line, int]]:
     """Yield the lines of the table, each with the indent for its continuation. `label` precedes the first line."""
     shown = differences[:_BRIEF_COUNT] if is_brief else differences
     margin = " " * len(label)
@@ -34,7 +36,7 @@ def draw_differences(differences: Sequence[Difference], label: str, *, is_brief:
         yield ((f"{margin}and {len(differences) - len(shown)} more", "dim"),), len(label)
 
 
-def _name_others(difference: Difference) -> str:
+def _name_others(difference: NodeDifference) -> str:
     names = ", ".join(difference.others) or "as deployed"
     is_too_long = len(names) > _NAMES_WIDTH and len(difference.others) > 1
     return plural(len(difference.others), "other node") if is_too_long else names

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.errors import BevelError
     from bevel_tui.records.events import RunFinished
     from bevel_tui.records.findings import Finding
-    from bevel_tui.records.node_traits import Difference
+    from bevel_tui.records.node_traits import NodeDifference
 
 EFFECTS = {"restarts": "The command restarts pods.", "destroys": "The command deletes data."}
 #: how many affected places to list, and their maximum total width; the rest are only counted
@@ -195,7 +195,7 @@ def list_paragraphs(
 
 
 def list_difference_paragraphs(
-    differences: Sequence[Difference], label: str = _ALIGNED.differences, *, is_brief: bool
+    differences: Sequence[NodeDifference], label: str = _ALIGNED.differences, *, is_brief: bool
 ) -> list[Paragraph]:
     """Return the table of how nodes differ from their siblings."""
     if not differences:

@@ -19,7 +19,7 @@ from bevel_tui.views.checks import CELL
 from bevel_tui.views.hosts.host_rows import HERE, PENDING, HostRow, list_rows_by_origin, name_origin
 
 if TYPE_CHECKING:
-    from bevel_tui.diagnosis.explanation.model import Explanation
+    from bevel_tui.diagnosis.explanation.model import CauseList
     from bevel_tui.records.findings import Finding
     from bevel_tui.views.state import RunView
 
@@ -158,7 +158,7 @@ def build_link_grid(
     return LinkGrid(names, links, results, rows_by_origin, is_running, tuple(away))
 
 
-def add_link_causes(grid: LinkGrid, explanation: Explanation) -> LinkGrid:
+def add_link_causes(grid: LinkGrid, explanation: CauseList) -> LinkGrid:
     """Give each unproven link the diagnosed fault that lies on it, or that keeps one of its clusters away."""
     faults = {ends: fault for fault in explanation.faults for place in fault.locations for ends in place.links}
     links = dict(grid.links)

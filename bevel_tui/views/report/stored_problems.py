@@ -9,7 +9,7 @@ from typing import Any
 
 from pydantic import TypeAdapter
 
-from bevel_tui.records.node_traits import Difference
+from bevel_tui.records.node_traits import NodeDifference
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.trace import PathTrace
 
@@ -32,7 +32,7 @@ def load_problem(stored: Mapping[str, Any]) -> Problem:
     if stored.get("trace") is not None:
         values["trace"] = _make_trace_adapter().validate_python(stored["trace"])
     rows = stored.get("differences", ())
-    values["differences"] = tuple(Difference(**{**row, "others": tuple(row["others"])}) for row in rows)
+    values["differences"] = tuple(NodeDifference(**{**row, "others": tuple(row["others"])}) for row in rows)
     return Problem(**values)
 
 

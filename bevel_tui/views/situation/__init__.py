@@ -1,6 +1,6 @@
 """The one value per network from which the dashboard draws its headline, map, nodes, incident page and history.
 
 `evaluate` builds a `Situation` with the network's state, outages, quorums and causes. It only arranges the verdict and
-the `Explanation`; `diagnosis.recovery` recognizes the symptoms that pass after a repair.
+the `CauseList`; `diagnosis.recovery` recognizes the symptoms that pass after a repair.
 `tests/views/situation/test_situation_laws.py` checks that the five displays agree.
 """

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
-from bevel_tui.diagnosis.explanation.model import ExplainedCause, Explanation, Part
+from bevel_tui.diagnosis.explanation.model import CauseList, ExplainedCause, Part
 from bevel_tui.diagnosis.health.model import Answer, Direction
 from bevel_tui.diagnosis.recovery import Recovery
 from bevel_tui.records.findings import Finding
@@ -209,7 +209,7 @@ class Situation:
     #: whether each organization's clients can send transactions
     clients: Mapping[str, Answer] = field(default_factory=dict)
     quorums: tuple[QuorumMeter, ...] = ()
-    explanation: Explanation = field(default_factory=Explanation, repr=False)
+    explanation: CauseList = field(default_factory=CauseList, repr=False)
     chains: tuple[CausalChain, ...] = ()
     nodes: tuple[MarkedNode, ...] = ()
     #: drawing states. A place or link without an entry is drawn plain.

@@ -23,11 +23,11 @@ def mark_places(snapshot: Snapshot, causes: Sequence[MarkedCause], nodes: Sequen
         if check.id == "tcp-connect" and check.status in ("ok", "failed") and check.cluster in readable:
             marks.append((MapPlace("gateway", check.cluster), "ok" if check.status == "ok" else AFFECTED))
     carried = [node.cause for node in nodes if node.is_cause or node.condition.is_working]
-    for location, mark in causes:
+    for location, role in causes:
         if not location.cluster:
             continue
         if location.part not in ("nodes", "link") and location.finding not in carried:
-            marks.append((MapPlace(location.part, location.cluster, location.organization), mark))
+            marks.append((MapPlace(location.part, location.cluster, location.organization), role))
         if cluster := find_common_end(location.links):
             marks.append((MapPlace("cluster", cluster), "failed"))
     places: dict[MapPlace, str] = {}

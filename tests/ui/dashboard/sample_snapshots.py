@@ -21,7 +21,7 @@ from bevel_tui.records.chain_reading import ChainReading
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.findings import Diagnosis
-from bevel_tui.records.node_traits import Difference
+from bevel_tui.records.node_traits import NodeDifference
 from bevel_tui.records.snapshot import Access, ClusterSnapshot, LedgerMetrics, Snapshot
 
 FILE = Path(__file__).parent / "besu-two-clusters.snapshot.json.gz"
@@ -60,7 +60,7 @@ def two_lost_endorsers() -> Snapshot:
 
 def add_difference(diagnosis: Diagnosis) -> Diagnosis:
     """Let the first finding's node run another image than its sibling."""
-    difference = Difference("bank/peer0", "image", "image of peer0", "d98c", "6dce", ("maker/peer0",))
+    difference = NodeDifference("bank/peer0", "image", "image of peer0", "d98c", "6dce", ("maker/peer0",))
     first, *others = diagnosis.findings
     return Diagnosis(findings=(first.model_copy(update={"differences": (difference,)}), *others))
 

@@ -31,6 +31,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
 from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters, read_listed_voters
 from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.stall_diagnosis import UNRELATED_CODES
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.network_facts import describe_network
 from bevel_tui.platforms.common.pod_commands import FailedNodes
@@ -179,7 +180,7 @@ async def list_ledger_faults(ctx: RunContext, results: Sequence[CheckResult]) ->
         explanation = await ctx.diagnose(ctx.network, ctx.options.kubeconfig, snapshot)
     except (ApiError, BevelError):  # the failed check keeps its own advice
         return []
-    return [root for fault in explanation.faults for root in fault.roots]
+    return [root for fault in explanation.faults for root in fault.roots if root.code not in UNRELATED_CODES]
 
 
 async def read_health(proposal: Proposal, clusters: Mapping[str, ConnectedCluster]) -> Health:

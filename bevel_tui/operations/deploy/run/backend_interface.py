@@ -18,13 +18,13 @@ from bevel_tui.plan.observed.ledger_members import LedgerMembers
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.helm.driver import HelmDriver
-    from bevel_tui.diagnosis.explanation.model import Explanation
+    from bevel_tui.diagnosis.explanation.model import CauseList
     from bevel_tui.records.snapshot import Snapshot
 
 MemberSource = Callable[[Mapping[str, ConnectedCluster], LedgerMembers], Awaitable[Mapping[str, Mapping[str, str]]]]
 #: takes a network and a kubeconfig, and returns the causes that `bevel-tui diagnose --no-checks` would report.
 #: The third argument can add the run's own checks and the nodes' responses.
-Diagnoser = Callable[[Network, str | None, "Snapshot | None"], Awaitable["Explanation"]]
+Diagnoser = Callable[[Network, str | None, "Snapshot | None"], Awaitable["CauseList"]]
 
 
 class BackendFactories(Protocol):

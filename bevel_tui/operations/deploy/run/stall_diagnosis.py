@@ -8,7 +8,7 @@ from dataclasses import replace
 from functools import partial
 
 from bevel_tui.clusters.kube.api_errors import ApiError
-from bevel_tui.diagnosis.explanation.model import Explanation
+from bevel_tui.diagnosis.explanation.model import CauseList
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.backend_interface import Diagnoser
 from bevel_tui.operations.deploy.run.shared_results import SharedResults
@@ -20,7 +20,7 @@ from bevel_tui.records.steps import Step
 #: For how many seconds stalled steps share a diagnosis.
 _SHARED_SECONDS = 10.0
 #: These are about what is not installed, or about the user's permission to look, rather than about a fault.
-_UNRELATED_CODES = frozenset({"HELM-MISSING", "HELM-PENDING", "RUN-FAILED", LINK_FINDING, "RBAC-READ", "AUTH-DENIED"})
+UNRELATED_CODES = frozenset({"HELM-MISSING", "HELM-PENDING", "RUN-FAILED", LINK_FINDING, "RBAC-READ", "AUTH-DENIED"})
 
 
 class StallDiagnosis:
@@ -37,7 +37,7 @@ class StallDiagnosis:
         self._progress = progress
         self._clusters = clusters
         self._diagnose = diagnose and partial(diagnose, network, kubeconfig, None)
-        self._diagnoses = SharedResults[Explanation](_SHARED_SECONDS)
+        self._diagnoses = SharedResults[CauseList](_SHARED_SECONDS)
 
     async def close(self) -> None:
         """Stop a diagnosis that is still running."""
@@ -70,18 +70,18 @@ class StallDiagnosis:
         from bevel_tui.diagnosis.explanation.failed_checks import explain_path  # most runs never stall
 
         explanation = await self._explain()
-        faults = tuple(fault for fault in explanation.faults if fault.finding.code not in _UNRELATED_CODES)
+        faults = tuple(fault for fault in explanation.faults if fault.finding.code not in UNRELATED_CODES)
         return [explain_path(path, replace(explanation, causes=faults)) for path in paths]
 
-    async def _explain(self) -> Explanation:
+    async def _explain(self) -> CauseList:
         if self._diagnose is not None:
             with contextlib.suppress(ApiError, BevelError):
                 return await self._diagnoses.get("", self._diagnose)
-        return Explanation()
+        return CauseList()
 
     def _is_related(self, step: Step, diagnosis: Diagnosis, root: Finding) -> bool:
         """Return whether a cause can hold up a step. Only a step of the ledger can wait for objects other than its own."""
-        if root.severity != "error" or root.code in _UNRELATED_CODES or root.cluster not in self._clusters:
+        if root.severity != "error" or root.code in UNRELATED_CODES or root.cluster not in self._clusters:
             return False
         is_ledger_step = step.kind == "check" or (step.kind == "release" and step.organization is not None)
         steps = self._progress.steps.values() if is_ledger_step else (step,)
