@@ -20,6 +20,7 @@ from bevel_tui.operations.deploy.run.event_log import Emitter
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import EVENTS, AnyEvent, CheckDone, FindingRaised, RunFinished, RunStarted
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.node_traits import NodeDifference
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.trace import Hop, HopAttempt, PathTrace
 from bevel_tui.views.report import facts, saved_runs
@@ -53,7 +54,7 @@ def generate(annotation):
         return st.tuples(*map(generate, arguments))
     if origin is dict:
         return st.dictionaries(*map(generate, arguments), max_size=2)
-    hints = get_type_hints(annotation, localns={"PathTrace": PathTrace})
+    hints = get_type_hints(annotation, localns={"PathTrace": PathTrace, "NodeDifference": NodeDifference})
     is_model = issubclass(annotation, BaseModel)
     names = annotation.model_fields if is_model else [field.name for field in dataclasses.fields(annotation)]
     return st.builds(annotation, **{name: generate(hints[name]) for name in names})

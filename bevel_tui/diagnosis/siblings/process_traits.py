@@ -39,6 +39,7 @@ _READ_DELAY = 60.0
 #: messages are told apart by their beginnings, because their ends name keys, clients and transactions
 _COMPARED_WORDS = 8
 _MAX_MESSAGES = 100
+_LONG_ID = re.compile(r" \w+=[0-9a-f]{64}\b")
 
 
 def describe_surroundings(
@@ -114,7 +115,7 @@ def describe_warnings(replica: Replica, network: NetworkFacts, lines: Sequence[s
         words = mask_numbers(own_names.sub("#", mask_text(extract_message(text)))).split()
         name = quote(" ".join(words[:_COMPARED_WORDS]))
         is_recurring = is_current and count >= _MIN_REPEATS and not is_probe(text)
-        value = quote(mask_text(extract_message(line))) if is_recurring else ""
+        value = quote(_LONG_ID.sub("", mask_text(extract_message(line)))) if is_recurring else ""
         yield Trait("log", name, value, "logged", is_expected=not is_recurring, is_suspect=False)
 
 

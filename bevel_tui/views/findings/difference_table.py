@@ -18,7 +18,10 @@ def draw_differences(
     differences: Sequence[NodeDifference], label: str, *, is_brief: bool
 ) -> Iterator[tuple[Line, int]]:
     """Yield the lines of the table, each with the indent for its continuation. `label` precedes the first line."""
-    shown = differences[:_BRIEF_COUNT] if is_brief else differences
+    shown = differences
+    if is_brief:
+        warnings = [one for one in differences if one.source == "log"]  # each fills several lines
+        shown = [one for one in differences if one not in warnings[1:]][:_BRIEF_COUNT]
     margin = " " * len(label)
     width = max((len(name) for one in shown for name in (one.node, _name_others(one))), default=0)
     for position, difference in enumerate(shown):
