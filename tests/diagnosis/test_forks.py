@@ -2,6 +2,7 @@
 
 import re
 from dataclasses import replace
+from datetime import UTC, datetime
 
 import pytest
 
@@ -152,6 +153,19 @@ def test_nodes_are_compared_at_their_last_common_final_block(unconfirmed, number
 def test_blocks_that_are_not_final_are_not_compared():
     nodes = [LedgerMetrics("east", "bank", name, 30, hashes={30: text}) for name, text in (("a", ""), ("b", "aa"))]
     assert not any(map(evaluate_channels(nodes)[""].find_fork, nodes))
+
+
+@pytest.mark.parametrize(("rejected", "link"), [(0, None), (29, "channel")])
+def test_peer_that_already_rejects_requests_is_not_still_opening_its_channels(rejected, link):
+    started = f"{datetime.fromtimestamp(NOW - 5, UTC):%FT%TZ}"
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY, since=started)
+    requests = (RequestCounts("endorsement", refused=rejected, asked=NOW),)
+    answers = [
+        replace(one, has_metrics=True, requests=requests) if one.organization == "carrier" else one
+        for one in snapshot.answers
+    ]
+    ledgers = [one for one in snapshot.ledgers if one.organization != "carrier"]
+    assert list_links(replace(snapshot, answers=tuple(answers), ledgers=tuple(ledgers))).get("carrier/peer0") == link
 
 
 def compare_peers(**carrier):

@@ -90,6 +90,8 @@ class PathEvaluator:
         elif state.settled <= self._snapshot.taken:
             finders = [self._find_missing_channels, self._find_missing_vote, self._find_left_channel, *finders]
             finders.append(self._find_lagging_voter)
+        elif state.node.role == "peer" and any(counts.refused for counts in state.requests):
+            finders.insert(0, self._find_missing_channels)  # a peer opens its ledgers before it handles a request
         for find in (find_unloaded_channel, self._find_invalid_certificate, *finders):
             link = find(state)
             if link:

@@ -47,6 +47,8 @@ OUTAGE = "LEDGER-OUTAGE"
 _MAX_EVIDENCE_LINES = 8
 _TIMEOUTS = frozenset({"protocol-timeout", "tls-timeout"})
 _SUGGEST_CHECK = "To test DNS, connections and TLS handshakes from a pod, run:"
+_REJOIN = "If the node has lost its volume or failed to join, deploy again to rejoin the channel:"
+_RESUME = "If the channel was paused on this peer, stop the peer and run `peer node resume` on its volume."
 CHECK_MTU = (
     "Connections open but larger transfers hang, which is typical of an MTU problem. Compare the MTU of the pod network "
     "with that of tunnels, VPNs and load balancers, and allow ICMP."
@@ -84,7 +86,7 @@ _STOP_ORDERERS = (
 _LINK_REMEDIES = {
     "requests": ("LEDGER-REQUESTS", "Read the node's log for the error. To send a test transaction, run:", "check --transaction"),
     "chaincode": ("LEDGER-REQUESTS", f"{CHECK_CHAINCODE} To query each chaincode, run:", "check"),
-    "channel": ("LEDGER-CHANNEL", "The node has lost its volume or failed to join. Deploy again to rejoin the channel:", "deploy"),
+    "channel": ("LEDGER-CHANNEL", _REJOIN, "deploy"),
     "certificate": ("TLS-SERVED", _RESTORE_CERTIFICATE, "certificates"),
     "vote": ("LEDGER-VOTE", f"{_RESTORE_KEY} To see what a deployment would change, run:", "plan --diff"),
     "ahead": ("LEDGER-AHEAD", _STOP_ORDERERS, ""),
@@ -285,6 +287,8 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
     ):  # the node still reports its last metrics for the channel
         remedy = _REJOIN_MANUALLY
         subcommand = ""
+    elif broken.link == "channel" and state.node.role == "peer":
+        remedy = f"{_RESUME} {remedy}"
     elif broken.link == "blocks" and (shape := read_shape(network.document)) and shape.network.platform.joins_chain:
         remedy = f"{joined_chain.REMEDY} {_SUGGEST_CHECK}"
     elif broken.link == "blocks" and _is_connected_across_clusters(health, state):

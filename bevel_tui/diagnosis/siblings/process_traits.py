@@ -39,7 +39,12 @@ _READ_DELAY = 60.0
 #: messages are told apart by their beginnings, because their ends name keys, clients and transactions
 _COMPARED_WORDS = 8
 _MAX_MESSAGES = 100
-_LONG_ID = re.compile(r" \w+=[0-9a-f]{64}\b")
+#: the fields of a log line that only identify the request
+_REQUEST_FIELD = re.compile(
+    r' (?:\w+=[0-9a-f]{64}\b|grpc\.(?:service|peer_\w+|\w+_(?:duration|deadline))=(?:"[^"]*"|\S+))'
+)
+#: the subject of the TLS certificate with which we send test requests
+_OWN_REQUEST = "CN=bevel-tui"
 
 
 def describe_surroundings(
@@ -109,13 +114,14 @@ def describe_warnings(replica: Replica, network: NetworkFacts, lines: Sequence[s
     ready = replica.pod.condition("Ready")
     oldest = min(_MAX_WARNING_AGE, age(replica.cluster, ready.changed_at)) if ready.is_true else _MAX_WARNING_AGE
     own_names = _compile_names(network)
+    lines = [line for line in lines if _OWN_REQUEST not in line]
     for line in select_problem_lines(lines, limit=_MAX_MESSAGES).values():
         text, count = split_count(line)
         is_current = (find_age(text, replica.cluster.now + _READ_DELAY) or 0.0) <= oldest + _READ_DELAY
         words = mask_numbers(own_names.sub("#", mask_text(extract_message(text)))).split()
         name = quote(" ".join(words[:_COMPARED_WORDS]))
         is_recurring = is_current and count >= _MIN_REPEATS and not is_probe(text)
-        value = quote(_LONG_ID.sub("", mask_text(extract_message(line)))) if is_recurring else ""
+        value = quote(_REQUEST_FIELD.sub("", mask_text(extract_message(line)))) if is_recurring else ""
         yield Trait("log", name, value, "logged", is_expected=not is_recurring, is_suspect=False)
 
 

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from textwrap import shorten
 
 from bevel_tui.diagnosis.configuration.descriptions import describe_age
 from bevel_tui.records.node_traits import NodeDifference
 from bevel_tui.text.display.state_labels import Line, plural
 
-#: how many differences a short view shows
+#: how many differences a short view shows, and how many characters of a warning
 _BRIEF_COUNT = 3
+_BRIEF_WIDTH = 200
 #: longer lists of siblings are counted instead
 _NAMES_WIDTH = 26
 
@@ -28,7 +30,8 @@ def draw_differences(
         start = (margin if position else label, "dim")
         if difference.source == "log":
             subject = f"only {difference.node}" if difference.others else difference.node
-            yield (start, (f"{subject} keeps logging: ", ""), (difference.value, "yellow")), len(label) + 2
+            message = shorten(difference.value, _BRIEF_WIDTH, placeholder=" …") if is_brief else difference.value
+            yield (start, (f"{subject} keeps logging: ", ""), (message, "yellow")), len(label) + 2
             continue
         age = "" if difference.age is None else f"  ({describe_age(difference.age)})"
         yield (start, (difference.name, ""), (age, "dim")), len(label) + 2

@@ -41,7 +41,7 @@ def test_status_names_both_causes(faults):
     snapshot, diagnosis = faults
     output = io.StringIO()
     status.text(TextStream(output), overview(snapshot, diagnosis), diagnosis, snapshot)
-    first, second = output.getvalue().splitlines()[2:4]
+    first, second = output.getvalue().partition("\nCause")[2].splitlines()[:2]
     assert first.endswith(f" {GATEWAY} Service haproxy-ingress was changed manually.")
     assert " manufacturer/orderer-manufacturer-1 in north: no Kubernetes node has enough free CPU." in second
 
