@@ -17,7 +17,7 @@ OWN = {
         "rollout restart",
         "rollout resume",
     ),
-    *("replace", "apply", "patch resourcequota", "exec"),
+    *("replace", "apply", "patch resourcequota", "exec", "edit configmap"),
 }
 #: they keep what an owner's object has
 ADDITIONS = {"create", "patch networkpolicy"}

@@ -9,6 +9,7 @@ import pytest
 from bevel_tui.cli.diagnose import exit_code
 from bevel_tui.diagnosis.causes.outdated_log_lines import find_outdated_lines
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.messages.failed_connections import classify_connection_error
 from bevel_tui.diagnosis.snapshot_file import load
 from bevel_tui.records.errors import describe_exception
@@ -45,6 +46,22 @@ def test_a_revoked_user_is_named_with_or_without_traffic(is_idle):
     (root,) = diagnose(snapshot).roots
     assert (root.code, root.severity) == ("LEDGER-SETTING", "error")
     assert root.command == "bevel-tui renew trade --new-key carrier/app"
+
+
+@pytest.mark.parametrize(("is_changed", "code"), [(True, 7), (False, 0)])
+def test_a_changed_node_that_has_accepted_nothing_blocks_its_organization(is_changed, code):
+    snapshot = load_real("besu-account-allowlist")
+    snapshot = snapshot if is_changed else change_west(snapshot, changed=())
+    assert exit_code(snapshot, diagnose(snapshot)) == code
+
+
+def test_a_copied_key_only_costs_the_vote_of_the_node_without_peers():
+    snapshot = load_real("besu-copied-key")
+    health = evaluate_health(snapshot, snapshot.networks[0])
+    assert health.answer == "yes"
+    assert [link.reason for link in health.broken_links] == [
+        "bank/validator-2 is using the same key as bank/validator-1"
+    ]
 
 
 def test_a_client_that_keeps_using_a_replaced_key_is_no_error():

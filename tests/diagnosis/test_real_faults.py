@@ -18,6 +18,8 @@ SNAPSHOTS = {path.name.removesuffix(".json.gz"): path for path in REAL.parents[1
 #: the code of the first cause and its place in the network, for every snapshot that the project stores
 FIRST_CAUSES = {
     "besu-absent-validators": "LEDGER-OUTAGE nodes alpha/validator-1 beta/validator-beta-1",
+    "besu-account-allowlist": "CHANGED nodes shop/validator-shop-1",
+    "besu-copied-key": "LEDGER-DIFFERS nodes bank/validator-2",
     "besu-blocked-port": "NET-ANSWER nodes carrier/member-carrier-1",
     "besu-body-limit": "CHANGED gateway east",
     "besu-certificate-expired": "TLS-EXPIRED gateway west",

@@ -60,6 +60,8 @@ NOT_TYPED = {
     "LEDGER-TURNS",  # tests/remedies/test_every_fault.py pastes its vote
     "LEDGER-CHANNEL",  # its command is a plain deployment
     "CHANGES-PENDING",  # its command is a plain deployment: tests/operations/deploy/absence runs it
+    "LEDGER-DIFFERS",  # tests/remedies/test_differing_nodes.py follows these two
+    "LEDGER-DISAGREES",
     "JOB-RESULT-GONE",  # tests/remedies/test_lost_objects.py follows its remedy
 }
 #: two networks share the work, by their defaults

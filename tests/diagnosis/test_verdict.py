@@ -239,7 +239,7 @@ def test_a_node_that_downloads_the_chain_serves_no_clients(height, blocked):
     )
     health = evaluate_health(snapshot, network)
     assert (health.answer, health.blocked, health.needs_repair) == ("yes", blocked, False)
-    assert read_line(snapshot)[0] == ("warning" if blocked else "ok")
+    assert read_line(snapshot)[0] == "warning"
 
 
 @pytest.mark.parametrize(

@@ -106,7 +106,9 @@ def find_validator_set(shape: LedgerShape, states: Sequence[NodeState]) -> Valid
     rules = platform(shape.network.platform.type).checks().validator_rules
     if history is None or not history.validators or rules is None:
         return None
-    by_address = {activity.address: state for state in states if (activity := find_activity(state))}
+    # If two nodes have the same key, the seat belongs to the one that the others have let in.
+    by_peer_count = sorted(states, key=lambda state: sum(one.peers or 0 for one in state.figures))
+    by_address = {activity.address: state for state in by_peer_count if (activity := find_activity(state))}
     by_address.pop("", None)
     seats = [_build_seat(address, by_address.get(address), history.blocks) for address in history.validators]
     validators = [state for state in states if state.node.role == "validator"]

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import product
 
+from bevel_tui.diagnosis.health.chain_validators import find_activity
 from bevel_tui.diagnosis.health.changing_voters import list_changing_voters, list_joining_channels
 from bevel_tui.diagnosis.health.client_trials import find_unloaded_channel
 from bevel_tui.diagnosis.health.forks import find_diverged_nodes
@@ -79,6 +80,7 @@ class PathEvaluator:
     def _find_link(self, state: NodeState) -> BrokenLink | None:
         finders = [
             self._find_unlisted_key,
+            self._find_shared_key,
             self._find_isolation,
             self._find_lag,
             self._find_failed_check,
@@ -137,6 +139,17 @@ class PathEvaluator:
         if state.node.role != "validator" or not is_halted:
             return None
         return BrokenLink("vote", state, f"{state.node} is using a key that is not in the validator set")
+
+    def _find_shared_key(self, state: NodeState) -> BrokenLink | None:
+        """Detect a node that has another one's key. Their peers only accept whichever connects first."""
+        own = find_activity(state)
+        if own is None or not own.address or any(one.peers for one in state.figures):
+            return None
+        for other in self._states:
+            activity = find_activity(other)
+            if other is not state and activity is not None and activity.address == own.address:
+                return BrokenLink("vote", state, f"{state.node} is using the same key as {other.node}")
+        return None
 
     def _find_missing_channels(self, state: NodeState) -> BrokenLink | None:
         metrics = self._shape.metrics

@@ -32,6 +32,7 @@ CHECK_CHAINCODE = (
 #: numbers of consecutive errors that are unlikely to be a coincidence, and that exceed a client's usual bad requests
 _REPEATED = 2
 SUSPECT_ERROR_COUNT = 3
+_MANY = 10
 #: for each step: what its requests are called in messages, and the roles of the other nodes that it depends on
 _STEPS = {
     "chaincode": ("calls to {contract}", {"chaincode"}),
@@ -111,6 +112,7 @@ class RequestEvaluator:
         is_path_fault = is_stuck or counts.recent_failed - counts.recent_hasty >= _REPEATED
         is_confirmed = is_path_fault or (errors >= _REPEATED and is_changed and not is_refusal)
         is_confirmed = is_confirmed or is_rejecting_everyone(state, counts, self._states)
+        is_confirmed = is_confirmed or (_has_never_accepted(counts) and _is_changed(self._snapshot, state))
         if not is_confirmed and counts.step in _SIGNED_STEPS and counts.recent_refused >= SUSPECT_ERROR_COUNT:
             from bevel_tui.diagnosis.health.rejection_causes import is_network_at_fault  # rarely needed
 
@@ -211,6 +213,11 @@ def is_frequent(errors: int, counts: RequestCounts) -> bool:
     At that rate, a pause in requests is not evidence that the problem has gone away.
     """
     return errors >= _REPEATED and 4 * errors > counts.passed + counts.failed + counts.refused
+
+
+def _has_never_accepted(counts: RequestCounts) -> bool:
+    """Return whether a node has rejected every one of many requests since it started, and still does."""
+    return not counts.passed and counts.refused >= _MANY and counts.recent_refused >= _REPEATED
 
 
 def _has_only_rejections(counts: RequestCounts) -> bool:

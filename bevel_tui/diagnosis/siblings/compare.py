@@ -34,7 +34,8 @@ class Deviation(NamedTuple):
     def publish(self) -> NodeDifference:
         """Return the row of the table."""
         trait = self.trait
-        texts = trait.name, trait.value, self.usual.value if self.usual else trait.planned
+        subject = trait.origin.replace("/", " ") if trait.source == "edit" else trait.name
+        texts = subject, trait.value, self.usual.value if self.usual else trait.planned
         name, value, usual = (quote(mask_text(text)) for text in texts)
         others = tuple(dict.fromkeys(str(other.node) for other in self.others))
         seconds = None if trait.since is None else round(age(self.replica.cluster, trait.since))

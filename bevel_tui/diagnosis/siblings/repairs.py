@@ -36,7 +36,7 @@ def advise_on_deviation(deviation: Deviation) -> Remedy:
     if trait.source == "resolver":
         return Remedy(advise_on_search_domain(replica.cluster.cluster), restart)
     if trait.source == "edit":
-        return Remedy(f"Undo that change to {kind} {name}, or restore it from a backup. Then restart the pod.", restart)
+        return Remedy(f"Undo that change to {kind} {name}, or restore it from a backup. Then restart the pod.")
     if kind == "ConfigMap":
         edit = kubectl(replica.node.namespace, f"edit configmap {quoted(name)}")
         return Remedy(f"Give ConfigMap {name} the other nodes' values, and restart the pod.", edit.and_then(restart))
