@@ -12,6 +12,7 @@ from bevel_tui.diagnosis.finding import ClusterItem, has_no_remedy
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
+from bevel_tui.diagnosis.rules.outages import PARTITION
 from bevel_tui.diagnosis.siblings.compare import Deviation, list_deviations, sort_deviations
 from bevel_tui.diagnosis.siblings.repairs import advise_on_deviation
 from bevel_tui.diagnosis.siblings.replicas import Replica, add_chaincode_servers, list_working_siblings, select_failing
@@ -99,13 +100,22 @@ class SiblingComparison:
         disagreement = next((self._disagreements[one] for one in subjects if one in self._disagreements), None)
         if disagreement and (_is_unexplained(root) or root.advice.command == disagreement.advice.command):
             self.findings[root.id] = replace(root, caused_by=disagreement.id)
-        elif deviations and _is_first_suspect(root, deviations[0]):
+        elif deviations and _is_first_suspect(root, deviations[0]) and self._is_wide_enough(root, deviations):
             suspect = _report_suspect(root, deviations)
             self.findings.setdefault(suspect.id, suspect)
             self.findings[root.id] = replace(root, caused_by=suspect.id)
         elif deviations:
             explained = root.add(_advise_on_warnings(root, deviations))
             self.findings[root.id] = replace(explained, differences=_make_table(deviations))
+
+    def _is_wide_enough(self, root: FindingDraft, deviations: Sequence[Deviation]) -> bool:
+        """Return whether the first deviation fits the failure's extent. One node cannot cut off its neighbours."""
+        if root.code != PARTITION:
+            return True
+        first = deviations[0]
+        deviating = {one.replica for one in deviations if one.trait.identity == first.trait.identity}
+        neighbours = {one for one in self._replicas if one.cluster is first.replica.cluster}
+        return all(one in deviating for one in neighbours if one.job == first.replica.job)
 
 
 def _is_first_suspect(root: FindingDraft, deviation: Deviation) -> bool:
