@@ -20,6 +20,7 @@ FIRST_CAUSES = {
     "besu-absent-validators": "LEDGER-OUTAGE nodes alpha/validator-1 beta/validator-beta-1",
     "besu-account-allowlist": "CHANGED nodes shop/validator-shop-1",
     "besu-firewall-after-key-repair": "NET-PARTITION link east>north east>west north>east west>east",
+    "besu-file-limit-on-busy-machine": "LEDGER-DIFFERS nodes audit/validator-audit-1",
     "besu-copied-key": "LEDGER-DIFFERS nodes bank/validator-2",
     "besu-blocked-port": "NET-ANSWER nodes carrier/member-carrier-1",
     "besu-body-limit": "CHANGED gateway east",

@@ -109,12 +109,13 @@ class SiblingComparison:
             self.findings[root.id] = replace(explained, differences=_make_table(deviations))
 
     def _is_wide_enough(self, root: FindingDraft, deviations: Sequence[Deviation]) -> bool:
-        """Return whether the first deviation fits the failure's extent. One node cannot cut off its neighbours."""
-        if root.code != PARTITION:
+        """Return whether the first deviation fits the failure's extent. It cannot explain what a node's neighbours suffer too."""
+        if root.code != PARTITION and root.kind != "Node":
             return True
         first = deviations[0]
         deviating = {one.replica for one in deviations if one.trait.identity == first.trait.identity}
-        neighbours = {one for one in self._replicas if one.cluster is first.replica.cluster}
+        affected = self._replicas if root.code == PARTITION else self._failing
+        neighbours = {one for one in affected if one.cluster is first.replica.cluster}
         return all(one in deviating for one in neighbours if one.job == first.replica.job)
 
 
