@@ -28,7 +28,7 @@ def advise_on_deviation(deviation: Deviation) -> Remedy:
     if trait.source == "revision":
         return _advise_on_revision(replica, int(name))
     if trait.source == "pod":
-        return Remedy(f"The pod's template does not say so. {_name_admission(replica)} Then recreate the pod.", restart)
+        return Remedy(f"The pod differs from its template. {_name_admission(replica)} Then recreate the pod.", restart)
     if (trait.source, trait.name) == ("resolver", NAME_SERVER):
         return Remedy(
             "Recreate the pod. If it gets the same name server again, check the kubelet's clusterDNS.", restart
