@@ -136,7 +136,7 @@ EDITS = [
     (("Service", "replace", "/spec/type", "ClusterIP"), "type", "LoadBalancer", "ClusterIP"),
     (("Service", "replace", "/spec/ports/0/port", 7052), "ports", "7051", "7052"),
     (("Service", "add", "/spec/selector/track", "new"), "selector.track (added)", "", "new"),
-    (("ConfigMap", "replace", "/data/node.toml", "size=1\nport=2\n"), "data.node.toml", "port=1", "port=2"),
+    (("ConfigMap", "replace", "/data/node.toml", "size=1\nport=2\n"), "data.node.toml.port", "1", "2"),
     (("ConfigMap", "add", "/data/TIMEOUT", "60"), "data.TIMEOUT (added)", "", "60"),
     (("ConfigMap", "replace", "/data/30303", "node:1"), "data.30303", "node:30303", "node:1"),
     (("Secret", "replace", "/data/word", "b3RoZXItb25l"), "data.word", MASK, MASK),
