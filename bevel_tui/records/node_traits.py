@@ -65,6 +65,7 @@ class PodReading:
 class NodeDifference:
     """A term in which `node` has `value`, while the nodes in `others` have `usual`. An empty value is not set.
 
+    `name` is the term, and `source` says where it comes from, such as ``image``, ``pod`` or ``log``.
     Without `others`, the node was compared with its own release. `age` is in seconds, or null if it is unknown.
     """
 

@@ -17,6 +17,7 @@ from bevel_tui.records import events
 from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.node_traits import NodeDifference
 from bevel_tui.records.open_items import OpenItem
 
 _HEAD = """\
@@ -59,6 +60,7 @@ def document() -> str:
         Finding,
     ):
         parts.append(f"## {part.__name__}\n\n{_docstring_of(part)}\n\n{_fields_table(part.model_fields)}")
+    parts.append(f"## NodeDifference\n\n{inspect.getdoc(NodeDifference)}\n")
     parts.append("## PathTrace\n\nThe [reachability reference](reachability.md#traces) lists the fields of a trace.")
     return "\n".join(parts).rstrip() + "\n"
 
