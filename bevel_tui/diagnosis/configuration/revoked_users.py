@@ -8,6 +8,7 @@ from typing import NamedTuple
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.diagnosis.relations.network_presence import is_run_active
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.ledger_configuration import LedgerConfiguration
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
 
@@ -50,7 +51,7 @@ def _list_users(snapshot: Snapshot, network: NetworkFacts) -> Iterator[tuple[str
     namespaces = {node.organization: node.namespace for node in shape.nodes}
     for organization in shape.network.organizations:
         cluster = snapshot.cluster(network.organizations.get(organization.name, organization.cluster))
-        roles = getattr(organization, "fabric", None)
+        roles = getattr(organization, platform(shape.network.platform.type).roles_field)
         if cluster is None or roles is None or organization.name not in namespaces:
             continue
         for user in roles.users:

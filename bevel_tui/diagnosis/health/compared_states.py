@@ -8,6 +8,7 @@ from bevel_tui.diagnosis.health.model import BrokenLink, join_node_names
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
 from bevel_tui.network.ledger_forks import VOTER_ROLES, ChannelReadings
 from bevel_tui.network.peer_states import StateDifference, find_state_differences, has_same_state
+from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.platforms.common.quorums import LedgerNode, count_majority
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, Snapshot
@@ -49,22 +50,20 @@ def find_state_links(snapshot: Snapshot, network: NetworkFacts, states: Sequence
                 peers[difference.node],
                 difference.describe(channel),
                 (channel,),
-                error=_describe_evidence(difference, readings),
+                error=_describe_evidence(difference, readings, shape.metrics),
                 is_unconfirmed=not difference.is_wrong,
             )
         yield from _find_suspects(channel, members)
 
 
-def _describe_evidence(difference: StateDifference, readings: ChannelReadings) -> str:
-    from bevel_tui.platforms.fabric.messages.block_format import VALIDATION_CODES
-
+def _describe_evidence(difference: StateDifference, readings: ChannelReadings, metrics: NodeMetrics) -> str:
     number = difference.number
     node = difference.node
     other = difference.others[0]
     own_codes = readings[node].validation_codes.get(number, ())
     other_codes = readings[other].validation_codes.get(number, ())
     for index, codes in enumerate(zip(own_codes, other_codes, strict=False)):
-        own_name, other_name = (VALIDATION_CODES.get(code, code) for code in codes)
+        own_name, other_name = map(metrics.name_validation_code, codes)
         if own_name != other_name:
             return f"transaction {index} of block {number} is {own_name} on {node}, but {other_name} on {other}"
     own_hash = readings[node].commit_hashes.get(number, "missing")

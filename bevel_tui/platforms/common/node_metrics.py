@@ -144,6 +144,9 @@ class NodeMetrics:
     questions: tuple[NodeQuestion, ...] = ()
     """What else to ask the nodes that serve metrics."""
 
+    name_validation_code: Callable[[int], str] = str
+    """Returns the name of an entry in `LedgerMetrics.validation_codes`."""
+
     def choose_request_timeout(self, timeout: float) -> float:
         """Return how many seconds client requests may stay pending, given that a node must respond within `timeout`."""
         return max(timeout, self.longest_wait or 0.0)

@@ -20,6 +20,7 @@ from bevel_tui.platforms.fabric.health.rebuilds import find_rebuild
 from bevel_tui.platforms.fabric.health.relay import describe_relay
 from bevel_tui.platforms.fabric.health.rewinds import TRANSACTION_CHARTS, list_undone_changes
 from bevel_tui.platforms.fabric.health.transaction import prove
+from bevel_tui.platforms.fabric.messages.block_format import VALIDATION_CODES
 from bevel_tui.platforms.fabric.names import (
     chaincodes,
     channels,
@@ -122,6 +123,7 @@ def _describe_metrics(network: Network) -> NodeMetrics:
         port=9443,
         roles=frozenset({"peer", "orderer"}),
         read_page=read_page,
+        name_validation_code=lambda code: VALIDATION_CODES.get(code, str(code)),
         read_requests=partial(read_requests, [(one.channel or "", one.name) for one in definitions]),
         list_channels=partial(_list_channels, network),
         foreign_contracts=frozenset(one.name for one in definitions if one.external and one.external.address),
