@@ -60,7 +60,7 @@ class NodeReader:
         self._checks = platform(network.platform.type).checks()
         self._metrics = self._checks.node_metrics(network)
         self._answers = NO_ANSWERS
-        #: the channels in which each peer has the wrong state, or None before the first comparison
+        #: the channels in which each peer has the wrong state
         self._wrong_channels: dict[LedgerNode, tuple[str, ...]] = {}
         self._compared_ids: set[str] = set()
         #: for each halted channel, its height and the event loop time at which it was first seen at that height

@@ -165,12 +165,6 @@ def _is_executable(sender: WaitingSender, activity: ChainActivity) -> bool:
     return is_paid and sender.nonce == sender.next_nonce and sender.gas <= newest.gas_limit
 
 
-def has_read_pool(state: NodeState) -> bool:
-    """Return whether the node has listed its pool, which makes its counters of pending transactions obsolete."""
-    activity = find_activity(state)
-    return activity is not None and activity.pool is not None
-
-
 def list_untested_parts(states: Sequence[NodeState]) -> list[str]:
     """Return a phrase for each part of the chain that no node could report on, to follow "Not tested: "."""
     activities = [activity for activity in map(find_activity, states) if activity is not None]
