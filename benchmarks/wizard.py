@@ -39,7 +39,7 @@ async def steps() -> None:
     from textual.screen import Screen
     from textual.widgets import DataTable, Static
 
-    from bevel_tui.network.wizard.questions import SECTIONS
+    from bevel_tui.network.wizard.questions import list_steps
     from bevel_tui.ui.wizard.step import create_step_screen
     from tests.ui.snapshot import run_app
     from tests.ui.wizard import open_wizard, ready_context
@@ -74,7 +74,7 @@ async def steps() -> None:
 
             empty = await push(Empty)
             print(f"an empty screen of Textual: {empty:.0f} ms CPU here")
-            for section in SECTIONS[1:]:
+            for section in list_steps(setup.draft)[1:]:
                 took = await push(lambda s=section: create_step_screen(s.id, setup))
                 print(
                     f"step {section.title}: {took:.0f} ms CPU here, {took / slower:.0f} ms there (aim {AIM_MS:.0f}); "

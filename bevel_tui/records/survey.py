@@ -72,6 +72,8 @@ class SurveyRow:
     external_dns: bool | None = None
     #: names of bevel-tui's networks in the cluster
     networks: tuple[str, ...] = ()
+    #: names of the organizations in those networks
+    organizations: tuple[str, ...] = ()
     #: the UID of the kube-system namespace, which is the same for all contexts of a cluster
     uid: str = ""
     #: other contexts for the same cluster

@@ -298,12 +298,14 @@ def test_dns_remedy_suggests_replacing_the_record_for_a_public_load_balancer():
 def test_wizard_asks_for_service_type_and_address_only_if_the_cluster_needs_them(cluster, facts, asked):
     draft = Draft.of(make_network("haproxy", cluster))
     draft.record_survey_row(SurveyRow(context="east", server="https://east", **facts))
-    fields = [field for group in questions.gateway(draft) for field in group.fields if not field.advanced]
+    fields = [
+        field for group in questions.SECTIONS["addresses"].groups(draft) for field in group.fields if not field.advanced
+    ]
     assert [field.path[-1] for field in fields if str(field.path[-1]).startswith("gateway_")] == asked
 
 
 def test_wizard_names_the_cluster_in_its_question():
     draft = Draft.of(make_network("haproxy", NODE_PORTS))
-    fields = [field for group in questions.gateway(draft) for field in group.fields]
+    fields = [field for group in questions.SECTIONS["addresses"].groups(draft) for field in group.fields]
     asked = [field.question for field in fields if field.path[-1] == "gateway_service"]
     assert asked == ["How do connections reach the gateway in east?"]

@@ -17,16 +17,17 @@ from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.widgets.choice import ChoiceList
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.wizard import start
-from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import create_step_screen
 from bevel_tui.views.dashboard.network_list import summarize_networks
 from tests.ui.dashboard.sample_snapshots import healthy
-from tests.ui.snapshot import SIZES, read_screen, run_app, settle
+from tests.ui.snapshot import SIZES, read_screen, run_app, settle, wait_for_text
 from tests.ui.wizard import (
     DEAD,
     assert_shows,
     edit_running_network,
     get_current_step,
+    open_row,
+    open_setting,
     open_wizard,
     press,
     ready_context,
@@ -54,7 +55,7 @@ def find_row(app, label):
 )
 def test_the_rules_for_changes_lock_the_settings(preset, locked, free):
     draft = Draft.of(api.load(preset))
-    fields = [setting.field for setting in list_settings(draft).values() if not setting.is_table]
+    fields = [setting.field for setting in list_settings(draft).values()]
     is_locked = {".".join(map(str, field.path)): bool(find_lock(draft, field)) for field in fields}
     assert {path: is_locked[path] for path in locked | free} == {path: path in locked for path in locked | free}
 
@@ -74,23 +75,24 @@ def test_an_internal_load_balancer_stays_with_its_cluster():
 def test_no_running_network_can_change_its_ledger():
     for name in {api.load(name).platform.type: name for name in shipped.names()}.values():
         draft = Draft.of(api.load(name))
-        ledger_settings = [each.field for each in list_settings(draft).values() if each.owner == "Ledger"]
+        ledger_settings = [each.field for each in list_settings(draft).values() if each.section.id == "platform"]
         locks = {field.path: find_lock(draft, field) for field in ledger_settings}
         assert locks["platform", "type"], name
 
 
 @pytest.mark.parametrize("size", SIZES)
-async def test_each_edit_shows_its_own_effect(size, snapshot, monkeypatch, tmp_path):
+async def test_edits_show_their_effect_and_can_be_undone(size, snapshot, monkeypatch, tmp_path):
     app, setup = edit_running_network(monkeypatch, tmp_path)
     async with run_app(app, size) as pilot:
-        app.push_screen(SettingsScreen(setup))
+        app.push_screen(create_step_screen("review", setup))
         await settle(pilot)
-        await press(pilot, "slash", *"ledger", "enter", "home", "enter")  # the ledger itself is locked
-        assert "cannot change" in find_row(app, " besu ") and app.focused is app.screen.table
-        await press(pilot, "escape", "slash", *"period", "enter", "enter", "end", "backspace", "7", "enter")
-        assert "→ 7" in find_row(app, "Block period") and "4 validators" in find_row(app, "Block period")
+        await open_row(pilot, "founder")
+        assert get_current_step(pilot) == "review" and "(locked)" in find_row(app, "Founder")
+        await open_setting(pilot, "period")
+        await press(pilot, "end", "backspace", "7", "enter")
+        await wait_for_text(pilot, "→ 7", "4 validators of supplychain restart")
         await press(pilot, "down", "enter", "9", "9", "enter")
-        assert "nothing would" in find_row(app, "Empty block period")
+        await wait_for_text(pilot, "→ 99")
         await press(pilot, "backspace", "up", "enter", "3", "escape", "escape")
         await settle(pilot)
         snapshot(pilot, "settings")
@@ -99,22 +101,31 @@ async def test_each_edit_shows_its_own_effect(size, snapshot, monkeypatch, tmp_p
             7,
             api.load("besu-haproxy").platform.empty_block_period,
         )
-        await press(pilot, "ctrl+n")
-        assert get_current_step(pilot) == "review"
+
+
+async def test_only_a_new_organization_can_be_named_in_a_running_network(monkeypatch, tmp_path):
+    app, setup = edit_running_network(monkeypatch, tmp_path)
+    async with run_app(app, (80, 24)) as pilot:
+        app.push_screen(create_step_screen("organizations", setup, editing=True))
+        await press(pilot, "minus", "shift+down", "down")
+        assert "name" not in {row.field.path[-1] for row in app.screen.query("FieldRow")}
+        await press(pilot, "plus", *"carriers")
+        assert setup.draft.list_names("organizations") == ["supplychain", "carrier", "carriers"]
 
 
 async def test_an_emptied_advanced_field_stays(monkeypatch, tmp_path):
     app, setup = edit_running_network(monkeypatch, tmp_path)
     setup.draft.set(("dns", "ttl"), 45)
     async with run_app(app, (120, 40)) as pilot:
-        app.push_screen(create_step_screen("services", setup, focus=("dns", "ttl")))
+        app.push_screen(create_step_screen("dns", setup, focus=("dns", "ttl")))
         await press(pilot, "end", "backspace", "backspace", "9", "0")
         assert setup.draft.get(("dns", "ttl")) == 90
 
 
-@pytest.mark.parametrize("step", ["platform", "gateway", "services"])
+@pytest.mark.parametrize("step", ["platform", "gateway", "access"])
 async def test_moving_through_a_step_changes_no_answer(step, monkeypatch, tmp_path):
     app, setup = edit_running_network(monkeypatch, tmp_path)
+    setup.running = None
     before = setup.draft.document()
     async with run_app(app, (80, 24)) as pilot:
         app.push_screen(create_step_screen(step, setup))
@@ -172,7 +183,7 @@ async def test_the_demo_has_a_size_and_no_warning(monkeypatch, tmp_path):
     )
     setup.begin(parse(PRESET))
     async with run_app(app, (120, 40)) as pilot:
-        app.push_screen(create_step_screen("services", setup))
+        app.push_screen(create_step_screen("size", setup))
         await settle(pilot)
         assert app.screen.query_one("#field-pods-size").value == "small"
         assert not setup.draft.evaluate().problems
@@ -202,23 +213,21 @@ async def test_many_contexts_get_room_and_dead_ones_come_last(size, least, monke
 async def test_space_confirms_the_answer_that_an_arrow_key_has_chosen(keys, monkeypatch, tmp_path):
     app, setup = edit_running_network(monkeypatch, tmp_path, "fabric-two-clusters")
     async with run_app(app, (80, 24)) as pilot:
-        app.push_screen(SettingsScreen(setup))
+        app.push_screen(create_step_screen("review", setup))
         await settle(pilot)
-        table = app.screen.table
-        table.filter_by("CLI")
-        table.move_cursor(row=next(n for n in range(table.row_count) if str(table.get_row_at(n)[1]).strip() == "CLI"))
-        await press(pilot, "enter", *keys)
+        await open_setting(pilot, "fabric.cli")
+        await press(pilot, *keys)
         assert read_screen(app).count("Whether to run a pod") == 1
         await press(pilot, "enter")
-        assert "1 change" in read_screen(app)
+        await wait_for_text(pilot, "no → yes")
 
 
 async def test_going_back_skips_the_screens_of_replaced_answers(monkeypatch, tmp_path):
     app, setup = edit_running_network(monkeypatch, tmp_path)
     async with run_app(app, (80, 24)) as pilot:
-        app.push_screen(SettingsScreen(setup))
+        app.push_screen(create_step_screen("review", setup))
         await settle(pilot)
-        await press(pilot, "ctrl+n")
+        await press(pilot, "enter")
         await app.push_screen(BaseScreen())
         setup.begin()
         await press(pilot, "escape")
@@ -240,8 +249,9 @@ async def test_turning_pages_keeps_a_selection_and_needs_no_room(monkeypatch, tm
 async def test_the_footer_offers_no_search_while_a_field_takes_its_key(monkeypatch, tmp_path):
     app, setup = edit_running_network(monkeypatch, tmp_path)
     async with run_app(app, (80, 24)) as pilot:
-        app.push_screen(SettingsScreen(setup))
-        await press(pilot, "enter")
+        app.push_screen(create_step_screen("review", setup))
+        await press(pilot, "slash")
+        await settle(pilot)
         assert "/ Search" not in read_screen(app)
 
 

@@ -53,6 +53,7 @@ async def test_an_emptied_field_takes_what_is_typed(press: Press, monkeypatch, t
     app, setup = open_wizard(monkeypatch, tmp_path, (ready_context("kind-a"), ready_context("kind-b")))
     async with run_app(app, (120, 40)) as pilot:
         await at_clusters(pilot)
+        await one_by_one(pilot, ("ctrl+e", "shift+tab"))
         field = app.screen.query_one("#field-clusters-1-name", TypedField)
         assert (field.value, field.proposal) == ("", "b")
         await press(pilot, ("tab", *"prod", *["backspace"] * 4))
@@ -69,7 +70,7 @@ async def test_tab_selects_and_typing_replaces(press: Press, monkeypatch, tmp_pa
     app, setup = open_wizard(monkeypatch, tmp_path, (ready_context("kind-a"), ready_context("kind-b")))
     async with run_app(app, (120, 40)) as pilot:
         await at_clusters(pilot)
-        await one_by_one(pilot, ("ctrl+n", "ctrl+n"))
+        await one_by_one(pilot, ("ctrl+n", "ctrl+n", "ctrl+n"))
         app.screen.query_one(Form).focus_first(("clusters", 0, "domain"))
         await press(pilot, (*"a.org", "tab", *"west.acme.org", "shift+tab", *"east.org", "enter", *"acme.org"))
         assert value(pilot, "clusters-0-domain") == "east.org"
@@ -80,11 +81,11 @@ async def test_up_and_down_move_between_fields(monkeypatch, tmp_path: Path) -> N
     app, setup = open_wizard(monkeypatch, tmp_path, (ready_context("kind-a"), ready_context("kind-b")))
     setup.draft.pick(("kind-a", "kind-b"))
     async with run_app(app, (80, 24)) as pilot:
-        app.push_screen(create_step_screen("services", setup))
+        app.push_screen(create_step_screen("images", setup))
         await settle(pilot)
-        await one_by_one(pilot, (*["down"] * 10, "up", "right"))
-        assert setup.draft.get(("~", "monitoring")) == "prometheus"
-        assert setup.draft.get(("dns", "mode")) is None
+        await one_by_one(pilot, ("down", "right", "up", "x"))
+        assert setup.draft.get(("~", "images")) == "private"
+        assert setup.draft.get(("pods", "mirror")) == "x"
 
 
 @both
@@ -92,7 +93,7 @@ async def test_right_takes_the_proposal_over(press: Press, monkeypatch, tmp_path
     app, _ = open_wizard(monkeypatch, tmp_path, (ready_context("kind-a"), ready_context("kind-west")))
     async with run_app(app, (120, 40)) as pilot:
         await at_clusters(pilot)
-        await press(pilot, ("tab", "right", "minus" if press is one_by_one else "-", "2"))
+        await press(pilot, ("ctrl+e", "right", "minus" if press is one_by_one else "-", "2"))
         assert value(pilot, "clusters-1-name") == "west-2"
 
 

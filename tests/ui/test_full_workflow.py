@@ -45,6 +45,11 @@ class Operator(DeployScreenUser):
         self.app.focused.value = text
         await self.press_keys()
 
+    async def opens(self, row: str) -> None:
+        await self.wait_for_text("You can change these")
+        self.app.focused.highlighted = self.app.focused.get_option_index(row)
+        await self.press_keys("enter")
+
     async def waits_for_run(self, count: int) -> Any:
         await self.until(lambda: len(self.app.sessions) == count, "a new run")
         session = self.app.sessions[-1]
@@ -79,10 +84,14 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         ann = Operator(app, pilot)
         await ann.press_keys("enter")
         await ann.expect_screen("clusters", "2 of 3 selected", "● ready")
-        await ann.steps("ctrl+n", "down", "space", "ctrl+n", "ctrl+n", "enter", "down", "down")
+        await ann.steps("ctrl+n", "down", "ctrl+r")
+        await ann.opens("nodes")
+        await ann.steps("enter", "down", "down")
         await ann.types("1")  # one orderer keeps the test short
         await ann.expect_screen("organizations", "Orderers")
-        await ann.steps("ctrl+n", "ctrl+n", "ctrl+n", "d")
+        await ann.steps("ctrl+n")
+        await ann.wait_for_text("Ready to deploy")
+        await ann.steps("ctrl+n", "d")
         await ann.waits_for_run(1)
         await ann.expect_screen("deployed", "is deployed", "hostnames can be reached", "✓ Ledger")
         await ann.wait_for_text("No backup of the keys is recorded. B Back up")
@@ -98,7 +107,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.expect_screen("channels", "claims")
         await ann.steps("up", "1", "plus")
         await ann.types("insurer")
-        await ann.press_keys("ctrl+n")
+        await ann.steps("ctrl+n", "4")
         await ann.expect_screen("changes", "channel claims is created", "+ organization insurer")
         if size == (140, 45):  # the warnings come first, and fill a small screen
             await ann.wait_for_text("insurer joins")
@@ -132,7 +141,8 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.expect_screen("unchanged", "Nothing would change")
 
         # the organization leaves, with consent
-        await ann.steps("down", "down", "down", "enter", "end", "minus", "ctrl+n")
+        await ann.opens("organizations")
+        await ann.steps("end", "minus", "ctrl+n", "4")
         await ann.expect_screen("removal", "- organization insurer")
         await ann.press_keys("ctrl+n")
         await ann.expect_screen("consent", 'Type "insurer"')
@@ -189,7 +199,7 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
             await ann.press_keys("enter")
             await ann.expect_screen("blocks", "HEALTHY", "Logs: ", "No backup recorded", "B Back up")
             await ann.press_keys("E")
-            await ann.wait_for_text("─ Access ─")
+            await ann.wait_for_text("Who may connect through the gateways.")
             await ann.press_keys("escape")
             await ann.press_keys("o")
             await ann.expect_screen("connection", "--connect-to ::127.")
@@ -209,12 +219,12 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
             ann = Operator(app, pilot)
             await ann.wait_for_text("UNKNOWN", "validator-1")  # without checks, no node is asked
             await ann.steps("m", "E")
-            await ann.wait_for_text("more via search")
+            await ann.wait_for_text("You can change these")
             await ann.steps("slash", *"beta", "space", *"members", "enter", "enter", "2", "enter")
             await ann.wait_for_text("1 → 2", "is added")
-            await ann.steps("backspace", "ctrl+n")
+            await ann.steps("backspace")
             await ann.wait_for_text("Nothing would change")
-            await ann.steps("escape", "escape", "escape")
+            await ann.steps("escape", "escape")
             await app.screen.run_action("manage('close')")  # the menu omits it for a network that is closed already
             await ann.wait_for_text("bevel-tui close ")
             await ann.press_keys("c")

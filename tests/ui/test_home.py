@@ -24,7 +24,6 @@ from bevel_tui.ui.deployment.session import Deployment
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.wizard.drafts import DraftStore, export_answers
 from bevel_tui.ui.wizard.session import Hooks, Setup
-from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import create_step_screen
 from bevel_tui.views.dashboard.network_list import summarize_networks
 from bevel_tui.views.network_state import NetworkState
@@ -289,6 +288,7 @@ async def test_deploying_during_a_run_returns_to_that_run(monkeypatch, tmp_path)
         run.deployment = Deployment(network=network, options=RunOptions())
         app.sessions.append(run)
         await app.push_screen(create_step_screen("review", setup))
+        await settle(pilot)
         await press(pilot, "ctrl+n")
         assert (shown, deployed.calls) == ([run], [])
         app.sessions.clear()
@@ -299,15 +299,11 @@ async def test_editing_opens_on_the_settings_that_can_change(monkeypatch, tmp_pa
     app, setup = open_wizard(monkeypatch, tmp_path)
     network = api.load("fabric-two-clusters")
     setup.begin(network)
-    setup.deployed[network.name] = network
+    setup.lock_settings(network)
     async with run_app(app, (120, 40)) as pilot:
-        app.push_screen(SettingsScreen(setup))
-        await press(pilot, "home")
-        assert (
-            "Peers" in read_screen(app)
-            and "cannot change" not in read_screen(app)
-            and "Namespace" not in read_screen(app)
-        )
+        app.push_screen(create_step_screen("review", setup))
+        await settle(pilot)
+        assert app.focused.selected_row.key == "organizations" and "Namespace" not in read_screen(app)
         await pilot.press("slash", *"namesp")
         await settle(pilot)
         assert "carrier-net" in read_screen(app)

@@ -23,7 +23,6 @@ from bevel_tui.ui.dashboard import ledger_screen
 from bevel_tui.ui.deployment.reachability_screen import ReachScreen
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.wizard.session import Hooks, Setup
-from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import create_step_screen
 from bevel_tui.ui.wizard.task_screen import TaskScreen
 from tests.sample_events import T0
@@ -78,7 +77,7 @@ def at_step(step, ledger, monkeypatch, folder):
 def at_settings(preset, monkeypatch, folder):
     app, setup = edit_running_network(monkeypatch, folder, preset)
     setup.hooks = make_hooks()._replace(watch=None)
-    return app, lambda: app.push_screen(SettingsScreen(setup))
+    return app, lambda: app.push_screen(create_step_screen("review", setup))
 
 
 def at_run(screen, make_events, _monkeypatch, _folder):

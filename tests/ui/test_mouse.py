@@ -40,9 +40,29 @@ async def test_the_mouse_alone_deploys_a_network(size, next_step, monkeypatch, t
         for box in ("[ ]  oslo", "[ ]  lima", "[ ]  rome", "[x]  lima"):
             await click(pilot, box)
         assert (get_current_step(pilot), setup.draft.contexts) == ("clusters", ("oslo", "rome"))
-        for text in (next_step, "○ Hyperledger Fabric", next_step, "Names from the IP", next_step):
+        for text in (
+            next_step,
+            "○ Hyperledger Fabric",
+            next_step,
+            next_step,
+            "Names from the IP",
+            next_step,
+            "Everyone",
+            next_step,
+        ):
             await click(pilot, text)
-        for text in ("+ Add", "+ Add", "- Remove", "○ rome", next_step, "For a trial", next_step, next_step):
+        for text in (
+            "Nodes  ",
+            "+ Add",
+            "+ Add",
+            "- Remove",
+            "○ rome",
+            next_step,
+            "Size  ",
+            "For a trial",
+            next_step,
+            next_step,
+        ):
             await click(pilot, text)
         await click(pilot, "Save the preset, then deploy")
         await click(pilot, "enter Save")
@@ -57,8 +77,8 @@ async def test_arrows_pass_through_choices_without_choosing(monkeypatch, tmp_pat
     app, setup = open_wizard(monkeypatch, tmp_path, [ready_context("oslo")])
     async with run_app(app, (80, 24)) as pilot:
         await click(pilot, "New network ")
-        for _ in ("Ledger", "Gateway", "Organizations", "Options"):  # each step has a permanent question
-            await click(pilot, "Options")
+        await click(pilot, "Review")
+        await click(pilot, "Keys  ")
         before = setup.draft.document()
         await pilot.press("down", "down", "down")
         assert setup.draft.document() == before

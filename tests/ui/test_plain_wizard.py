@@ -12,6 +12,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.network import load
 from bevel_tui.ui.wizard import plain_wizard as plain
+from bevel_tui.ui.wizard.menu_prompts import MenuPrompts
 from bevel_tui.ui.wizard.session import Setup
 from tests.ui.wizard import CLUSTERS, open_wizard
 
@@ -38,6 +39,7 @@ class Person:
 
     def choice(self, question: str, choices: Sequence[plain.Choice], default: str) -> str:
         answer = self._answer(question, default)
+        answer = next((value for value, title in choices if title.startswith(f"{answer}:")), answer)
         possible = [value for value, _ in choices]
         assert answer in possible, (question, answer, choices)
         return str(answer)
@@ -59,6 +61,11 @@ class Person:
         return bool(self._answer(question, default))
 
 
+def change(label):
+    """The answers that open a row of the review."""
+    return ("next?", "change"), ("to change?", label)
+
+
 @pytest.fixture
 def setup(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Setup:
     """Contexts that answer, presets written into the test's folder."""
@@ -71,17 +78,19 @@ def test_the_same_questions_lead_to_the_same_preset(setup: Setup) -> None:
         ("Domain", "east"),
         ("Domain", "east.acme.org"),
         ("Which ledger", "fabric"),
-        ("How many", "no"),
-        ("How many", "3"),
-        ("next?", "organizations"),
+        ("Who may", "everyone"),
+        *change("Organizations"),
+        ("Organizations", "0"),
         ("Orderers", "many"),
         ("Orderers", "5"),
-        ("next?", "services"),
+        *change("organizations"),
+        ("Organizations", "add"),
+        *change("Keys"),
         ("keys stored", "vault"),
         ("Vault address", "http://localhost:8200"),
         ("Token", "hunter2"),
         ("Token", "env:VAULT_TOKEN"),
-        ("next?", "services"),
+        *change("Keys"),
         ("Vault address", "https://vault.acme.org:8200"),
         ("next?", "save"),
     )
@@ -99,13 +108,13 @@ def test_the_same_questions_lead_to_the_same_preset(setup: Setup) -> None:
     assert "hunter2" not in heard + "\n".join(person.refused)
     assert "Cluster east has all 5 orderers, so losing it stops channel allchannel." in heard
     assert "localhost refers to the pod itself" in heard  # only the whole shows it
-    assert len(person.refused) == 4
+    assert len(person.refused) == 3
     assert not person.answers
 
 
 def test_settings_with_good_defaults_are_asked_on_demand(setup: Setup) -> None:
     person = Person(
-        ("Which clusters", ["kind-lab"]), ("next?", "clusters"), ("Change advanced settings", True), ("next?", "leave")
+        ("Which clusters", ["kind-lab"]), *change("Clusters"), ("Change advanced settings", True), ("next?", "leave")
     )
     assert plain.run(setup, person, sandbox=False) == plain.WizardOutcome("left")
     assert "Provider" in person.asked and "StorageClass" in person.asked
@@ -113,26 +122,49 @@ def test_settings_with_good_defaults_are_asked_on_demand(setup: Setup) -> None:
     assert setup.draft.evaluate().network is not None
 
 
-def test_the_defaults_take_about_fifteen_questions(setup: Setup) -> None:
-    person = Person(("Which clusters", [CLUSTERS[0].context, "west-admin"]), ("Domain", "east.acme.org"))
+def test_the_defaults_take_five_questions(setup: Setup) -> None:
+    person = Person(
+        ("Which clusters", [CLUSTERS[0].context, "west-admin"]), ("Domain", "east.acme.org"), ("Who may", "token")
+    )
     assert plain.run(setup, person, sandbox=True).way == "deploy"
-    assert len(person.asked) <= 18, person.asked
-    assert "Where are the keys stored?" in person.asked
+    assert person.asked[1:-2] == [
+        "Which clusters?",
+        "Which ledger do you need?",
+        "How do clients and other clusters reach the nodes?",
+        "Which hostnames should nodes use?",
+        "Domain of east",
+        "Domain of west-admin",
+        "Who may connect from outside?",
+    ]
 
 
-def test_the_first_pass_asks_for_the_database_and_the_organization_names(setup: Setup) -> None:
+def test_the_review_changes_the_database_a_name_and_the_channels(setup: Setup) -> None:
     person = Person(
         ("Which clusters", ["west-admin"]),
         ("Which ledger", "fabric"),
+        *change("State database"),
         ("JSON queries", "leveldb"),
-        ("Name", "mint"),
-        ("Name", "mint"),
+        ("next?", "details"),
+        ("next?", "search"),
+        ("Search for", "carrier name"),
+        ("to change?", "carrier: Name"),
+        ("Name", "supplychain"),
         ("Name", "bank"),
+        *change("Channels"),
+        ("Channels", "add"),
+        ("Name", "claims"),
     )
     network = load.load(str(plain.run(setup, person, sandbox=True).path))
     assert network.platform.state_database == "leveldb"
-    assert [organization.name for organization in network.organizations] == ["mint", "bank"]
-    assert "Clusters       west-admin: context west-admin" in "\n".join(person.heard)
+    assert [organization.name for organization in network.organizations] == ["supplychain", "bank"]
+    assert [channel.name for channel in network.platform.channels] == ["allchannel", "claims"]
+    assert "Clusters  west-admin: context west-admin" in "\n".join(person.heard)
+
+
+@pytest.mark.parametrize("prompts", [plain.TerminalPrompts, MenuPrompts])
+def test_enter_alone_does_not_answer_a_question_without_a_default(prompts, monkeypatch) -> None:
+    monkeypatch.setattr("sys.stdin", io.StringIO("\n\n2\n"))
+    assert prompts().choice("Who?", [("a", "Alpha"), ("b", "Beta")], "") == "b"
 
 
 def test_a_preset_is_opened_changed_and_deployed(setup: Setup, tmp_path: Path) -> None:
@@ -141,7 +173,7 @@ def test_a_preset_is_opened_changed_and_deployed(setup: Setup, tmp_path: Path) -
         ("What do you want to do?", "open"),
         ("Preset file or example name", "mine.yaml"),
         ("Preset file or example name", "indy-one-cluster"),
-        ("next?", "platform"),
+        *change("Network name"),
         ("Network", "other"),
         ("next?", "deploy"),
         ("Preset file", "mine.yaml"),
@@ -212,7 +244,7 @@ def test_three_clusters_get_the_nodes_of_the_shipped_preset(setup: Setup, ledger
     person = Person(
         ("want to do?", "sandbox"),
         ("Which ledger", ledger),
-        ("next?", "clusters"),
+        *change("Clusters"),
         ("Which clusters", ["bevel-east", "bevel-west", "bevel-north"]),
         ("next?", "save"),
     )
@@ -221,9 +253,7 @@ def test_three_clusters_get_the_nodes_of_the_shipped_preset(setup: Setup, ledger
 
 
 def test_older_ledgers_are_behind_one_entry(setup: Setup) -> None:
-    person = Person(
-        ("want to do?", "sandbox"), ("Which ledger", "other"), ("Which ledger", "corda"), ("next?", "leave")
-    )
+    person = Person(("want to do?", "sandbox"), ("Which ledger", "more"), ("Which ledger", "corda"), ("next?", "leave"))
     plain.run(setup, person, sandbox=True)
     assert setup.draft.platform == "corda"
-    assert "  Not available: HAProxy Ingress. Has no routes for R3 Corda." in person.heard
+    assert "  Never run on real nodes. Upstream: maintained, but deploys 4.9 from 2022." in person.heard

@@ -37,6 +37,7 @@ from tests.ui.wizard import (
     assert_shows,
     get_current_step,
     go_to_review,
+    open_row,
     open_wizard,
     press,
     ready_context,
@@ -67,9 +68,18 @@ async def test_every_screen_at_every_size(
     async with run_app(app, size) as pilot:
 
         async def seen(name: str) -> None:
+            await settle(pilot)
+            await wait_until_idle(pilot)
             snapshot(pilot, name)
             # each change of the theme styles all open screens again, so one screen stands for those with its widgets
-            if size == (80, 24) and name in ("start", "clusters", "gateway-wrong", "review-preset", "deploy-asks"):
+            if size == (80, 24) and name in (
+                "start",
+                "clusters",
+                "domains-wrong",
+                "review",
+                "review-preset",
+                "deploy-asks",
+            ):
                 await assert_legible(pilot)
 
         await wait_until_idle(pilot)
@@ -78,18 +88,18 @@ async def test_every_screen_at_every_size(
         await seen("clusters")
         await press(pilot, "ctrl+n")
         await seen("platform")
-        await press(pilot, "down", "space", "ctrl+n")
-        await press(pilot, "ctrl+n")
-        await seen("gateway-wrong")
-        await type_text(pilot, "east.acme.org")
-        await press(pilot, "tab", "tab")
+        await press(pilot, "down", "enter")
         await seen("gateway")
+        await press(pilot, "enter", "ctrl+n")
+        await seen("domains-wrong")
+        await type_text(pilot, "east.acme.org")
         await press(pilot, "ctrl+n")
-        await seen("organizations")
-        await press(pilot, "ctrl+n")
-        await seen("services")
-        await press(pilot, "ctrl+n")
+        await seen("access")
+        await press(pilot, "down", "down", "enter")
         await seen("review")
+        await open_row(pilot, "organizations")
+        await seen("organizations")
+        await press(pilot, "escape")
         for number, view in (("1", "preset"), ("2", "plan")):
             await press(pilot, number)
             await seen(f"review-{view}")
@@ -108,19 +118,18 @@ async def test_wizard_saves_and_deploys_a_new_preset(monkeypatch: pytest.MonkeyP
     app, setup = open_wizard(monkeypatch, tmp_path, hooks=Hooks(deploy=deployed))
     async with run_app(app, (120, 40)) as pilot:
         await select_two_clusters(pilot)
-        await press(pilot, "tab")  # name the second cluster
+        await press(pilot, "ctrl+e")  # name the second cluster
         await type_text(pilot, "west")
-        for section in ("platform", "gateway"):
+        for section in ("platform", "gateway", "domains"):
             await press(pilot, "ctrl+n")  # next step
             assert get_current_step(pilot) == section
         app.screen.query_one("#field-clusters-1-domain").focus()
         await wait_until_idle(pilot)
         await type_text(pilot, "west.acme.org")
-        assert_shows(pilot, "● HAProxy Ingress Recommended", "in the firewall for east", "15010")
-        for section in ("organizations", "services", "review"):
-            await press(pilot, "ctrl+n")
-            assert get_current_step(pilot) == section
-        assert_shows(pilot, "besu-network")
+        await press(pilot, "ctrl+n", "down", "enter")
+        await wait_for_text(pilot, "Ready to deploy")
+        await press(pilot, "3")
+        assert_shows(pilot, "besu-network", "in the firewall for east", "15010")
         assert str(setup.text()).count("validators: 2") == 2  # four validators, spread over both clusters
         await press(pilot, "ctrl+n")
         assert isinstance(app.screen, Dialog)
@@ -151,10 +160,10 @@ async def test_back_loses_nothing(monkeypatch: pytest.MonkeyPatch, tmp_path: Pat
     async with run_app(app, (80, 24)) as pilot:
         await select_two_clusters(pilot)
         setup.draft.set(("clusters", 1, "domain"), "b.acme.org")
-        await press(pilot, "ctrl+n", "down", "space", "ctrl+n", "ctrl+n")
-        assert get_current_step(pilot) == "organizations"
+        await press(pilot, "ctrl+n", "down", "space", "ctrl+n", "ctrl+n", "ctrl+n", "down", "down", "space")
+        assert get_current_step(pilot) == "access"
         before = setup.draft.document()
-        for section in ("gateway", "platform", "clusters"):
+        for section in ("domains", "gateway", "platform", "clusters"):
             await press(pilot, "escape")
             assert get_current_step(pilot) == section
             assert setup.draft.document() == before
@@ -178,7 +187,7 @@ async def test_wrong_input_is_told_at_its_field_and_stops_there(
         await press(pilot, "enter", "ctrl+n")
         assert get_current_step(pilot) == "clusters"
         assert_shows(pilot, "Select at least one cluster")
-        await press(pilot, "down", "space", "up", "space", "tab")
+        await press(pilot, "down", "space", "up", "space", "ctrl+e")
         await type_text(pilot, "East!")
         assert_shows(pilot, "✗ can contain only lower-case")
         await press(pilot, "ctrl+n")
@@ -203,16 +212,16 @@ async def test_wrong_input_is_told_at_its_field_and_stops_there(
             "",
             read_current("besu"),
         )  # what is left empty is the proposal again
-        await press(pilot, "ctrl+n")
+        await press(pilot, "ctrl+n", "ctrl+n")
         domain = app.screen.query_one("#field-clusters-1-domain", Input)
         before = domain.value
         domain.value = "a_b"
         await press(pilot, "ctrl+n")
-        assert get_current_step(pilot) == "gateway" and app.focused is domain
+        assert get_current_step(pilot) == "domains" and app.focused is domain
         assert_shows(pilot, "✗ must be a DNS name")
         domain.value = before
-        await press(pilot, "ctrl+n")
-        assert get_current_step(pilot) == "organizations"
+        await press(pilot, "ctrl+n", "down", "enter")
+        await open_row(pilot, "nodes")
         await press(pilot, "enter")
         app.screen.query_one("#field-organizations-0-besu-validators", Input).focus()
         await wait_until_idle(pilot)
@@ -221,7 +230,7 @@ async def test_wrong_input_is_told_at_its_field_and_stops_there(
         await type_text(pilot, "1")  # the other organization has two
         assert_shows(pilot, "! with 3 validators")  # three stand the loss of none: unwise, and allowed
         await press(pilot, "ctrl+n")
-        assert get_current_step(pilot) == "services"
+        assert get_current_step(pilot) == "review"
         assert setup.draft.evaluate().network is not None
 
 
@@ -242,22 +251,16 @@ async def test_the_review_leads_back_to_what_is_wrong(monkeypatch: pytest.Monkey
         await select_two_clusters(pilot)
         await go_to_review(pilot)
         assert get_current_step(pilot) == "review"
-        assert_shows(pilot, "Some answers have errors", "clusters[0].domain")
+        assert_shows(pilot, "Some answers have errors", "Domain of east", "Choose who may connect")
         await press(pilot, "ctrl+n")
         assert get_current_step(pilot) == "review"
         await press(pilot, "ctrl+s")
         assert get_current_step(pilot) == "review"
-        answers = app.screen.query_one("#answers", OptionList)
-        answers.focus()
-        answers.highlighted = answers.get_option_index("problem-0")
         await press(pilot, "enter")
-        assert get_current_step(pilot) == "gateway"
+        assert get_current_step(pilot) == "domains"
         assert app.focused is not None and app.focused.id == "field-clusters-0-domain"
         await type_text(pilot, "east.acme.org")
-        await press(pilot, "tab", "tab")
-        await type_text(pilot, "west.acme.org") if isinstance(app.focused, Input) else None
-        setup.draft.set(("clusters", 1, "domain"), "west.acme.org")
-        await press(pilot, "ctrl+n")
+        await press(pilot, "ctrl+n", "enter", "down", "enter")
         assert get_current_step(pilot) == "review"
         assert str(setup.text()).count("validators: 2") == 2
 
@@ -267,7 +270,8 @@ async def test_organizations_are_a_table(monkeypatch: pytest.MonkeyPatch, tmp_pa
     async with run_app(app, (120, 40)) as pilot:
         await select_two_clusters(pilot)
         setup.draft.set(("clusters", 0, "domain"), "a.acme.org")
-        await press(pilot, "ctrl+n", "ctrl+n", "ctrl+n")
+        await go_to_review(pilot)
+        await open_row(pilot, "organizations")
         table = app.screen.query_one("#organizations", DataTable)
         assert_shows(pilot, "supplychain (founder)", "carrier")
         await press(pilot, "plus")
@@ -322,8 +326,7 @@ async def test_secrets_and_charts_are_tried(monkeypatch: pytest.MonkeyPatch, tmp
     monkeypatch.setenv("REGISTRY_USER", "someone")
     async with run_app(app, (110, 70)) as pilot:
         await wait_until_idle(pilot)
-        await press(pilot, "enter", "ctrl+n", "ctrl+n", "ctrl+n", "ctrl+n")
-        assert get_current_step(pilot) == "services"
+        await press(pilot, "enter")
         draft = setup.draft
         draft.set(("~", "keys"), "vault")
         draft.set(("~", "images"), "private")
@@ -334,16 +337,17 @@ async def test_secrets_and_charts_are_tried(monkeypatch: pytest.MonkeyPatch, tmp
         draft.set(("registry", "username"), {"env": "REGISTRY_USER"})
         draft.set(("registry", "password"), {"file": str(tmp_path / "nothing")})
         draft.set(("charts", "ledger", "path"), str(tmp_path))
-        await app.screen.answered(())  # type: ignore[attr-defined]
-        await press(pilot, "ctrl+t")
-        assert_shows(
-            pilot,
-            "✗ environment variable NO_TOKEN is not set",
-            "✓ found",
-            "cannot be read: No such file",
-            "✗ Chart besu-genesis",
-        )
-        assert "someone" not in read_screen(app)
+        await go_to_review(pilot)
+        for row, results in {
+            "keys": ["✗ environment variable NO_TOKEN is not set"],
+            "images": ["✓ found", "cannot be read: No such file"],
+            "charts": ["✗ Chart besu-genesis"],
+        }.items():
+            await open_row(pilot, row)
+            await press(pilot, "ctrl+t")
+            assert_shows(pilot, *results)
+            assert "someone" not in read_screen(app)
+            await press(pilot, "escape")
 
 
 async def test_a_choice_by_key_click_and_list(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
@@ -374,7 +378,7 @@ async def test_a_gateway_that_became_impossible_is_proposed_anew(
     async with run_app(app, (80, 24)) as pilot:
         await wait_until_idle(pilot)
         await press(pilot, "enter", "ctrl+n", "ctrl+n")
-        assert_shows(pilot, "No gateway", "No ports are exposed")
+        assert_shows(pilot, "● No gateway")
         await press(pilot, *["up"] * 9, "down", "space")
         assert setup.draft.gateway == "ambassador"
         await press(pilot, "escape", "down", "space", "ctrl+n")
@@ -382,12 +386,13 @@ async def test_a_gateway_that_became_impossible_is_proposed_anew(
         assert setup.draft.gateway == "none"
 
 
-async def test_a_gateway_of_the_cluster_is_offered_first(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+async def test_a_gateway_of_the_cluster_is_offered(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     found = find_gateways([], [{"metadata": {"namespace": "edge", "name": "public"}}])
     app, setup = open_wizard(monkeypatch, tmp_path, (replace(ready_context("kind-a"), gateways=found),))
     async with run_app(app, (80, 24)) as pilot:
         await wait_until_idle(pilot)
-        await press(pilot, "enter", "ctrl+n", "down", "space", "ctrl+n", "up", "up", "up", "up", "space")
+        await press(pilot, "enter", "ctrl+n", "down", "space", "ctrl+n", "up", "space")
+        setup.draft.set(("~", "reach"), "everyone")
         setup.draft.set(("clusters", 0, "domain"), "a.example.org")
         network = setup.draft.evaluate().network
         existing = network.clusters[0].existing_gateway
@@ -490,7 +495,7 @@ async def test_presets_are_opened_by_name_by_path_and_again(monkeypatch: pytest.
         assert_shows(pilot, "Press Enter again to replace it")
         await press(pilot, "enter")
         assert load.load("mine.yaml") == api.load("fabric-chaincode")
-        await press(pilot, "escape")
+        await press(pilot, "escape", "escape")  # the first one closes the tab
         assert get_current_step(pilot) == "clusters"
 
 
@@ -578,7 +583,7 @@ async def test_the_gateway_that_is_there_can_be_chosen(monkeypatch, tmp_path) ->
         await select_two_clusters(pilot)
         await press(pilot, "ctrl+n", "down", "space", "ctrl+n", "up", "up", "space")
         assert setup.draft.document()["clusters"][1]["existing_gateway"] == {"namespace": "edge", "service": "haproxy"}
-        await press(pilot, "down", "down", "space")
+        await press(pilot, "down", "space")
         assert "existing_gateway" not in setup.draft.document()["clusters"][1]
 
 
@@ -612,13 +617,14 @@ async def test_the_drawing_says_what_the_loss_of_each_cluster_does(monkeypatch, 
         assert await read_signs() == "!!"
         await press(pilot, "down", "space")
         assert await read_signs() == "✓✓✓"
-        await press(pilot, "ctrl+n", "down", "space", "ctrl+n", "ctrl+n", "enter", "tab", "tab", "3")
+        await press(pilot, "ctrl+n", "down", "ctrl+r")
+        await open_row(pilot, "nodes")
+        await press(pilot, "enter", "tab", "tab", "3")
         assert await read_signs() == "!✓✓"
         assert_shows(pilot, "Losing east stops the ledger.")
-        await press(pilot, "backspace")
-        await go_to_review(pilot)
+        await press(pilot, "backspace", "ctrl+n")
         await settle(pilot)
-        assert_shows(pilot, "✓ The ledger survives the loss of any one cluster.", "which organizations must keep")
+        assert_shows(pilot, "✓ The ledger keeps running without any one cluster.", "each keeps an orderer")
 
 
 async def test_next_and_skip_take_the_highlighted_answer(monkeypatch, tmp_path) -> None:
@@ -629,14 +635,12 @@ async def test_next_and_skip_take_the_highlighted_answer(monkeypatch, tmp_path) 
         assert (get_current_step(pilot), setup.draft.platform) == ("platform", "besu")  # "Other ledgers" only unfolds
         await press(pilot, "ctrl+n")
         assert (get_current_step(pilot), setup.draft.platform) == ("gateway", "quorum")
-        await press(pilot, "tab", "tab", "tab", "tab", "up", "up", "ctrl+n")
+        await press(pilot, "ctrl+n", "ctrl+n", "up", "up", "ctrl+n")
         await settle(pilot)
-        assert (get_current_step(pilot), app.focused.id) == ("gateway", "field-exposure-source-ranges")
+        assert (get_current_step(pilot), app.focused.id) == ("access", "field-exposure-source-ranges")
         await type_text(pilot, "203.0.113.0/24")
-        app.screen.query_one("#gateways").focus()
-        await settle(pilot)
-        await press(pilot, "down", "ctrl+r")
-        assert (get_current_step(pilot), setup.draft.gateway) == ("organizations", "ambassador")
+        await press(pilot, "escape", "escape", "down", "ctrl+r")
+        assert (get_current_step(pilot), setup.draft.gateway) == ("review", "ambassador")
 
 
 async def test_the_ledgers_description_follows_the_cursor(monkeypatch, tmp_path) -> None:
@@ -645,7 +649,7 @@ async def test_the_ledgers_description_follows_the_cursor(monkeypatch, tmp_path)
         await select_two_clusters(pilot)
         await press(pilot, "ctrl+n", "down")
         await settle(pilot)
-        assert "Hyperledger Fabric needs" in app.focused.help_text
+        assert_shows(pilot, "Each is visible only to its organizations.")
 
 
 async def test_the_footer_offers_space_on_an_unselected_option(monkeypatch, tmp_path):

@@ -15,7 +15,6 @@ from bevel_tui import api
 from bevel_tui.api import previews
 from bevel_tui.diagnosis.preflight.facts import ClusterFacts
 from bevel_tui.diagnosis.preflight.load_balancer import check_load_balancer
-from bevel_tui.network.wizard.questions import SECTIONS
 from bevel_tui.operations.deploy.plan_diff import Change, Preview
 from bevel_tui.plan.forecast import forecast_new_network
 from bevel_tui.records.effects import make_effect
@@ -25,7 +24,7 @@ from bevel_tui.ui.wizard.recent_presets import RecentPresets
 from bevel_tui.ui.wizard.session import Hooks, Setup
 from bevel_tui.ui.wizard.start import StartScreen
 from bevel_tui.ui.wizard.step import StepScreen
-from tests.ui.snapshot import read_screen
+from tests.ui.snapshot import read_screen, settle
 
 
 def unqueried_context(context: str, **facts: Any) -> SurveyRow:
@@ -140,7 +139,7 @@ def edit_running_network(monkeypatch, folder, preset="besu-haproxy"):
     app, setup = open_wizard(monkeypatch, folder, [ready_context("bevel-east"), ready_context("bevel-west")])
     network = api.load(preset)
     setup.begin(network)
-    setup.deployed[network.name] = network
+    setup.lock_settings(network)
 
     async def preview(wanted, _options):
         if getattr(wanted.platform, "block_period", None) == getattr(network.platform, "block_period", None):
@@ -168,10 +167,23 @@ async def press(pilot: Pilot[Any], *keys: str) -> None:
 
 
 async def go_to_review(pilot: Pilot[Any]) -> None:
-    """Press Ctrl+R in each step at which it stops."""
-    for _ in SECTIONS:
-        if get_current_step(pilot) != "review":
-            await press(pilot, "ctrl+r")
+    await press(pilot, "ctrl+r")
+    await settle(pilot)
+
+
+async def open_row(pilot: Pilot[Any], key: str) -> None:
+    """Press Enter on a row of the review."""
+    await settle(pilot)
+    answers = pilot.app.screen.query_one("#answers")
+    answers.highlighted = answers.get_option_index(key)
+    await press(pilot, "enter")
+
+
+async def open_setting(pilot: Pilot[Any], words: str) -> None:
+    """Search the review, and press Enter on the first result."""
+    await press(pilot, "slash")
+    await type_text(pilot, words)
+    await press(pilot, "enter", "enter")
 
 
 async def type_text(pilot: Pilot[Any], text: str) -> None:

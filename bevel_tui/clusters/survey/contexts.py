@@ -9,10 +9,12 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
-from contextlib import nullcontext
+from contextlib import nullcontext, suppress
 from dataclasses import replace
 from importlib import import_module
 from typing import Any
+
+import yaml
 
 from bevel_tui.bug_reports import report_bug
 from bevel_tui.clusters.connect_clusters import LOG_IN_AGAIN, SANDBOX_DESCRIPTION
@@ -38,6 +40,7 @@ from bevel_tui.records.objects import JsonView, KubeObject, Object
 from bevel_tui.records.simulation import CONFIGMAP_KEY, Simulation
 from bevel_tui.records.survey import SurveyRow
 from bevel_tui.tasks import gather_or_stop, run_tasks
+from bevel_tui.text.bounded_parsers import load_yaml
 from bevel_tui.text.shell import quoted
 
 #: timeouts in seconds for the cluster's version, and then for all other data
@@ -249,7 +252,8 @@ async def _read_details(client: KubeClient, row: SurveyRow) -> SurveyRow:
         missing_rights=None if missing_permissions is None else describe_needs(missing_permissions),
         gateways=None if services is None else providers.find_gateways(services, gateways or ()),
         external_dns=None if deployments is None else any(map(providers.is_external_dns, deployments)),
-        networks=tuple(sorted(_list_networks(inventories))),
+        networks=tuple(sorted(_read_presets(inventories))),
+        organizations=_list_organizations(_read_presets(inventories).values()),
         simulated=description is not None,
         unread=tuple(note for note in unread if not note.startswith("optional")),
     )
@@ -294,7 +298,18 @@ def _add_storage(row: SurveyRow, classes: list[Object] | None) -> SurveyRow:
     return replace(row, storage_class=default_class.name if default_class else None, storage_classes=names)
 
 
-def _list_networks(config_maps: list[Object] | None) -> Iterable[str]:
+def _read_presets(config_maps: list[Object] | None) -> dict[str, str]:
+    """Return the text of each network's stored preset, by the network's name."""
+    presets = {}
     for config_map in map(KubeObject, config_maps or ()):
         if config_map.name.startswith(_INVENTORY) and "network.yaml" in config_map.data:
-            yield config_map.name.removeprefix(_INVENTORY)
+            presets[config_map.name.removeprefix(_INVENTORY)] = config_map.data["network.yaml"]
+    return presets
+
+
+def _list_organizations(presets: Iterable[str]) -> tuple[str, ...]:
+    names: set[str] = set()
+    for text in presets:
+        with suppress(ValueError, yaml.YAMLError):  # commands that need a damaged preset report it
+            names.update(entry.text("name") for entry in JsonView(load_yaml(text)).parts("organizations"))
+    return tuple(sorted(names))

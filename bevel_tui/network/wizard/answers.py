@@ -23,17 +23,24 @@ from bevel_tui.network.rules.load_balancers import (
 )
 from bevel_tui.network.save import to_tree
 from bevel_tui.network.wizard import proposals
+from bevel_tui.network.wizard.choices import refusals_by_gateway
 from bevel_tui.network.wizard.fields import Field, field
 from bevel_tui.network.wizard.proposals import proposal, role_field
 from bevel_tui.platforms.common.quorums import MIN_CLUSTERS
 from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.pods import merge_trees
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error
-from bevel_tui.records.survey import SurveyRow
+from bevel_tui.records.survey import FoundGateway, SurveyRow
 from bevel_tui.text.address_names import AUTO
 
 #: path prefix for answers that are not stored directly in a preset
 SWITCH = "~"
+ACCESS: YamlPath = (SWITCH, "reach")
+#: Sets the gateway's type and edition, and which clusters have one. An answer is ``TYPE``, ``TYPE:EDITION`` or
+#: ``TYPE:existing``.
+GATEWAY_CHOICE: YamlPath = (SWITCH, "gateway")
+#: Moves the organization with the given index to the front.
+FOUNDER_CHOICE: YamlPath = (SWITCH, "founder")
 #: switch -> its possible answers; the first is the default, which leaves the section out of the preset
 SWITCHES: Mapping[str, tuple[str, ...]] = {
     "keys": ("secrets", "vault"),
@@ -190,6 +197,10 @@ class Draft:
 
     def get(self, path: YamlPath) -> Any:
         """Return the answer at `path`, falling back to the proposal and then to None."""
+        if path == GATEWAY_CHOICE:
+            return self._read_gateway_choice()
+        if path == FOUNDER_CHOICE:
+            return "0"
         if path[0] == SWITCH:
             return self._switches.get(tuple(map(str, path[1:]))) or self._propose_switch(str(path[1]))
         answer = self.find_answer(path)
@@ -206,13 +217,8 @@ class Draft:
         return [str(self.get((key, index, "name"))) for index in range(count)]
 
     def _propose_switch(self, name: str) -> str:
-        """Return the default answer for a switch.
-
-        On real clusters, JSON-RPC requires a token by default, because otherwise anyone who can reach the gateway could
-        send transactions.
-        """
-        needs_token = name == "reach" and platform(self.platform).can_restrict_rpc and not proposals.is_trial(self)
-        return "token" if needs_token else SWITCHES[name][0]
+        """Return the default answer for a switch. Access has none if strangers may be able to reach a cluster."""
+        return "" if name == "reach" and not self.is_on_this_machine else SWITCHES[name][0]
 
     def find_answer(self, path: YamlPath) -> Any:
         """Return the user's answer at `path`, or None if there is none."""
@@ -232,12 +238,28 @@ class Draft:
     def set(self, path: YamlPath, value: object) -> None:
         """Set an answer, or remove it if `value` is None. Renaming a cluster also updates the organizations in it."""
         self._cached_result = None
-        if path[0] == SWITCH:
+        if path == GATEWAY_CHOICE:
+            self._choose_gateway(str(value))
+        elif path == FOUNDER_CHOICE:
+            index = int(str(value))
+            self.move_organization(index, -index)
+        elif path[0] == SWITCH:
             self._switches[tuple(map(str, path[1:]))] = "" if value is None else str(value)
+        elif path == ("platform", "type"):
+            self._choose_platform(None if value is None else str(value))
+        else:
+            self._set_field(path, value)
+
+    def _choose_platform(self, name: str | None) -> None:
+        previous = self.platform
+        self._platform = name
+        if self.platform == previous:
             return
-        if path == ("platform", "type"):
-            self._platform = None if value is None else str(value)
-            return
+        if self.get(ACCESS) != "ranges":  # the other answers let strangers do different things on each ledger
+            self.set(ACCESS, None)
+        self._drop_unusable_gateway()
+
+    def _set_field(self, path: YamlPath, value: object) -> None:
         renames = path[0] == "clusters" and path[2:] == ("name",)
         old = str(self.get(path)) if renames else ""
         node: Any = self._tree
@@ -269,7 +291,56 @@ class Draft:
         if any(self.get(("clusters", i, "name")) == new for i in range(len(self.clusters)) if i != index):
             self._residents[index] = residents
 
+    # ------------------------------------------------------------ the gateway
+
+    def _read_gateway_choice(self) -> str:
+        if any(map(self.list_existing_keys, range(len(self.clusters)))):
+            return f"{self.gateway}:existing"
+        if self.gateway == "ambassador":
+            return f"ambassador:{self.show(field(('gateway', 'edition')))}"
+        return self.gateway
+
+    def _choose_gateway(self, choice: str) -> None:
+        """Store an answer to `GATEWAY_CHOICE`. If a gateway was found in only some clusters, the others get a new one."""
+        if choice == self._read_gateway_choice():  # keeps the exceptions that the user has made for single clusters
+            return
+        name, _, variant = choice.partition(":")
+        self.set(("gateway", "type"), name)
+        if variant not in ("", "existing"):
+            self.set(("gateway", "edition"), variant)
+        indexes = range(len(self.clusters))
+        existing = (self.find_gateways(name) or indexes) if variant == "existing" else ()
+        for index in indexes:
+            self.set((SWITCH, "edge", index), "existing" if index in existing else "install")
+
+    def find_gateways(self, kind: str) -> dict[int, FoundGateway]:
+        """Return the first gateway of a kind that the survey found in each cluster, by the cluster's index."""
+        gateways: dict[int, FoundGateway] = {}
+        for index in range(len(self.clusters)):
+            row = self.facts(index)
+            for gateway in (row.gateways or ()) if row else ():
+                if gateway.kind == kind:
+                    gateways.setdefault(index, gateway)
+        return gateways
+
+    def list_gateway_refusals(self) -> Mapping[str, str | None]:
+        """Map each gateway to the reason why this network can't use it, or to None if it can."""
+        homes = {self.get(("organizations", index, "cluster")) for index in range(len(self.organizations))}
+        return refusals_by_gateway(self.platform, len(homes))
+
+    def _drop_unusable_gateway(self) -> None:
+        if self.find_answer(("gateway", "type")) and self.list_gateway_refusals().get(self.gateway):
+            self.set(("gateway", "type"), None)
+            for index in range(len(self.clusters)):
+                self.set((SWITCH, "edge", index), None)
+
     # ------------------------------------------------------------ clusters
+
+    @property
+    def is_on_this_machine(self) -> bool:
+        """Whether all clusters are simulated, or will be created on this machine."""
+        rows = map(self.facts, range(len(self.clusters)))
+        return all(row and (row.simulated or row.is_planned) for row in rows)
 
     def record_survey_row(self, row: SurveyRow) -> None:
         """Store a cluster's survey result, which is used to propose values for that cluster."""
@@ -297,6 +368,7 @@ class Draft:
             context = previous_contexts[int(position)]
             if context in contexts:
                 self._switches[name, str(contexts.index(context))] = answer
+        self._drop_unusable_gateway()
 
     def _resize_organizations(self, cluster_count: int) -> None:
         """Keep one organization per cluster, unless the user has chosen their number. No edited one is removed."""
@@ -389,13 +461,13 @@ class Draft:
 
     @property
     def reach(self) -> str:
-        """Who may connect to the network.
+        """Who may connect to the network, or "" if the user has yet to choose.
 
         An answer that restricts JSON-RPC is ignored if the chosen platform does not support it, but stays in the draft.
         """
         answer = str(self.get((SWITCH, "reach")))
         if answer in RPC_ANSWERS and not platform(self.platform).can_restrict_rpc:
-            return "ranges" if self.find_answer(("exposure", "source_ranges")) else "everyone"
+            return "ranges" if self.find_answer(("exposure", "source_ranges")) else self._propose_switch("reach")
         return answer
 
     def _exposure(self, entry: dict[str, object]) -> dict[str, object]:
@@ -525,6 +597,8 @@ class Draft:
                 problems.append(
                     error("ranges-missing", ranges, "needs at least one range; otherwise anyone can connect")
                 )
+            if self.gateway != "none" and not self.reach:
+                problems.append(error("access-missing", ACCESS, "Choose who may connect from outside."))
             if any(p.severity == "error" for p in problems):
                 network = None
             self._cached_result = ValidationResult(network, tuple(problems))
@@ -559,6 +633,8 @@ def _read_switches(network: Network) -> dict[tuple[str, ...], str]:
 
 
 def _read_reach(network: Network) -> str:
+    if network.gateway.type == "none" and network.exposure == type(network.exposure)():  # nobody has chosen yet
+        return ""
     by_ranges = "ranges" if network.exposure.source_ranges else "everyone"
     return next((name for name, rpc in RPC_ANSWERS.items() if network.exposure.rpc == rpc), by_ranges)
 

@@ -54,29 +54,6 @@ def name_gateway(gateway: str, edition: str | None = None) -> str:
     return GATEWAYS[gateway].title if gateway in GATEWAYS else gateway
 
 
-#: the entry that unfolds into the ledgers that `list_main_platforms` leaves out
-OTHER_PLATFORMS = "other"
-
-
-def list_main_platforms() -> tuple[str, ...]:
-    """Return the platforms that the wizard always lists, which are those that are maintained without reservation."""
-    from bevel_tui.platforms.registry import PLATFORMS
-
-    return tuple(name for name, record in PLATFORMS.items() if record.maintenance == "maintained")
-
-
-def group_other_platforms() -> dict[str, tuple[str, ...]]:
-    """Return the platforms behind `OTHER_PLATFORMS`, grouped by whether they have been tested on real nodes."""
-    from bevel_tui.platforms.common.versions.tested_versions import TESTED_VERSIONS
-    from bevel_tui.platforms.registry import PLATFORMS
-
-    names = [name for name in PLATFORMS if name not in list_main_platforms()]
-    return {
-        "Older, tested on real nodes": tuple(name for name in names if name in TESTED_VERSIONS),
-        "Never run on real nodes": tuple(name for name in names if name not in TESTED_VERSIONS),
-    }
-
-
 def describe_test_status(platform: str, version: str) -> tuple[bool, str]:
     """Return whether a version has been tested on real nodes, and a short message about its test status."""
     from bevel_tui.platforms.common.versions.tested_versions import TESTED_VERSIONS
@@ -97,20 +74,6 @@ def refusals_by_gateway(platform: str, clusters: int) -> Mapping[str, str | None
     from bevel_tui.network.model import GatewayName
 
     return {name: _find_refusal_reason(platform, name, max(clusters, 1)) for name in get_args(GatewayName)}
-
-
-def list_unusable_gateways(platform: str) -> dict[str, str]:
-    """Return the title of each gateway that a platform cannot use, with a reason that fits beside it."""
-    from bevel_tui.platforms.registry import PLATFORMS
-
-    refusals = refusals_by_gateway(platform, 1)
-    reasons = {}
-    for name in filter(refusals.get, refusals):
-        if name == "istio" and refusals["gateway-api"] is None:
-            reasons[GATEWAYS[name].title] = "Works only through Gateway API"
-        else:
-            reasons[GATEWAYS[name].title] = f"Has no routes for {PLATFORMS[platform].title}"
-    return reasons
 
 
 def _find_refusal_reason(platform: str, gateway: str, clusters: int) -> str | None:

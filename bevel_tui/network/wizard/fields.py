@@ -11,7 +11,7 @@ from functools import cache
 from typing import Literal
 
 from bevel_tui.network import schema
-from bevel_tui.network.wizard.labels import Label, find_label, find_question
+from bevel_tui.network.wizard.labels import FOLDED, Label, find_label, find_question
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.preset_problem import YamlPath
@@ -84,6 +84,10 @@ class Field:
     cluster: str = ""
     #: whether a form shows this advanced field without being expanded
     is_featured: bool = False
+    #: the labels of choices that depend on the other answers or on the clusters
+    labels: tuple[tuple[str, Label], ...] = ()
+    #: the rare choices, which a list shows behind one entry
+    folded: tuple[str, ...] = ()
 
     @property
     def id(self) -> str:
@@ -97,13 +101,19 @@ class Field:
 
     def describe(self, value: str) -> Label:
         """Return the label and help text for one of the `choices`."""
-        label = find_label(self.path, value)
+        label = dict(self.labels).get(value) or find_label(self.path, value)
         return label if self.question else label._replace(title=self.name_choice(value))
 
     def name_choice(self, value: str) -> str:
         """Return a name for one of the `choices` that makes sense without the question."""
-        label = find_label(self.path, value)
+        label = dict(self.labels).get(value) or find_label(self.path, value)
         return label.name or label.title
+
+    def list_offered(self, answer: str) -> tuple[str, ...]:
+        """Return the choices to list at first. `FOLDED` stands for the rare ones, unless one of them is the answer."""
+        if not self.folded or answer in self.folded:
+            return self.choices
+        return (*(choice for choice in self.choices if choice not in self.folded), FOLDED)
 
     def show(self, value: object) -> str:
         """Format a value as text. None becomes an empty string."""

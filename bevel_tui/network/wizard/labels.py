@@ -13,6 +13,9 @@ from typing import NamedTuple
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.preset_problem import YamlPath
 
+#: the entry of a list that stands for its rare choices
+FOLDED = "more"
+
 
 class Label(NamedTuple):
     """The display name and help text for a value."""
@@ -21,6 +24,8 @@ class Label(NamedTuple):
     help: str = ""
     #: replaces a title that only makes sense below its question
     name: str = ""
+    #: shown below the list while the cursor is on this value
+    details: str = ""
 
 
 @cache
@@ -50,9 +55,9 @@ def explain_organizations(roles_field: str) -> str:
     return f"{explain_term(('organizations',))} {explain_term(('organizations', roles_field))}".strip()
 
 
-def read_permanent_phrases() -> dict[str, str]:
-    """Return the review's phrase for each permanent answer, by dotted path. ``{}`` stands for the answer."""
-    return dict(_read_texts().mapping("permanent"))
+def read_review_texts() -> JsonView:
+    """Return the table `review` of labels.toml."""
+    return _read_texts().part("review")
 
 
 def find_label(path: YamlPath, value: str) -> Label:

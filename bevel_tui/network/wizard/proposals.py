@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Mapping, Sequence
-from string import ascii_lowercase
 from typing import Any, Protocol
 
 from bevel_tui.network.free_names import free_name, simplify_name
@@ -17,14 +16,17 @@ from bevel_tui.platforms import registry
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.network import BEVEL_DEFAULTS, Network
 from bevel_tui.records.preset_problem import YamlPath
-from bevel_tui.records.survey import SurveyRow
+from bevel_tui.records.survey import FoundGateway, SurveyRow
 
 PLATFORM = next(iter(PLATFORMS))
 
 #: the key under which a draft's organization keeps, for each platform, the proposed nodes that the user has seen
 SHOWN_NODES = "~shown"
 
-_FALLBACK_NAMES = ("supplychain", "carrier", "manufacturer", "warehouse", "store", "bank", "auditor", "customs")
+_FALLBACK_NAMES = (
+    "supplychain", "carrier", "manufacturer", "warehouse", "store", "bank", "auditor", "customs", "insurer", "supplier",
+    "distributor", "retailer", "importer", "exporter", "broker", "regulator", "lender", "custodian",
+)  # fmt: skip
 
 #: provider name in the survey -> provider name in a preset
 PROVIDERS: Mapping[str, str] = {
@@ -63,6 +65,7 @@ class Answers(Protocol):
     def get(self, path: YamlPath) -> Any: ...
     def find_answer(self, path: YamlPath) -> Any: ...
     def facts(self, index: int) -> SurveyRow | None: ...
+    def find_gateways(self, kind: str) -> dict[int, FoundGateway]: ...
 
 
 def organization_name(platform: str, index: int, taken: Iterable[str] = ()) -> str:
@@ -223,11 +226,8 @@ def _propose_for_platform(draft: Answers, keys: list[str | int]) -> object:
 
 
 def _propose_existing_gateway(draft: Answers, index: int, key: str) -> object:
-    row = draft.facts(index)
-    for gateway in (row.gateways or ()) if row else ():
-        if gateway.kind == draft.gateway:
-            return getattr(gateway, "service" if key == "name" else key, None)
-    return None
+    gateway = draft.find_gateways(draft.gateway).get(index)
+    return getattr(gateway, "service" if key == "name" else key, None)
 
 
 def _list_facts(draft: Answers) -> list[SurveyRow | None]:
@@ -286,11 +286,8 @@ def _propose_for_organization(draft: Answers, index: int, key: str) -> object:
     if key == "name" and index < len(organizations):
         # consider only earlier organizations, so that typing one name does not change the others
         earlier_names = [draft.get(("organizations", i, "name")) for i in range(index)]
-        number = _choose_network_number(draft)
-        if number > 1:  # an existing network has probably taken the usual names
-            letter = ascii_lowercase[index] if index < len(ascii_lowercase) else f"x{index}"
-            return free_name(f"member{number}{letter}", earlier_names)
-        return organization_name(draft.platform, index, earlier_names)
+        deployed_names = [name for row in _list_facts(draft) if row for name in row.organizations]
+        return organization_name(draft.platform, index, [*earlier_names, *deployed_names])
     if key == "cluster" and draft.clusters:
         return draft.get(("clusters", index % len(draft.clusters), "name"))
     return None
@@ -304,7 +301,7 @@ def _list_existing_networks(draft: Answers) -> set[str]:
 def _choose_network_number(draft: Answers) -> int:
     """Return a number that no network on the selected clusters uses, starting at 1.
 
-    Proposed names include this number so that they stay unique, even after some earlier networks have been removed.
+    Proposed domains and ports depend on this number so that they stay unique, even after some earlier networks have been removed.
     """
     names = _list_existing_networks(draft)
     matches = (re.search(r"[0-9]{1,3}$", name) for name in names)

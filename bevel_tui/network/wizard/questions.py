@@ -1,16 +1,18 @@
-"""The wizard's questions, in order. Which questions are asked depends on the earlier answers.
+"""The wizard's pages and their questions, which depend on the earlier answers.
 
-Each section is one step of the interactive wizard, and one part of `bevel-tui setup --plain`.
+A new network goes through the pages of `list_steps`, and the review opens the others. The full-screen wizard and
+`bevel-tui setup --plain` show the same ones.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
+from functools import partial
 
 from bevel_tui.network import schema
-from bevel_tui.network.wizard import tables
-from bevel_tui.network.wizard.answers import RPC_ANSWERS, SWITCH, SWITCHES, Draft, place
+from bevel_tui.network.wizard import offers, tables
+from bevel_tui.network.wizard.answers import GATEWAY_CHOICE, SWITCH, SWITCHES, Draft, place
 from bevel_tui.network.wizard.fields import Field, field
 from bevel_tui.network.wizard.labels import find_question
 from bevel_tui.network.wizard.proposals import list_unused_settings, role_field
@@ -31,7 +33,7 @@ class FieldGroup:
 
 @dataclass(frozen=True, slots=True)
 class Section:
-    """The questions in one step of the wizard.
+    """The questions on one page of the wizard.
 
     A problem that is not tied to a field is shown in this section if its path starts with `id` or with one of
     `other_roots`.
@@ -48,6 +50,27 @@ class Section:
         return [asked for group in self.groups(draft) for asked in group.fields]
 
 
+class FieldSelection:
+    """One field of a section, together with those that its answer adds or makes invalid."""
+
+    def __init__(self, section: Section, draft: Draft, path: YamlPath) -> None:
+        self._section = section
+        self._draft = draft
+        self._earlier_paths = {asked.path for asked in section.list_fields(draft) if not asked.advanced}
+        self._paths = {path}
+
+    def list_groups(self) -> tuple[FieldGroup, ...]:
+        self._paths.update(map(place, self._draft.evaluate().errors))
+        groups = []
+        for group in self._section.groups(self._draft):
+            fields = tuple(replace(asked, advanced=False) for asked in group.fields if self._is_selected(asked))
+            groups.append(replace(group, title=group.title or self._section.title, fields=fields))
+        return tuple(groups)
+
+    def _is_selected(self, asked: Field) -> bool:
+        return asked.path in self._paths or not (asked.advanced or asked.path in self._earlier_paths)
+
+
 def _new_switch(name: str, label: str, *, advanced: bool = False) -> Field:
     path = (SWITCH, name)
     answers = SWITCHES[name]
@@ -62,7 +85,7 @@ def clusters(draft: Draft) -> tuple[FieldGroup, ...]:
     groups = []
     for i, name in enumerate(draft.list_names("clusters")):
         asked = (
-            replace(field(("clusters", i, "name")), label="Name in the network"),
+            replace(field(("clusters", i, "name"), advanced=True), label="Name in the network"),
             field(("clusters", i, "provider"), advanced=True),
             field(("clusters", i, "storage", "class"), advanced=True),
         )
@@ -85,9 +108,8 @@ def platform(draft: Draft) -> tuple[FieldGroup, ...]:
     names = [name for name in schema.list_settings(draft.platform) if name not in skipped]
     settings = {name: _ask_for_setting(draft, name) for name in names}
     first = [settings.pop(name) for name in _FIRST_ADVANCED if name in settings]
-    main = [replace(settings.pop(name), advanced=False) for name in record.main_settings if name in settings]
     return (
-        FieldGroup("", (field(("platform", "type")), field(("name",)), *main)),
+        FieldGroup("", (offers.offer_ledgers(),)),
         FieldGroup("", tuple(first)),
         FieldGroup("", tuple(settings.values())),
     )
@@ -103,51 +125,51 @@ def _ask_for_setting(draft: Draft, name: str) -> Field:
 # ---------------------------------------------------------------- gateway
 
 
-def gateway(draft: Draft) -> tuple[FieldGroup, ...]:
-    """Return the questions about the gateway and its per-cluster settings."""
-    groups = [FieldGroup("", tuple(_ask_for_gateway(draft)))]
-    for i, name in enumerate(draft.list_names("clusters")):
-        cluster_fields = tuple(_ask_for_ingress(draft, i))
-        if cluster_fields:
-            groups.append(FieldGroup(f"Cluster {name}", cluster_fields, f"context {draft.contexts[i]}", i))
+def _group_by_cluster(draft: Draft, ask: Callable[[Draft, int], Iterable[Field]]) -> tuple[FieldGroup, ...]:
+    groups = []
+    for index, name in enumerate(draft.list_names("clusters")):
+        fields = tuple(replace(asked, cluster=name) for asked in ask(draft, index))
+        if fields:
+            groups.append(FieldGroup(name, fields, f"context {draft.contexts[index]}", index))
     return tuple(groups)
 
 
-def _ask_for_gateway(draft: Draft) -> Iterator[Field]:
-    has_gateway = draft.gateway != "none"
-    yield field(("gateway", "type"))
-    if has_gateway and not draft.by_address:
-        yield from _ask_for_host_names(draft)
-    if draft.gateway == "ambassador":
-        yield field(("gateway", "edition"), advanced=True)
-    if (has_gateway and PLATFORMS[draft.platform].ports_per_chart) or draft.by_address:
-        yield field(("gateway", "p2p_ports"), advanced=True)
+def gateway(draft: Draft) -> tuple[FieldGroup, ...]:
+    """Return the questions about the gateway, and about the one that each cluster already has."""
+    fields = [offers.offer_gateways(draft)]
+    if draft.get(GATEWAY_CHOICE) == "ambassador:existing":
+        fields.append(field(("gateway", "edition"), advanced=True))
+    if (draft.gateway != "none" and PLATFORMS[draft.platform].ports_per_chart) or draft.by_address:
+        fields.append(field(("gateway", "p2p_ports"), advanced=True))
+    return (FieldGroup("", tuple(fields)), *_group_by_cluster(draft, _ask_for_existing_gateway))
+
+
+def _ask_for_existing_gateway(draft: Draft, index: int) -> Iterator[Field]:
+    if draft.gateway not in ("none", "gateway-api"):
+        yield replace(_new_switch("edge", "Gateway", advanced=True), path=(SWITCH, "edge", index))
+    is_found = index in draft.find_gateways(draft.gateway)
+    for key in draft.list_existing_keys(index):
+        yield field(("clusters", index, "existing_gateway", key), advanced=is_found or key == "ingress_class")
+
+
+def _ask_for_domains(draft: Draft) -> Iterator[Field]:
+    if draft.gateway == "none" or draft.by_address:
+        return
+    yield _new_switch("names", "Hostnames")
     if draft.has_address_names:
         yield field(("dns", "service"), advanced=True)
-    if has_gateway:
-        yield from _ask_for_access(draft)
-
-
-def _ask_for_host_names(draft: Draft) -> Iterator[Field]:
-    yield _new_switch("names", "Hostnames")
-    if not draft.has_address_names:
-        for i, name in enumerate(draft.list_names("clusters")):
-            yield replace(field(("clusters", i, "domain")), label=f"Domain of {name}", example=f"{name}.example.com")
+        return
+    for i, name in enumerate(draft.list_names("clusters")):
+        yield replace(field(("clusters", i, "domain")), label=f"Domain of {name}", example=f"{name}.example.com")
 
 
 def _ask_for_ingress(draft: Draft, index: int) -> Iterator[Field]:
     """Yield the questions about how traffic enters one cluster."""
-    if draft.gateway not in ("none", "gateway-api"):
-        yield replace(_new_switch("edge", "Gateway", advanced=True), path=(SWITCH, "edge", index))
-    keys = draft.list_existing_keys(index)
-    if keys:
-        for key in keys:
-            yield field(("clusters", index, "existing_gateway", key), advanced=key == "ingress_class")
-    elif draft.gateway != "none":
-        yield from _ask_for_public_address(draft, index)
-        yield field(("clusters", index, "gateway_annotations"), advanced=True)
     if draft.asks_for_scheme(index):
         yield replace(_new_switch("scheme", "Load balancer"), path=(SWITCH, "scheme", index))
+    if draft.gateway != "none" and not draft.list_existing_keys(index):
+        yield from _ask_for_public_address(draft, index)
+        yield field(("clusters", index, "gateway_annotations"), advanced=True)
     if draft.by_address:
         yield field(("clusters", index, "public_ip"))
 
@@ -162,21 +184,16 @@ def _ask_for_public_address(draft: Draft, index: int) -> Iterator[Field]:
     address_path = ("clusters", index, "gateway_address")
     has_node_ports = draft.get(service_path) == "NodePort"
     is_load_balancer_disabled = row is not None and row.load_balancer is False
-    service = field(service_path, advanced=not (is_load_balancer_disabled or has_node_ports))
-    yield replace(service, cluster=draft.list_names("clusters")[index])
+    yield field(service_path, advanced=not (is_load_balancer_disabled or has_node_ports))
     may_be_behind_nat = row is not None and row.has_private_addresses
     yield field(address_path, advanced=not (has_node_ports or may_be_behind_nat or draft.get(address_path)))
 
 
-#: answers to the access question, safest first
-_REACH = ("token", "ranges", "no-rpc", "everyone")
-
-
 def _ask_for_access(draft: Draft) -> list[Field]:
-    has_rpc = record_of(draft.platform).can_restrict_rpc and bool(schema.at(("exposure", "rpc")))
-    answers = tuple(answer for answer in _REACH if has_rpc or answer not in RPC_ANSWERS)
-    asked = [replace(_new_switch("reach", "Access"), choices=answers)]
-    if draft.reach != "everyone":
+    if draft.gateway == "none":
+        return []
+    asked = [offers.offer_access(draft)]
+    if draft.reach not in ("", "everyone"):
         ranges = field(("exposure", "source_ranges"), advanced=draft.reach != "ranges")
         asked.append(replace(ranges, label="Address ranges", example="203.0.113.0/24"))
     if draft.reach == "token":
@@ -191,6 +208,12 @@ def organizations(draft: Draft) -> tuple[FieldGroup, ...]:
     """Return the questions about the organizations and their nodes, followed by those for the platform's other tables."""
     roots = (root for table in tables.list_tables(draft) for root in tables.list_entries(draft, table))
     return tuple(entry(draft, root) for root in roots)
+
+
+def _ask_for_founder(draft: Draft) -> Iterator[Field]:
+    if draft.organizations:
+        yield offers.offer_founders(draft)
+        yield replace(field(("organizations", 0, "name")), label="Its name")
 
 
 def entry(draft: Draft, root: YamlPath) -> FieldGroup:
@@ -233,28 +256,19 @@ def counted(draft: Draft) -> tuple[str, ...]:
 # ---------------------------------------------------------------- DNS, secrets, images, charts
 
 
-def services(draft: Draft) -> tuple[FieldGroup, ...]:
-    """Return the questions about DNS records, pod sizes, keys, images, monitoring, charts and checks."""
-    needs_records = draft.gateway != "none" and not draft.by_address and not draft.has_address_names
+def _ask_for_size(draft: Draft) -> Iterator[Field]:
     size = field(("pods", "size"))
-    checks = (
-        replace(field(("probe", "pods"), advanced=True), label="Check from pods"),
-        replace(field(("probe", "image"), advanced=True), label="Image for checks"),
-        field(("placement", "node_selector"), advanced=True),
-    )
-    parts = (
-        _ask_for_dns(draft) if needs_records else (),
-        (size if draft.is_new else replace(size, choices=(*size.choices, "")),),
-        _ask_for_keys(draft),
-        _ask_for_images(draft),
-        _ask_for_monitoring(draft),
-        _ask_for_charts(draft),
-    )
-    groups = (FieldGroup("", tuple(fields)) for fields in parts)
-    return (*(group for group in groups if group.fields), FieldGroup("Checks and placement", checks))
+    yield size if draft.is_new else replace(size, choices=(*size.choices, ""))
+
+
+def _ask_for_checks(_draft: Draft) -> Iterator[Field]:
+    yield replace(field(("probe", "pods")), label="Check from pods")
+    yield replace(field(("probe", "image")), label="Image for checks")
 
 
 def _ask_for_dns(draft: Draft) -> Iterator[Field]:
+    if draft.gateway == "none" or draft.by_address or draft.has_address_names:
+        return
     yield field(("dns", "mode"))
     if "rfc2136" in draft.dns_modes():
         yield from (field(("dns", "rfc2136", key)) for key in ("server", "key_name", "key"))
@@ -273,19 +287,16 @@ def _ask_for_keys(draft: Draft) -> Iterator[Field]:
 
 
 def _ask_for_images(draft: Draft) -> Iterator[Field]:
-    is_private = draft.get((SWITCH, "images")) == "private"
+    yield field(("pods", "mirror"))
     yield _new_switch("images", "Registry login")
-    yield field(
-        ("pods", "mirror"), advanced=not is_private
-    )  # credentials alone do not change where images are pulled from
-    if is_private:
+    if draft.get((SWITCH, "images")) == "private":
         yield from (field(("registry", key)) for key in ("pull_secret", "server", "username", "password"))
 
 
 def _ask_for_charts(draft: Draft) -> Iterator[Field]:
     for switch, key, label in (("charts", "ledger", "Ledger charts"), ("gateway-charts", "gateways", "Gateway chart")):
         chosen = str(draft.get((SWITCH, switch)))
-        yield _new_switch(switch, label, advanced=chosen == "default")
+        yield _new_switch(switch, label)
         if chosen != "default":
             yield field(("charts", key, chosen))
 
@@ -298,22 +309,58 @@ def _ask_for_monitoring(draft: Draft) -> Iterator[Field]:
             yield replace(field(("monitoring", "labels"), advanced=True), label="Labels for Prometheus")
 
 
-_OPTIONS = ("dns", "vault", "registry", "monitoring", "charts", "probe", "placement", "pods")
-SECTIONS: tuple[Section, ...] = (
+def _group(ask: Callable[[Draft], Iterable[Field]]) -> Callable[[Draft], tuple[FieldGroup, ...]]:
+    return lambda draft: (FieldGroup("", tuple(ask(draft))),)
+
+
+_SECTIONS = (
     Section("clusters", "Clusters", "Which clusters does the network run on?", clusters),
-    Section("platform", "Ledger", "Which ledger do you need?", platform, ("name",)),
-    Section("gateway", "Gateway", "Which gateway should each cluster use?", gateway, ("exposure",)),
+    Section("platform", "Ledger", "The ledger's version and rules.", platform),
+    Section("gateway", "Gateway", "The ingress controller in each cluster.", gateway),
+    Section("addresses", "Addresses", "Load balancers, node ports, and public addresses behind NAT.", partial(_group_by_cluster, ask=_ask_for_ingress)),
+    Section("domains", "Domains", "The nodes' hostnames, which the ledger stores.", _group(_ask_for_domains)),
+    Section("access", "Access", "Who may connect through the gateways.", _group(_ask_for_access), ("exposure",)),
+    Section("name", "Name", "The network's name.", _group(lambda _: [field(("name",))])),
     Section("organizations", "Organizations", "Organizations and their nodes", organizations),
-    Section("services", "Options", "DNS records, sizes, keys, images and monitoring", services, _OPTIONS),
+    Section("founder", "Founder", "The organization that creates the ledger.", _group(_ask_for_founder)),
+    Section("keys", "Keys", "Whether the nodes' private keys are also stored in HashiCorp Vault.", _group(_ask_for_keys), ("vault",)),
+    Section("dns", "DNS records", "Your DNS provider needs records that point the hostnames to the gateways.", _group(_ask_for_dns)),
+    Section("size", "Size", "The nodes' CPU, memory and volumes.", _group(_ask_for_size)),
+    Section("images", "Images", "A mirror for the container images, and its login.", _group(_ask_for_images), ("registry",)),
+    Section("monitoring", "Monitoring", "Prometheus targets, alerts and a Grafana dashboard.", _group(_ask_for_monitoring)),
+    Section("placement", "Scheduling", "The Kubernetes nodes that may run the pods.", _group(lambda _: [field(("placement", "node_selector"))])),
+    Section("charts", "Charts", "Where the Helm charts come from.", _group(_ask_for_charts)),
+    Section("probe", "Checks", "The pod that tests the links from each cluster.", _group(_ask_for_checks)),
     Section("review", "Review", "Review your answers, then deploy.", lambda _: ()),
-)
+)  # fmt: skip
+SECTIONS = {section.id: section for section in _SECTIONS}
+
+
+def list_steps(draft: Draft) -> list[Section]:
+    """Return the pages that a new network goes through, ending with the review.
+
+    A cluster without load balancers adds a page, and a network without a gateway needs fewer.
+    """
+    names = ["clusters", "platform", "gateway"]
+    if any(
+        asked.path[-1] == "gateway_service" and not asked.advanced for asked in SECTIONS["addresses"].list_fields(draft)
+    ):
+        names.append("addresses")
+    names += [name for name in ("domains", "access") if SECTIONS[name].list_fields(draft) or not draft.clusters]
+    return [SECTIONS[name] for name in (*names, "review")]
+
+
+def find_next_step(draft: Draft, section_id: str) -> Section:
+    """Return the step that follows a page, or the review if there is none."""
+    following = _SECTIONS[_SECTIONS.index(SECTIONS[section_id]) + 1 :]
+    return next((step for step in list_steps(draft) if step in following), SECTIONS["review"])
 
 
 def unasked(draft: Draft) -> tuple[str, ...]:
     """Return the parts of the preset that the wizard does not ask about and leaves unchanged, such as
     `placement.tolerations`.
     """
-    asked_paths = {asked.path for section in SECTIONS for asked in section.list_fields(draft)}
+    asked_paths = {asked.path for section in _SECTIONS for asked in section.list_fields(draft)}
     unasked_parts = (
         ".".join(str(part) for part in path if not isinstance(part, int))
         for path in _list_unasked_paths(draft.document(), (), asked_paths)
@@ -345,15 +392,19 @@ def section_of(problem: PresetProblem, draft: Draft) -> Section:
     """
     path = place(problem)
     if problem.code == "domain-missing":
-        return SECTIONS[2]
-    for section in SECTIONS:
-        if any(asked.path == path for asked in section.list_fields(draft)):
+        return SECTIONS["domains"]
+    for section in _SECTIONS:
+        if any(asked.path == path[: len(asked.path)] for asked in section.list_fields(draft)):
             return section
     if any(path[: len(table.path)] == table.path for table in tables.list_tables(draft)):
-        return SECTIONS[3]
-    return next((s for s in SECTIONS if path and path[0] in (s.id, *s.other_roots)), SECTIONS[-1])
+        return SECTIONS["organizations"]
+    if "existing_gateway" in path:
+        return SECTIONS["gateway"]
+    return next((s for s in _SECTIONS if path and path[0] in (s.id, *s.other_roots)), SECTIONS["review"])
 
 
 def errors_of(section: Section, draft: Draft) -> tuple[PresetProblem, ...]:
     """Return the errors that can be fixed in a section."""
-    return tuple(problem for problem in draft.evaluate().errors if section_of(problem, draft).id == section.id)
+    paths = {asked.path for asked in section.list_fields(draft)}
+    errors = draft.evaluate().errors
+    return tuple(error for error in errors if place(error) in paths or section_of(error, draft) is section)

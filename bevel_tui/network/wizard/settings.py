@@ -1,77 +1,116 @@
-"""Present the settings of a running network as a flat list, and determine which of them cannot be changed.
+"""Present all settings as a flat list, and determine which of them a running network can't change.
 
-There is no hard-coded list of permanent settings. Instead, a setting counts as permanent if the change rules refuse
-every other value for it. All functions are pure.
+A setting is locked if the change rules refuse every other value for it. Nothing here does any I/O.
 """
 
 from __future__ import annotations
 
 import copy
+from collections.abc import Iterable
 from dataclasses import dataclass
 
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
-from bevel_tui.network.wizard import questions, tables
-from bevel_tui.network.wizard.answers import SWITCH, Draft
+from bevel_tui.network.wizard import questions
+from bevel_tui.network.wizard.answers import FOUNDER_CHOICE, SWITCH, Draft
 from bevel_tui.network.wizard.fields import Field
 from bevel_tui.network.wizard.labels import name_field
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.records.preset_problem import YamlPath
 
-#: the sections whose settings are edited most often come first
-_ORDER = ("platform", "organizations", "services", "gateway", "clusters")
+#: Choices whose other values can't be tried alone, because they would make the remaining answers invalid
+_FIXED_CHOICES: dict[YamlPath, str] = {
+    ("platform", "type"): "a different ledger requires a new network",
+    FOUNDER_CHOICE: "the founder can't leave the network",
+    (SWITCH, "keys"): "bevel-tui can't move keys to or from Vault",
+    (SWITCH, "names"): "the nodes know each other by their hostnames",
+}
 
 
 @dataclass(frozen=True, slots=True)
 class Setting:
-    """A field with its value as display text.
+    """A field with its value as display text. `owner` is its organization, cluster or other entry, if it has one."""
 
-    `owner` is the field's organization or cluster, or the title of its step. `is_table` is true if the setting
-    represents a whole table, such as the organizations.
-    """
-
+    section: questions.Section
     owner: str
     field: Field
     text: str
-    is_table: bool = False
 
     @property
-    def is_common(self) -> bool:
-        """Whether operators often change this setting.
-
-        This is true for the wizard's basic (not advanced) questions and for ledger settings, but not for names or
-        locations.
-        """
-        path = self.field.path
-        if not self.text:
-            return self.is_table
-        if path[-1] in ("name", "cluster", "domain") or (path[0] == SWITCH and path[1] in ("keys", "names")):
-            return False
-        return not self.field.advanced or (path[:-1] == ("platform",) and self.field.kind != "secret")
+    def label(self) -> str:
+        return f"{self.owner}: {self.field.label}" if self.owner else self.field.label
 
 
 def list_settings(draft: Draft) -> dict[str, Setting]:
     """Return all settings, using keys that stay stable when other organizations are added or removed."""
     settings = {}
-    for section in sorted(questions.SECTIONS[:-1], key=lambda section: _ORDER.index(section.id)):
-        for table in tables.list_tables(draft) if section.id == "organizations" else ():
-            names = ", ".join(tables.name_entry(draft, root) for root in tables.list_entries(draft, table))
-            help_text = f"Enter opens the table, where you add and remove {table.title.lower()}."
-            field = Field(table.path, table.title, "list", help_text)
-            settings[table.title] = Setting("Network", field, names, is_table=True)
+    paths = set()
+    for section in questions.SECTIONS.values():
         for group in section.groups(draft):
-            owner = group.title or section.title
-            for field in group.fields:
-                key = f"{owner} {group.note if group.index is None else ''} {field.label} {name_field(field.path)}"
-                settings[key] = Setting(owner, field, _show_value(draft, field))
+            for field in (field for field in group.fields if field.path not in paths):
+                key = (
+                    f"{group.title} {group.note if group.index is None else ''} {field.label} {name_field(field.path)}"
+                )
+                settings[key] = Setting(section, group.title, field, _show_value(draft, field))
+                paths.add(field.path)
     return settings
 
 
 def _show_value(draft: Draft, field: Field) -> str:
+    if field.kind == "secret" and isinstance(draft.get(field.path), str):  # the secret itself, typed by mistake
+        return "not a reference"
     text = draft.show(field)
     return field.name_choice(text) if field.kind == "choice" else text
+
+
+class RunningSettings:
+    """What a running network uses and can't change, and the answers as they were before the user's edits."""
+
+    def __init__(self, network: Network, unedited: Draft) -> None:
+        self.network = network
+        self._unedited = copy.deepcopy(unedited)
+        self._unedited_settings = list_settings(self._unedited)
+        #: The preset file may omit values that the deployed network has, such as its version.
+        self._deployed = Draft.of(network)
+        self._deployed_settings = list_settings(self._deployed)
+        self._locks: dict[str, str] = {}
+
+    def is_edited(self, key: str, setting: Setting) -> bool:
+        return setting.text != self._unedited_settings.get(key, setting).text
+
+    def describe_value(self, key: str, setting: Setting) -> str:
+        """Return the value that the network uses, followed by the new one if the user has edited it."""
+        deployed = self._deployed_settings.get(key)
+        if deployed is None:
+            return setting.text
+        default = describe_default(self._deployed, deployed)
+        if self.is_edited(key, setting):
+            return f"{deployed.text or default} → {setting.text or default}"
+        original = self._unedited_settings.get(key, setting)
+        return (deployed.text if _read_answer(self._unedited, original.field) is None else setting.text) or default
+
+    def find_lock(self, key: str) -> str:
+        """Return why the setting with a key of `list_settings` can't be changed, or "" if it can."""
+        if key not in self._locks:
+            deployed = self._deployed_settings.get(key)
+            self._locks[key] = "" if deployed is None else find_lock(self._deployed, deployed.field)
+        return self._locks[key]
+
+    def list_locked_paths(self, draft: Draft, fields: Iterable[Field]) -> set[YamlPath]:
+        """Return the paths of the given fields that can't be changed."""
+        paths = {field.path for field in fields}
+        settings = list_settings(draft).items()
+        return {each.field.path for key, each in settings if each.field.path in paths and self.find_lock(key)}
+
+    def undo_edit(self, draft: Draft, key: str, setting: Setting) -> None:
+        draft.set(setting.field.path, _read_answer(self._unedited, self._unedited_settings[key].field))
+
+
+def _read_answer(draft: Draft, field: Field) -> object:
+    return draft.get(field.path) if field.path[0] == SWITCH else draft.find_answer(field.path)
 
 
 def describe_default(running: Draft, setting: Setting) -> str:
@@ -79,7 +118,7 @@ def describe_default(running: Draft, setting: Setting) -> str:
     field = setting.field
     network = running.evaluate().network
     if network is None or field.kind in ("list", "map"):
-        return "none" if setting.is_table else "default"
+        return "default"
     match field.path:
         case ("organizations", int(index), "namespace"):
             return namespace_of(network, network.organizations[index])
@@ -97,11 +136,8 @@ def find_lock(running: Draft, field: Field) -> str:
     network = running.evaluate().network
     if path[-1] == "name" and (len(path) == 1 or (len(path) == 3 and path[0] != "platform")):
         return "this name identifies it in the clusters"
-    if path == (
-        "platform",
-        "type",
-    ):  # trying other values would not work, since the remaining answers may be invalid for any other ledger
-        return "a different ledger requires a new network"
+    if path in _FIXED_CHOICES:
+        return _FIXED_CHOICES[path]
     # only the clusters can show whether another organization is in the genesis, and which versions have opened the data
     is_after_first = path[0] in ("organizations", "clusters") and path[1] != 0
     if network is None or is_after_first or path[-1] == "version":

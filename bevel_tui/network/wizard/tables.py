@@ -14,6 +14,7 @@ from bevel_tui.network import schema
 from bevel_tui.network.free_names import free_name
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.network.wizard.fields import Field, field
+from bevel_tui.network.wizard.labels import name_field
 from bevel_tui.network.wizard.proposals import SHOWN_NODES, propose_nodes, propose_voters, role_field
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.preset_problem import YamlPath
@@ -70,6 +71,14 @@ def list_platform_tables(platform_name: str) -> tuple[ListTable, ...]:
     paths: list[YamlPath] = [("platform", name) for name in names]
     paths += [(*nodes, key) for key in schema.at(nodes)[0].part("properties")]
     return (ORGANIZATIONS, *(ListTable(path) for path in paths if schema.at((*path, 0, "name"))))
+
+
+def find_table(draft: Draft, path: YamlPath) -> ListTable:
+    """Return the table that contains a preset path, or else that of the organizations."""
+    for table in list_tables(draft)[1:]:
+        if name_field(path[: len(table.path)]) == name_field(table.path):
+            return table
+    return ORGANIZATIONS
 
 
 def list_entries(draft: Draft, table: ListTable) -> list[YamlPath]:

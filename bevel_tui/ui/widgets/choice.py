@@ -6,7 +6,7 @@ it shows only the selected value, and Enter opens a list.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import ClassVar
 
@@ -22,7 +22,7 @@ from textual.widget import Widget
 from textual.widgets import OptionList
 from textual.widgets.option_list import Option
 
-from bevel_tui.network.wizard.labels import Label
+from bevel_tui.network.wizard.labels import FOLDED, Label
 from bevel_tui.ui.widgets.dialog import bind_decline, link_keys, show_dialog
 from bevel_tui.ui.widgets.options import DescribedOptions
 
@@ -63,7 +63,7 @@ class Choice(Widget, can_focus=True):
 
     @dataclass
     class Accepted(Message):
-        """Posted when the user presses Enter to keep the current value."""
+        """Posted when the user presses Enter to accept the value."""
 
         choice: Choice
 
@@ -151,12 +151,14 @@ class ListedChoice(Choice):
     """A selector with one value per line.
 
     Up and Down move the cursor without selecting, so the user can move through a form without changing anything.
-    `headings` maps the first value of each group to the heading shown above it.
+    If nothing is selected, there is no cursor at first, so Enter alone chooses nothing. Choosing the entry `FOLDED`
+    lists `all_choices`.
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("up", "move(-1)", show=False, id="form.up"),
         Binding("down", "move(1)", show=False, id="form.down"),
+        Binding("enter", "open", "Accept", id="choice.open", tooltip="Accept the highlighted answer"),
         Binding("space", "select", "Select", id="choice.select"),
         _NEXT,  # keeps Space from reaching the screen while Select is not offered
     ]
@@ -171,44 +173,39 @@ class ListedChoice(Choice):
         *,
         describe: Callable[[str], Label],
         id: str,
-        headings: Mapping[str, str] | None = None,
+        all_choices: Sequence[str],
     ) -> None:
         super().__init__(choices, value, describe=describe, id=id)
-        self._headings = headings or {}
+        self._all_choices = tuple(all_choices)
         #: The value under the cursor, or None if the cursor is on the selected value
         self._highlighted: str | None = None
 
     @property
-    def cursor(self) -> str:
-        """The value under the cursor."""
+    def cursor(self) -> str | None:
+        """The value under the cursor, if there is one."""
         if self._highlighted is not None:
             return self._highlighted
-        return self.value if self.value in self.choices else self.choices[0]
+        return self.value if self.value in self.choices else None
 
-    def _list_lines(self) -> list[tuple[str | None, Content]]:
-        """Return (value, content) for each line. The value is None for a heading."""
-        lines: list[tuple[str | None, Content]] = []
-        for choice in self.choices:
-            if choice in self._headings:
-                lines.append((None, Content.styled(f"  {self._headings[choice]}", "bold $primary")))
-            label = self.describe(choice)
-            is_chosen = choice == self.value
-            line = Content.assemble(
-                ("  ● ", "bold $primary") if is_chosen else ("  ○ ", "$text-muted"),
-                (f"{label.title:<{CHOICE_LABEL_WIDTH - 1}} ", "bold" if is_chosen else ""),
-                (label.help, "$text-muted"),
-            )
-            if self.has_focus and choice == self.cursor:
-                line = Content.styled(line.plain.ljust(self.size.width), _CURSOR)
-            lines.append((choice, line))
-        return lines
+    def _draw_choice(self, choice: str) -> Content:
+        label = self.describe(choice)
+        is_chosen = choice == self.value
+        sign = "▸" if choice == FOLDED else "○"
+        line = Content.assemble(
+            ("  ● ", "bold $primary") if is_chosen else (f"  {sign} ", "$text-muted"),
+            (f"{label.title:<{CHOICE_LABEL_WIDTH - 1}} ", "bold" if is_chosen else ""),
+            (label.help, "$text-muted"),
+        )
+        if self.has_focus and choice == self.cursor:
+            return Content.styled(line.plain.ljust(self.size.width), _CURSOR)
+        return line
 
     def render(self) -> Content:
-        return Content("\n").join(line for _, line in self._list_lines())
+        return Content("\n").join(map(self._draw_choice, self.choices))
 
     def action_move(self, by: int) -> None:
         """Move the cursor up or down, or move to the adjacent field at either end of the list."""
-        index = self.choices.index(self.cursor) + by
+        index = 0 if self.cursor is None else self.choices.index(self.cursor) + by
         if 0 <= index < len(self.choices):
             self._highlighted = self.choices[index]
             self.post_message(self.CursorChanged())
@@ -226,13 +223,16 @@ class ListedChoice(Choice):
         self._highlighted = None
         if value is None or value == self.value:
             return None
-        self.show(value)
+        if value == FOLDED:
+            self._unfold()
+        else:
+            self.show(value)
         return value
 
-    def replace_choices(self, choices: Sequence[str], highlighted: str) -> None:
-        """List other values, and move the cursor to one of them."""
-        self.choices = tuple(choices)
-        self._highlighted = highlighted
+    def _unfold(self) -> None:
+        self._highlighted = self._all_choices[self.choices.index(FOLDED)]
+        self.choices = self._all_choices
+        self.post_message(self.CursorChanged())
         self.refresh(layout=True)
 
     def on_blur(self) -> None:
@@ -242,33 +242,36 @@ class ListedChoice(Choice):
 
     def on_click(self, event: events.Click) -> None:
         event.prevent_default()
-        for choice, _ in self._list_lines()[event.y : event.y + 1]:
-            if choice is not None:
-                self._choose_value(choice)
+        for choice in self.choices[event.y : event.y + 1]:
+            self._choose_value(choice)
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Offer Select only on a value that is not selected yet."""
-        return action != "select" or self.cursor != self.value
+        return action != "select" or self.cursor not in (None, self.value)
 
     def on_listed_choice_cursor_changed(self) -> None:
         self.refresh_bindings()
 
     def action_select(self) -> None:
         """Select the value under the cursor."""
-        self._choose_value(self.cursor)
+        if self.cursor is not None:
+            self._choose_value(self.cursor)
 
     def action_step(self, by: int) -> None:
         """Treat the keys that step through a one-line selector like Select, ignoring the direction."""
         self.action_select()
 
     def action_open(self) -> None:
-        """Select the value under the cursor, or accept it if it is already selected."""
-        if self.cursor != self.value:
-            self.action_select()
-        else:
+        """Select the value under the cursor and accept it."""
+        is_answer = self.cursor != FOLDED
+        self.action_select()
+        if is_answer:
             self.post_message(self.Accepted(self))
 
     def _choose_value(self, value: str) -> None:
+        if value == FOLDED:
+            self._unfold()
+            return
         self._highlighted = None
         self.refresh()
         super()._choose_value(value)

@@ -7,7 +7,7 @@ A suggested value that depends on another answer keeps updating until the user e
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import ClassVar
 
@@ -20,10 +20,11 @@ from textual.message import Message
 from textual.widget import Widget
 from textual.widgets import Input, Static
 
-from bevel_tui.network.wizard.answers import Draft, ValidationResult
+from bevel_tui.network.wizard.answers import Draft, ValidationResult, place
 from bevel_tui.network.wizard.fields import Field
-from bevel_tui.network.wizard.labels import explain_term
+from bevel_tui.network.wizard.labels import FOLDED, explain_term
 from bevel_tui.network.wizard.questions import FieldGroup
+from bevel_tui.network.wizard.settings import RunningSettings
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath
 from bevel_tui.text.display.state_labels import glyph, style
 from bevel_tui.ui.help import with_help
@@ -34,7 +35,7 @@ from bevel_tui.ui.widgets.choice import Choice, ListedChoice, move_focus
 #: The label width in cells, which must match wizard.tcss
 _LABEL_WIDTH = 28
 #: The first paragraph is empty so that nothing appears in the hint line.
-CHOICE_HELP = "\n\nClick an option, or move to it and press Space or Enter. Next also takes the highlighted option."
+CHOICE_HELP = "\n\nMove to an answer and press Enter to accept it. Space or a click selects it without going on."
 #: Input instructions for each kind of field
 _INSTRUCTIONS = {
     "secret": "Secrets are not stored in presets. Type env:NAME for an environment variable, or file:/path for a file. "
@@ -145,7 +146,8 @@ class FieldRow(Widget):
         name = f"field-{field.id}"
         answer = draft.show(field)
         if field.question:
-            self.control = ListedChoice(field.choices, answer, describe=field.describe, id=name)
+            offered = field.list_offered(answer)
+            self.control = ListedChoice(offered, answer, describe=field.describe, id=name, all_choices=field.choices)
         elif field.kind in ("choice", "flag"):
             choices = field.choices if field.kind == "choice" else ("yes", "no")
             self.control = Choice(choices, answer, describe=field.describe, optional=field.default is None, id=name)
@@ -219,7 +221,10 @@ class FieldRow(Widget):
         moved = field.path != self.field.path
         self.field = field
         with_help(self, help_text(field))
-        if isinstance(self.control, Choice):
+        if isinstance(self.control, ListedChoice):
+            self.control.describe = field.describe
+            self.control.refresh()
+        elif isinstance(self.control, Choice):
             self.control.choices = field.choices or self.control.choices
         elif moved:
             self.control.put(self.shown())
@@ -277,8 +282,7 @@ def help_text(field: Field) -> str:
     paragraphs = [field.help or field.label]
     if field.question:
         values = "\n".join(f"{field.describe(choice).title}: {choice}" for choice in field.choices)
-        paragraphs = [CHOICE_HELP]
-        paragraphs += [field.help, values] if field.path[0] != "~" else []
+        paragraphs = [CHOICE_HELP, field.help] if field.path[0] == "~" else [CHOICE_HELP, field.help, values]
     if term := explain_term(field.path):
         paragraphs = [term, *map(str.lstrip, paragraphs)]
     if field.kind in _INSTRUCTIONS:
@@ -289,11 +293,11 @@ def help_text(field: Field) -> str:
         paragraphs.append("Type to replace a suggestion, or press Right to edit it.")
     if field.path[0] != "~":
         paragraphs.append(f"In the preset: {'.'.join(map(str, field.path))}")
-    return "\n\n".join(paragraphs)
+    return "\n\n".join(dict.fromkeys(paragraphs))
 
 
 class Form(VerticalScroll, can_focus=False):
-    """A form that edits a draft through groups of fields. `skip` lists the paths that the screen handles itself."""
+    """A form that edits a draft through groups of fields. It leaves out those that `running` can't change."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("up", "move(-1)", show=False, id="form.up"),
@@ -309,27 +313,48 @@ class Form(VerticalScroll, can_focus=False):
     class AdvancedToggled(Message):
         """Posted when the advanced settings have been shown or hidden."""
 
+    @dataclass
+    class Accepted(Message):
+        """Posted when the user presses Enter in a choice, whose answer may add or remove fields."""
+
+        path: YamlPath
+
     class Completed(Message):
         """Posted when the user presses Enter in the last field."""
 
-    def __init__(self, draft: Draft, groups: Sequence[FieldGroup] = (), *, skip: Collection[YamlPath] = ()) -> None:
+    def __init__(
+        self,
+        draft: Draft,
+        groups: Sequence[FieldGroup] = (),
+        *,
+        running: RunningSettings | None = None,
+        is_expanded: bool = False,
+    ) -> None:
         super().__init__(id="form")
         self._draft = draft
-        self._skip = skip
-        self._groups = tuple(groups)
-        self._opened = False
+        self._running_settings = running
+        self._opened = is_expanded
         #: The ID of the widget that had focus before the advanced settings were expanded
         self._previous_focus: str | None = None
         self._shown: object = None
         self._rebuild_lock = asyncio.Lock()
         #: Fields that the user has edited. Other unanswered fields do not report a missing value until Next is pressed.
         self._touched: set[YamlPath] = set()
-        #: Advanced fields that are shown because they had an answer. They stay visible if the user clears them.
+        #: Advanced fields that are shown because they had an answer or an error. They stay visible if the user clears them.
         self._revealed: set[YamlPath] = set()
         self._notes: dict[YamlPath, Note] = {}
         self.strict = False
+        self._groups = self._drop_locked_fields(groups)
 
     # ------------------------------------------------------------ building
+
+    def _drop_locked_fields(self, groups: Sequence[FieldGroup]) -> list[FieldGroup]:
+        if self._running_settings is None:
+            return list(groups)
+        fields = [field for group in groups for field in group.fields]
+        # While it is being typed, a new entry's name may briefly equal that of a running one.
+        locked = self._running_settings.list_locked_paths(self._draft, fields) - self._touched
+        return [replace(group, fields=tuple(f for f in group.fields if f.path not in locked)) for group in groups]
 
     def compose(self) -> ComposeResult:
         """Create the initial fields together with the screen, because mounting them later would cause a second layout."""
@@ -344,7 +369,7 @@ class Form(VerticalScroll, can_focus=False):
     async def show(self, groups: Sequence[FieldGroup]) -> None:
         """Show the given field groups, reusing the existing rows if the fields are of the same kinds as before."""
         async with self._rebuild_lock:
-            self._groups = tuple(groups)
+            self._groups = self._drop_locked_fields(groups)
             if self._compute_shape() == self._shown:
                 self._rebind_rows()
             else:
@@ -379,8 +404,7 @@ class Form(VerticalScroll, can_focus=False):
             Card(title, *(FieldRow(field, self._draft, self._answer) for field in fields))
             for title, fields in self._group_into_cards()
         ]
-        shown = {*self._skip, *self._revealed}
-        hidden = [f for group in self._groups for f in group.fields if f.advanced and f.path not in shown]
+        hidden = [f for group in self._groups for f in group.fields if f.advanced and f.path not in self._revealed]
         if hidden or (self._opened and widgets):
             widgets.append(More(len(hidden), self._opened))
         return widgets
@@ -391,13 +415,19 @@ class Form(VerticalScroll, can_focus=False):
         )
 
     def _list_visible_fields(self, group: FieldGroup) -> list[Field]:
-        fields = [f for f in group.fields if f.path not in self._skip]
+        fields = group.fields
+        invalid_paths = set(map(place, self._draft.evaluate().errors))
+        self._revealed.update(f.path for f in fields if f.path in invalid_paths)
         self._revealed.update(f.path for f in fields if self._draft.find_answer(f.path) is not None)
         return [f for f in fields if self._opened or not f.advanced or f.is_featured or f.path in self._revealed]
 
     def _compute_shape(self) -> object:
-        """Return the kinds and labels of the visible fields. Rows can be reused as long as this does not change."""
-        return [[(f.kind, f.label, f.question and f.choices) for f in fields] for _, fields in self._group_into_cards()]
+        """Return the kinds and labels of the visible fields, and the number of all. While these stay, so do the rows."""
+        cards = [
+            [(f.kind, f.label, f.question and (f.choices, f.folded)) for f in fields]
+            for _, fields in self._group_into_cards()
+        ]
+        return cards, sum(len(group.fields) for group in self._groups)
 
     @property
     def is_expanded(self) -> bool:
@@ -436,14 +466,16 @@ class Form(VerticalScroll, can_focus=False):
         event.stop()
         self._answer(event.choice.query_ancestor(FieldRow), event.value or "")
 
-    def take_highlighted(self) -> bool:
-        """Store the option that the user has moved the cursor to as its field's answer. Return whether there was one."""
+    def take_highlighted(self) -> str | None:
+        """Store the option that the user has moved the cursor to as its field's answer, and return it."""
         for choice in self.query(ListedChoice):
             value = choice.take_highlighted()
-            if value is not None:
+            if value is None:
+                continue
+            if value != FOLDED:
                 self._answer(choice.query_ancestor(FieldRow), value)
-                return True
-        return False
+            return value
+        return None
 
     def _answer(self, row: FieldRow, text: str) -> None:
         if isinstance(row.control, TypedField) and text == row.shown():
@@ -455,16 +487,16 @@ class Form(VerticalScroll, can_focus=False):
 
     def on_input_submitted(self, event: Input.Submitted) -> None:
         event.stop()
-        self.focus_next_field(event.input.query_ancestor(FieldRow))
+        self.focus_next_field(event.input.query_ancestor(FieldRow).field.path)
 
     def on_choice_accepted(self, event: Choice.Accepted) -> None:
         event.stop()
-        self.focus_next_field(event.choice.query_ancestor(FieldRow))
+        self.post_message(self.Accepted(event.choice.query_ancestor(FieldRow).field.path))
 
-    def focus_next_field(self, row: FieldRow) -> None:
-        """Focus the field after `row`, or post `Completed` if it is the last one."""
+    def focus_next_field(self, path: YamlPath) -> None:
+        """Focus the field after the one at `path`, or post `Completed` if that is the last one."""
         rows = list(self.query(FieldRow))
-        next_index = rows.index(row) + 1
+        next_index = next((index + 1 for index, row in enumerate(rows) if row.field.path == path), len(rows))
         if next_index < len(rows):
             self.screen.set_focus(rows[next_index].control)
         else:
@@ -507,8 +539,7 @@ class Form(VerticalScroll, can_focus=False):
         return next((row for row in self.query(FieldRow) if row.has_class("-wrong")), None)
 
     def focus_first(self, path: YamlPath | None = None) -> None:
-        """Focus the field at `path`, or the first field by default."""
-        for row in self.query(FieldRow):
-            if path is None or row.field.path == path:
-                self.screen.set_focus(row.control)
-                return
+        """Focus the field at `path`, or the first field if there is no such field."""
+        rows = list(self.query(FieldRow))
+        for row in ([row for row in rows if row.field.path == path] or rows)[:1]:
+            self.screen.set_focus(row.control)

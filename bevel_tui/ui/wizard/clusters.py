@@ -18,6 +18,7 @@ from textual.message import Message
 from textual.widgets import DataTable, Static
 
 from bevel_tui import api
+from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.choices import START_ENTRIES
 from bevel_tui.network.wizard.labels import Label
 from bevel_tui.records.errors import BevelError
@@ -123,11 +124,11 @@ class ClustersScreen(StepScreen):
         with Vertical(id="split"):
             yield with_help(
                 ContextTable(id="contexts", title=Content.styled(self.section.sentence, "bold")),
-                "\n\nClick a cluster or press Space to select it.\n\n"
+                "Select clusters with Space, then press Enter. The first one hosts the founder.\n\n"
                 "bevel-tui reads all contexts in your kubeconfig in parallel. It changes nothing in the clusters and never "
                 "writes kubeconfig files.",
             )
-            yield Card("", Static("", id="about"), Form(self.draft), id="side")
+            yield Card("", Static("", id="about"), Form(self.draft, running=self.setup.running), id="side")
 
     def on_mount(self) -> None:
         self.table.refill = self._filter_contexts
@@ -249,8 +250,7 @@ class ClustersScreen(StepScreen):
             self._load_contexts()
             await self.answered(())
 
-    def on_choice_accepted(self, event: Choice.Accepted) -> None:  # type: ignore[override]
-        event.prevent_default()
+    def on_choice_accepted(self) -> None:
         self.action_focus_contexts()
 
     def action_focus_contexts(self) -> None:
@@ -329,9 +329,8 @@ class ClustersScreen(StepScreen):
         else:
             await self.action_use()
 
-    async def on_form_completed(self, event: Form.Completed) -> None:  # type: ignore[override]
+    async def complete_form(self) -> None:
         """Go to the next selected cluster, or to the next step after the last cluster."""
-        event.stop()
         index = self._find_cluster_index()
         if index is None or index + 1 >= len(self.draft.contexts):
             self.action_next()
@@ -437,9 +436,8 @@ class ClustersScreen(StepScreen):
 
     def _select_invalid_cluster(self) -> None:
         """Move the cursor to the first cluster with an error, so that the invalid field is visible."""
-        for problem in self.draft.evaluate().errors:
-            is_about_domain = "domain" in problem.path or problem.code == "domain-missing"
-            if problem.path[:1] == ("clusters",) and problem.path[1:] and not is_about_domain:
+        for problem in questions.errors_of(self.section, self.draft):
+            if problem.path[1:]:
                 context = self.draft.contexts[int(problem.path[1])]
                 if context != self.current and context in self._list_visible_contexts():
                     self.select_entry(problem.path)

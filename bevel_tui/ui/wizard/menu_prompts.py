@@ -22,6 +22,8 @@ class MenuPrompts(TerminalPrompts):
         """Ask the user to select one option."""
         options = [_make_option(value, text) for value, text in choices]
         first = next((option for option in options if option.value == default), None)
+        if first is None:  # a menu always has a cursor, so Enter alone would choose for the user
+            return super().choice(question, choices, default)
         message = _wrap_question(question, _ARROWS)
         menu = questionary.select(message, options, default=first, instruction=_ARROWS, erase_when_done=True)
         answer = str(menu.unsafe_ask())

@@ -18,9 +18,9 @@ from bevel_tui.api.inventory import read_deployed
 from bevel_tui.api.previews import preview_removal
 from bevel_tui.backup import backup_folder
 from bevel_tui.network.wizard import tables
-from bevel_tui.network.wizard.answers import SWITCH
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.renewal.progress_text import describe_renewal, list_next_steps
 from bevel_tui.text.display.state_labels import clean, few, plural, strip_styles
 from bevel_tui.text.shell import quoted
@@ -43,7 +43,6 @@ from bevel_tui.ui.widgets.dialog import (
     show_dialog,
     show_errors,
 )
-from bevel_tui.ui.wizard.settings import SettingsScreen
 from bevel_tui.ui.wizard.step import create_step_screen
 from bevel_tui.ui.wizard.task_screen import TaskScreen
 from bevel_tui.views.network_state import RESUME, NetworkState
@@ -100,26 +99,21 @@ class NetworkActions:
     # ------------------------------------------------------------ edit and add
 
     def edit(self) -> None:
-        """Open the network's settings."""
-        self._load_answers(lambda: self._app.push_screen(SettingsScreen(self._setup, simulated=self._simulated)))
-
-    def restrict(self) -> None:
-        """Open the network's settings at the question of who can connect."""
-        create_screen = partial(SettingsScreen, self._setup, simulated=self._simulated, focus=(SWITCH, "reach"))
-        self._load_answers(lambda: self._app.push_screen(create_screen()))
-
-    def review(self) -> None:
-        """Open the review step for the network's preset."""
+        """Open the review, which edits the network's settings."""
         self._load_answers(self._open_review)
 
-    def _open_review(self) -> None:
-        self._app.push_screen(create_step_screen("review", self._setup))
+    def restrict(self) -> None:
+        """Open the review at the row that says who can connect."""
+        self._load_answers(partial(self._open_review, ("access",)))
+
+    def _open_review(self, focus: YamlPath | None = None) -> None:
+        self._app.push_screen(create_step_screen("review", self._setup, focus=focus))
 
     def _load_answers(self, show: Callable[[], object]) -> None:
         """Load the network's preset into the wizard, then call `show`."""
         path = self._find_preset()
         self._setup.begin(api.load(str(path)) if path is not None else self._network, path)
-        self._setup.deployed[self._name] = self._network
+        self._setup.lock_settings(self._network)
         show()
 
     def add(self) -> None:
@@ -323,7 +317,7 @@ class NetworkActions:
             self._app.notify(
                 "Only the original preset is stored in the clusters. Add any later changes to it.", severity="warning"
             )
-            self.review()
+            self.edit()
             return
         dashboard = self._setup.hooks.dashboard
         watch = None if dashboard is None else lambda app: dashboard(app, self._setup, deployed)
@@ -503,4 +497,4 @@ async def _review_restored(app: App[int], setup: Setup, backed_up: Network, clus
     network = move(backed_up)
     with suppress(BevelError):  # the review step reports unreachable clusters
         network = move(await read_deployed(network, kubeconfig=setup.kubeconfig) or network)
-    NetworkActions(app, setup, network).review()
+    NetworkActions(app, setup, network).edit()

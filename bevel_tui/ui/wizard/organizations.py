@@ -1,4 +1,4 @@
-"""The wizard's Organizations step, with a table and a form for the selected row.
+"""The wizard's Organizations page, with a table and a form for the selected row.
 
 Tabs switch to the platform's other tables, such as channels.
 """
@@ -30,7 +30,7 @@ from bevel_tui.ui.widgets.dialog import link_actions
 from bevel_tui.ui.widgets.form import FieldRow, Form, draw_field_problem
 from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
-from bevel_tui.ui.wizard.step import StepScreen
+from bevel_tui.ui.wizard.step import DONE, StepScreen
 
 _HELP = (
     "Each organization has its own keys and nodes. The first one, the founder, creates the ledger. "
@@ -47,7 +47,8 @@ class OrganizationsScreen(StepScreen):
 
     section_id = "organizations"
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("plus,insert", "add", "Add", show=False, id="organizations.add", tooltip="Add a row to the table"),
+        DONE,
+        Binding("plus,insert", "add", "Add", id="organizations.add", tooltip="Add a row to the table"),
         Binding("minus,delete", "remove", "Remove", show=False, id="organizations.remove", tooltip="Remove the row under the cursor"),
         Binding("shift+up", "move(-1)", "Move up", id="organizations.earlier", tooltip="Move up. The first organization creates the ledger"),
         Binding("shift+down", "move(1)", "Move down", id="organizations.later", tooltip="Move down"),
@@ -63,7 +64,7 @@ class OrganizationsScreen(StepScreen):
                 yield Table(id="organizations")
             with Vertical(id="entry"):
                 yield Static(id="organization-note")
-                yield Form(self.draft, questions.organizations(self.draft)[:1])
+                yield Form(self.draft, questions.organizations(self.draft)[:1], running=self.setup.running)
 
     async def on_mount(self) -> None:  # type: ignore[override]
         self._fill_table()
@@ -71,7 +72,7 @@ class OrganizationsScreen(StepScreen):
         if self._focus is not None:
             self.select_entry(self._focus)
         await self._edit_selected()
-        if self._focus is not None:
+        if self._focus not in (None, self._list.path):
             self.query_one(Form).focus_first(self._focus)
 
     @property
@@ -86,15 +87,10 @@ class OrganizationsScreen(StepScreen):
 
     def select_entry(self, root: YamlPath) -> None:
         """Switch to the table that contains the preset path `root`, and move the cursor to its row."""
-        for table in reversed(
-            tables.list_tables(self.draft)
-        ):  # reversed, because a user's path is inside an organization's
-            for row, entry in enumerate([*tables.list_entries(self.draft, table), table.path]):
-                if root[: len(entry)] == entry:
-                    self._list = table
-                    self._fill_table()
-                    self.table.move_cursor(row=0 if root == table.path else row)
-                    return
+        self._list = tables.find_table(self.draft, root)
+        self._fill_table()
+        entries = tables.list_entries(self.draft, self._list)
+        self.table.move_cursor(row=next((row for row, entry in enumerate(entries) if root[: len(entry)] == entry), 0))
 
     def _fill_table(self) -> None:
         all_tables = tables.list_tables(self.draft)
@@ -107,7 +103,7 @@ class OrganizationsScreen(StepScreen):
         else:
             box.border_title = Content.styled(self.section.sentence, "bold")
         self._explain_table()
-        box.border_subtitle = link_actions(("add", "+ Add"), ("remove", "- Remove"))
+        box.border_subtitle = link_actions(("edit", "enter Edit"), ("add", "+ Add"), ("remove", "- Remove"))
         owner = ["Organization"] if self._list.is_by_organization else []
         fields = self._list_columns((*self._list.path, 0))
         labels = ["", self._list.noun.capitalize(), *owner, *(field.label for field in fields)]
@@ -178,19 +174,12 @@ class OrganizationsScreen(StepScreen):
                     prefix = f"{tables.name_entry(self.draft, root)}: "
                     yield draw_field_problem(problem, "" if problem.message.startswith(prefix) else prefix)
 
-    def on_data_table_row_selected(self, _event: DataTable.RowSelected) -> None:
+    @on(DataTable.RowSelected)
+    def action_edit(self) -> None:
         self.query_one(Form).focus_first()
 
-    async def on_form_completed(self, event: Form.Completed) -> None:  # type: ignore[override]
-        """Go to the next organization, or to the next step after the last one. In other lists, return to the table."""
-        event.stop()
-        row = self.table.cursor_row + 1
-        if self._list != ORGANIZATIONS:
-            self.set_focus(self.table)
-        elif row >= len(self.draft.organizations):
-            self.action_next()
-        else:
-            await self._edit(("organizations", row))
+    async def complete_form(self) -> None:
+        self.set_focus(self.table)
 
     async def _edit(self, root: YamlPath) -> None:
         self.select_entry(root)
@@ -206,18 +195,18 @@ class OrganizationsScreen(StepScreen):
     # ------------------------------------------------------------ actions
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Allow moving rows only in the organizations table, and not past either end."""
+        """Allow moving rows only in a new network's organizations table, and not past either end."""
         if action == "spread":
             return self._list == ORGANIZATIONS and bool(find_draft_layout(self.draft))
         if action != "move":
             return super().check_action(action, parameters)
-        if self._list != ORGANIZATIONS or not self.query(Table):
+        if self._list != ORGANIZATIONS or self.setup.running or not self.query(Table):
             return False
         return self.table.cursor_row != (0 if parameters == (-1,) else self.table.row_count - 1)
 
     def action_back(self) -> None:
-        """Go back from the form to the table, or from the table to the previous step."""
-        if not self.editing and self.query_one(Form).has_focus_within:
+        """Go back from the form to the table, or from the table to the review."""
+        if self.query_one(Form).has_focus_within:
             self.set_focus(self.table)
         else:
             super().action_back()
@@ -249,6 +238,8 @@ class OrganizationsScreen(StepScreen):
         root = self._selected_root
         if self._list == ORGANIZATIONS and len(self.draft.organizations) == 1:
             self.notify("A network needs at least one organization.", severity="warning")
+        elif root == ("organizations", 0) and self.setup.running:
+            self.notify("The founder can't leave a running network.", severity="warning")
         elif root is not None:
             tables.remove_entry(self.draft, root)
             await self.answered(())

@@ -1,8 +1,7 @@
 """The line-based wizard (`setup --plain`), which asks the same questions as the full-screen one.
 
-The first pass only asks the essential questions. From the review, the user can then revisit each step in
-full. All input goes through `TerminalPrompts`, which works on any terminal, or through its subclass in `menu_prompts`,
-which adds interactive menus.
+It goes through the same steps, and its review has the same rows. All input goes through `TerminalPrompts`, which works
+on any terminal, or through its subclass in `menu_prompts`, which adds interactive menus.
 """
 
 from __future__ import annotations
@@ -12,62 +11,40 @@ import shutil
 import sys
 from collections.abc import Callable, Sequence
 from contextlib import aclosing
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import partial
+from itertools import groupby
 from pathlib import Path
 from typing import Literal
 
 from bevel_tui import api
 from bevel_tui.network.model import Network
-from bevel_tui.network.wizard import choices as platforms
-from bevel_tui.network.wizard import questions
+from bevel_tui.network.wizard import questions, tables
 from bevel_tui.network.wizard.answers import place
 from bevel_tui.network.wizard.choices import START_ENTRIES
 from bevel_tui.network.wizard.fields import Field
 from bevel_tui.network.wizard.labels import (
-    explain_organizations,
+    FOLDED,
     explain_term,
-    find_label,
-    name_field,
-    read_permanent_phrases,
 )
-from bevel_tui.network.wizard.loss_outlook import predict_losses
-from bevel_tui.network.wizard.proposals import role_field
-from bevel_tui.network.wizard.summary import summarize_section
 from bevel_tui.plan.forecast import Forecast
-from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.preset_problem import YamlPath, format_path
+from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.records.survey import SurveyRow
 from bevel_tui.text.display.state_labels import Line, clean, plural, strip_styles
-from bevel_tui.text.display.text_width import Canvas, wrap, wrap_fact, wrap_text
+from bevel_tui.text.display.text_width import Canvas, wrap, wrap_text
 from bevel_tui.ui.typed_path import read_typed_path
 from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, OFFERED_SANDBOX_CONTEXTS, SANDBOX_CONTEXTS, Setup
 from bevel_tui.views.findings.problems import format_error
 from bevel_tui.views.review import review_facts
-from bevel_tui.views.review.plan_needs import draw_needs
+from bevel_tui.views.review.review_rows import HEADINGS, ReviewRow, ReviewTable, draw_row, measure_labels
 
 #: A (value, label) pair
 Choice = tuple[str, str]
 Validate = Callable[[str], bool | str]
+ListGroups = Callable[[], Sequence[questions.FieldGroup]]
 WizardExit = Literal["deploy", "saved", "left"]
-
-#: The fields to ask for in the first pass, by dotted path. Fields without a valid answer are asked for as well.
-_ESSENTIAL = frozenset(
-    {
-        "name",
-        "platform.type",
-        "gateway.type",
-        "~.names",
-        "~.reach",
-        "dns.mode",
-        "platform.state_database",
-        "clusters.domain",
-        "~.scheme",
-        "organizations.name",
-        "pods.size",
-    }
-)
+_BACK: Choice = ("back", "Back to the review")
 
 
 @dataclass(frozen=True, slots=True)
@@ -156,6 +133,10 @@ def _measure_width() -> int:
     return max(40, shutil.get_terminal_size().columns - 1)
 
 
+def _make_canvas() -> Canvas:
+    return Canvas(_measure_width(), unicode=False)
+
+
 def wrap_line(line: str, hang: int | None = None) -> list[str]:
     """Word-wrap a line to the terminal's width, indenting continuation lines by `hang`."""
     return wrap_text(line.rstrip(), _measure_width(), hang) or [""]
@@ -178,8 +159,6 @@ class PlainWizard:
         self.ask = ask
         self._can_simulate = sandbox
         self._sandbox = False
-        #: The fields that have already been asked for, because two sections may share a field
-        self._asked: set[YamlPath] = set()
         self._explained: set[str] = set()
 
     def run(self) -> WizardOutcome:
@@ -187,8 +166,7 @@ class PlainWizard:
         earlier_restart_count = self.setup.restart_count
         self._choose_start()
         if self.setup.restart_count == earlier_restart_count:  # no network was opened, adopted or imported
-            for section in questions.SECTIONS[:-1]:
-                self.ask_section(section, is_brief=True)
+            self._ask_steps()
         while True:
             outcome = self._review_answers()
             if outcome is not None:
@@ -264,123 +242,70 @@ class PlainWizard:
 
     # ------------------------------------------------------------ a section
 
-    def ask_section(self, section: questions.Section, *, is_brief: bool = False) -> None:
-        """Ask the questions of a section. With `is_brief`, ask only the essential ones and keep the other defaults."""
-        number = questions.SECTIONS.index(section) + 1
-        self.ask.write_line(f"\nStep {number} of {len(questions.SECTIONS)}. {section.title}")
-        if section.id == "clusters" and not (self._sandbox or self.setup.is_local):
-            self._pick_clusters()
-        elif section.id == "clusters" and self._sandbox and not is_brief:
-            self._pick_simulated_clusters()
-        if section.id == "organizations":
-            self.ask.write_line(explain_organizations(role_field(self.setup.draft.platform)))
-            self._ask_organization_count()
-        if is_brief:
-            self._ask_fields(section, self._is_essential, is_brief=True)
-        else:
-            self._ask_all_fields(section)
-        if section.id == "organizations":
-            self._write_layout()
-        elif is_brief:
-            self.ask.write_line(f"  {summarize_section(self.setup.draft, section.id)}")
-
-    def _write_layout(self) -> None:
-        """Print what the full-screen wizard draws: each organization's nodes, and what the loss of a cluster does."""
+    def _ask_steps(self) -> None:
         draft = self.setup.draft
-        for index, name in enumerate(draft.list_names("organizations")):
-            _, cluster, *nodes = (field for field in questions.organization(draft, index).fields if not field.advanced)
-            counts = ", ".join(f"{field.label.lower()}: {draft.show(field)}" for field in nodes)
-            self.ask.write_line(f"  {name} in {draft.show(cluster)} ({counts})")
-        self.ask.write_line(f"  {predict_losses(draft).sentence}")
+        section = questions.SECTIONS["clusters"]
+        while section.id != "review":
+            self.ask.write_line(f"\n{self.setup.describe_step(section.id).capitalize()}. {section.title}")
+            if section.id == "clusters":
+                self._pick_clusters()
+            self._ask_fields(section, partial(section.groups, draft))
+            section = questions.find_next_step(draft, section.id)
 
-    def _ask_all_fields(self, section: questions.Section) -> None:
-        self._ask_fields(section, lambda field: not field.advanced)
-        advanced_fields = [field for field in section.list_fields(self.setup.draft) if field.advanced]
-        if advanced_fields and self.ask.confirm(f"Change advanced settings ({len(advanced_fields)})?", False):
-            self._ask_fields(section, lambda _: True)
-
-    def _is_essential(self, field: Field) -> bool:
-        if name_field(field.path) in _ESSENTIAL:
-            return True
-        if name_field(field.path) in read_permanent_phrases() and not field.advanced:
-            return True
-        if name_field(field.path) in ("clusters.gateway_service", "clusters.gateway_address") and not field.advanced:
-            return True
-        return any(problem.severity == "error" for problem in self.setup.draft.evaluate().at(field.path))
-
-    def _ask_fields(
-        self, section: questions.Section, is_wanted: Callable[[Field], bool], *, is_brief: bool = False
-    ) -> None:
-        title = ""
+    def _ask_fields(self, section: questions.Section, list_groups: ListGroups, *, advanced: bool = False) -> None:
+        """Ask for the basic or the advanced fields, and for those with errors. An answer can add further fields."""
+        title = section.title
+        asked: set[YamlPath] = set()
         while True:
-            open_fields = [
-                (group, field)
-                for group in section.groups(self.setup.draft)
-                for field in group.fields
-                if field.path not in self._asked and is_wanted(field)
-            ]
-            if not open_fields:
+            invalid = set(map(place, self.setup.draft.evaluate().errors))
+            fields = [(group, field) for group in list_groups() for field in group.fields if field.path not in asked]
+            wanted = [(group, field) for group, field in fields if field.advanced == advanced or field.path in invalid]
+            if not wanted:
                 return
-            group, field = open_fields[0]
-            if is_brief and name_field(field.path) == "organizations.name":
-                note = f" ({group.note})" if group.note else ""
-                field = replace(field, label=f"Name of organization {int(field.path[1]) + 1}{note}")
-            elif group.title != title:
+            group, field = wanted[0]
+            if group.title not in ("", title) and not (asked and section.id == "organizations"):
                 title = group.title
-                if title:
-                    self.ask.write_line(f"{title}{f' ({group.note})' if group.note else ''}")
-            self._asked.add(field.path)
+                self.ask.write_line(f"{title} ({group.note})" if group.note else title)
+            asked.add(field.path)
             self._ask_field(section, field)
+
+    def _ask_all_fields(self, section: questions.Section, list_groups: ListGroups) -> None:
+        self._ask_fields(section, list_groups)
+        count = sum(field.advanced for group in list_groups() for field in group.fields)
+        if count and self.ask.confirm(f"Change advanced settings ({count})?", False):
+            self._ask_fields(section, list_groups, advanced=True)
 
     def _ask_field(self, section: questions.Section, field: Field) -> None:
         draft = self.setup.draft
-        value = draft.get(field.path)
         current_answer = draft.show(field)
-        is_of_section = field.path == (section.id, "type")
-        label = f"  {section.sentence if is_of_section else field.question or field.label}"
-        self._explain_field(field, is_of_section=is_of_section)
-        if field.path == ("platform", "type"):
-            draft.set(field.path, self._choose_ledger(label))
-        elif field.kind == "flag":
+        label = f"  {field.question or field.label}"
+        self._explain_field(field)
+        if field.kind == "flag":
             draft.set(field.path, self.ask.confirm(f"{label}: {field.help}", current_answer == "yes"))
         elif field.kind == "choice":
-            choices = self._list_field_choices(field)
-            if field.default is None and value is None and current_answer not in dict(choices):
-                choices = [("", "none"), *choices]
-            draft.set(field.path, self.ask.choice(label, choices, current_answer) or None)
+            answer = self._choose(label, field, field.list_offered(current_answer))
+            if answer == FOLDED:
+                answer = self._choose(label, field, field.choices)
+            draft.set(field.path, answer or None)
+            if details := field.describe(answer).details:
+                self.ask.write_line(f"  {details}")
         else:
             hint = {"secret": " (env:NAME or file:/path)", "list": " (separated by commas)"}.get(field.kind, "")
             self.ask.text(f"{label}{hint}", current_answer, partial(self._store_answer, section, field, current_answer))
 
-    def _explain_field(self, field: Field, *, is_of_section: bool) -> None:
+    def _explain_field(self, field: Field) -> None:
         term = explain_term(field.path)
         if term and term not in self._explained:
             self._explained.add(term)
             self.ask.write_line(f"  {term}")
-        elif field.help and field.kind == "choice" and not (field.question or is_of_section):
+        elif field.help and field.kind == "choice" and not field.question:
             self.ask.write_line(f"  {field.help}")
-        if field.path == ("gateway", "type"):
-            for title, reason in platforms.list_unusable_gateways(self.setup.draft.platform).items():
-                self.ask.write_line(f"  Not available: {title}. {reason}.")
 
-    def _choose_ledger(self, question: str) -> str:
-        """Ask for the ledger. As in the full-screen wizard, the last entry unfolds into the other ledgers."""
-        current = self.setup.draft.platform
-        choices = [
-            (name, f"{PLATFORMS[name].title}: {PLATFORMS[name].sentence}") for name in platforms.list_main_platforms()
-        ]
-        if current in platforms.list_main_platforms():
-            others = (
-                platforms.OTHER_PLATFORMS,
-                ": ".join(find_label(("platform", "type"), platforms.OTHER_PLATFORMS)[:2]),
-            )
-            answer = self.ask.choice(question, [*choices, others], current)
-            if answer != platforms.OTHER_PLATFORMS:
-                return answer
-        for heading, names in platforms.group_other_platforms().items():
-            for name in names:
-                choices.append((name, f"{PLATFORMS[name].title} ({heading.lower()}): {PLATFORMS[name].sentence}"))
-        return self.ask.choice(question, choices, current)
+    def _choose(self, question: str, field: Field, values: Sequence[str]) -> str:
+        choices = [(value, ": ".join(filter(None, field.describe(value)[:2]))) for value in values]
+        if field.default is None and self.setup.draft.get(field.path) is None and "" not in values:
+            choices.insert(0, ("", "none"))
+        return self.ask.choice(question, choices, self.setup.draft.show(field))
 
     def _store_answer(self, section: questions.Section, field: Field, current_answer: str, text: str) -> bool | str:
         """Store an answer and return True if it is valid, or an error message otherwise."""
@@ -388,33 +313,23 @@ class PlainWizard:
         if text.strip() != current_answer or draft.find_answer(field.path) is not None:
             draft.set(field.path, field.read(text))
         for problem in draft.evaluate().at(field.path):
-            if problem.severity == "error" and questions.section_of(problem, draft) == section:
+            if problem in questions.errors_of(section, draft):
                 return problem.message
         return True
-
-    def _list_field_choices(self, field: Field) -> list[Choice]:
-        draft = self.setup.draft
-        if field.path == ("gateway", "type"):
-            refused = platforms.refusals_by_gateway(draft.platform, len(draft.clusters))
-            return [
-                (name, f"{platforms.GATEWAYS[name].title}: {platforms.GATEWAYS[name].sentence}")
-                for name, reason in refused.items()
-                if reason is None
-            ]
-        return [(name, ": ".join(filter(None, field.describe(name)[:2]))) for name in field.choices]
 
     # ------------------------------------------------------------ clusters and organizations
 
     def _pick_clusters(self) -> None:
-        rows = asyncio.run(self._survey_clusters())
+        if self.setup.is_local:
+            self.ask.write_line(
+                f"  To be created on this machine: {', '.join(self.setup.draft.list_names('clusters'))}"
+            )
+            return
+        rows = list(self.setup.rows.values()) if self._sandbox else asyncio.run(self._survey_clusters())
         if not rows:
             raise BevelError(Code.KUBECONFIG, "No kubeconfig contexts were found.")
         picked = self.setup.draft.contexts
         choices = [(row.context, _describe_context(row), row.context in picked) for row in rows]
-        self.setup.draft.pick(self.ask.several("Which clusters?", choices))
-
-    def _pick_simulated_clusters(self) -> None:
-        choices = [(name, name, name in self.setup.draft.contexts) for name in OFFERED_SANDBOX_CONTEXTS]
         self.setup.draft.pick(self.ask.several("Which clusters?", choices))
 
     async def _survey_clusters(self) -> list[SurveyRow]:
@@ -428,35 +343,77 @@ class PlainWizard:
         rows_by_context |= {name: self.setup.rows[name] for name in self.setup.draft.contexts}
         return list(rows_by_context.values())
 
-    def _ask_organization_count(self) -> None:
+    def _edit_table(self, table: tables.ListTable) -> None:
+        """Let the user change, add or remove one entry."""
         draft = self.setup.draft
+        roots = tables.list_entries(draft, table)
+        entries = [(str(number), tables.name_entry(draft, root)) for number, root in enumerate(roots)]
+        choices = [*((number, f"Change {name}") for number, name in entries), ("add", "Add one")]
+        if len(roots) > (table == tables.ORGANIZATIONS):
+            choices.append(("remove", "Remove one"))
+        way = self.ask.choice(table.title, [*choices, _BACK], "back")
+        if way == "remove":
+            number = self.ask.choice(f"Remove which {table.noun}?", [*entries, _BACK], "back")
+            if number != "back":
+                tables.remove_entry(draft, roots[int(number)])
+        elif way != "back":
+            root = tables.add_entry(draft, table, self._ask_owner(table)) if way == "add" else roots[int(way)]
+            self._ask_all_fields(questions.SECTIONS["organizations"], lambda: [questions.entry(draft, root)])
 
-        def validate(text: str) -> bool | str:
-            return True if text.isdecimal() and 1 <= int(text) <= 100 else "type a number from 1 to 100"
-
-        wanted_count = int(self.ask.text("How many organizations?", str(len(draft.organizations)), validate))
-        while len(draft.organizations) < wanted_count:
-            draft.add_organization()
-        while len(draft.organizations) > wanted_count:
-            draft.remove_organization(len(draft.organizations) - 1)
+    def _ask_owner(self, table: tables.ListTable) -> int:
+        if not table.is_by_organization:
+            return 0
+        names = self.setup.draft.list_names("organizations")
+        return names.index(self.ask.choice("For which organization?", [(name, name) for name in names], names[0]))
 
     # ------------------------------------------------------------ review
 
+    def _change_row(self, row: ReviewRow) -> None:
+        draft = self.setup.draft
+        section = questions.SECTIONS[row.section]
+        if row.section == "review":
+            self.ask.write_line("To change this, save the preset and edit the file.")
+        elif row.is_single and row.path is not None:
+            self._ask_fields(section, questions.FieldSelection(section, draft, row.path).list_groups)
+        elif row.section == "organizations":
+            self._edit_table(tables.find_table(draft, row.path or ()))
+        else:
+            if row.section == "clusters":
+                self._pick_clusters()
+            self._ask_all_fields(section, partial(section.groups, draft))
+
+    def _choose_row(self, rows: Sequence[ReviewRow]) -> None:
+        choices = [(row.key, f"{row.label}: {row.text}") for row in rows]
+        key = self.ask.choice(
+            "What do you want to change?" if rows else "No setting matches.", [*choices, _BACK], "back"
+        )
+        for row in rows:
+            if row.key == key:
+                self._change_row(row)
+
     def _review_answers(self) -> WizardOutcome | None:
         setup = self.setup
-        count = len(questions.SECTIONS)
-        self.ask.write_line(f"\nStep {count} of {count}. {questions.SECTIONS[-1].title}")
-        self._write_review()
-        choices = [(s.id, f"Change {s.title}") for s in questions.SECTIONS[:-1]]
-        if setup.draft.evaluate().network is not None:
-            choices = [("deploy", "Save the preset and deploy"), ("save", "Save the preset"), *choices]
+        self.ask.write_line("\nReview")
+        network = setup.draft.evaluate().network
+        forecast = None if network is None else self._read_forecast(network)
+        table = ReviewTable(setup.draft, forecast)
+        self._write_review(table, forecast)
+        choices = [("change", "Change a value"), ("search", "Search all settings")]
+        if forecast is not None:
+            saving = [("deploy", "Save the preset and deploy"), ("save", "Save the preset")]
+            choices = [*saving, *choices, ("details", "Show the preset and what it needs")]
         choices.append(("leave", "Quit without saving"))
-        way = self.ask.choice("What do you want to do next?", choices, choices[0][0])
+        while (
+            way := self.ask.choice("What do you want to do next?", choices, choices[0][0])
+        ) == "details" and forecast:
+            summary = review_facts.draw_summary(forecast, _make_canvas(), simulated=setup.is_simulated)
+            self.ask.write_line("\n".join((setup.plain_text(), *map(strip_styles, summary), "")))
         if way == "leave":
             return WizardOutcome("left")
-        if way not in ("deploy", "save"):
-            self._asked.clear()
-            self.ask_section(next(s for s in questions.SECTIONS if s.id == way))
+        if way in ("change", "search"):
+            self._choose_row(
+                table.rows if way == "change" else table.search(self.ask.text("Search for", "", lambda _: True))
+            )
             return None
         path = self._save_preset()
         command = setup.command() + (" --sandbox" if self._sandbox else "")
@@ -464,45 +421,25 @@ class PlainWizard:
         self.ask.write_line(f"  {command}")
         return WizardOutcome("deploy" if way == "deploy" else "saved", path, self._sandbox)
 
-    def _write_review(self) -> None:
-        setup = self.setup
-        validation = self.setup.draft.evaluate()
-        forecast = None
-        if validation.network is not None:
-            has_room_for_comments = shutil.get_terminal_size().columns >= 120
-            self.ask.write_line((setup.text() or "") if has_room_for_comments else setup.plain_text())
-            forecast = self._read_forecast(validation.network)
-        self._write_facts(forecast)
-        file_settings = questions.unasked(setup.draft)
-        if file_settings:
-            self.ask.write_line(f"Settings that you can change in the file: {', '.join(file_settings)}")
-        for problem in validation.problems:
-            if forecast is not None and problem.message in forecast.plan.notes:
-                continue
-            severity = "Error" if problem.severity == "error" else "Note"
-            self.ask.write_line(f"{severity}: {format_path(place(problem))}: {problem.message}")
-
     def _read_forecast(self, network: Network) -> Forecast:
         if self._sandbox or not self.setup.can_read_clusters:
             return self.setup.estimate(network)
         self.ask.write_line("Checking the clusters...\n")
         return asyncio.run(self.setup.read_forecast(network))
 
-    def _write_facts(self, forecast: Forecast | None) -> None:
-        """Print the review. The answers and warnings come last, so that they stay visible above the menu."""
-        draft = self.setup.draft
-        simulated = self.setup.is_simulated
-        canvas = Canvas(_measure_width(), unicode=False)
+    def _write_review(self, table: ReviewTable, forecast: Forecast | None) -> None:
+        canvas = _make_canvas()
+        rows = table.list_common()
         lines: list[Line] = []
-        for rows in review_facts.list_answers(draft, forecast).values():
-            for label, text in rows:
-                lines += wrap_fact(canvas, label.ljust(review_facts.LABEL_WIDTH + 2), text)
         if forecast is not None:
-            needs = draw_needs(forecast.plan, review_facts.measure_clusters(forecast), canvas, simulated=simulated)
-            heading = wrap(canvas, f"{forecast.network.name}: {review_facts.describe_size(forecast)}")
-            warnings = review_facts.list_warnings(draft, forecast, simulated=simulated, is_surveying=False)
-            lines += review_facts.draw_commitments(draft, forecast, canvas)
-            lines = [*needs, (), *heading, *lines, *review_facts.draw_warnings(forecast, warnings, canvas), ()]
+            simulated = self.setup.is_simulated
+            warnings = review_facts.list_warnings(self.setup.draft, forecast, simulated=simulated, is_surveying=False)
+            lines += wrap(canvas, f"{review_facts.describe_size(forecast)}.")
+            lines += review_facts.draw_warnings(forecast, warnings, canvas)
+        for group, members in groupby(rows, key=lambda row: row.group):
+            lines += wrap(canvas, HEADINGS[group])
+            for row in members:
+                lines += draw_row(row, measure_labels(rows), canvas)
         self.ask.write_line("\n".join(map(strip_styles, lines)))
 
     def _save_preset(self) -> Path:

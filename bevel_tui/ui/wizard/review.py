@@ -1,4 +1,4 @@
-"""The wizard's Review step, which shows the preset, the plan, its requirements and the equivalent command.
+"""The wizard's review, which edits every setting and shows the preset, the plan and its requirements.
 
 For a network that is already running, it also shows what the deployment would change, and asks for explicit consent to
 destructive changes.
@@ -16,22 +16,20 @@ from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Vertical, VerticalScroll
 from textual.content import Content
-from textual.widgets import OptionList, Static
-from textual.widgets.option_list import Option
+from textual.widgets import Static
 
 from bevel_tui import api
 from bevel_tui.network.model import Network
-from bevel_tui.network.wizard import questions
-from bevel_tui.network.wizard.answers import ValidationResult, place
-from bevel_tui.network.wizard.permanent_questions import find_skipped_question
+from bevel_tui.network.wizard.answers import ValidationResult
+from bevel_tui.network.wizard.loss_outlook import assess_network
 from bevel_tui.plan.forecast import Forecast
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path
-from bevel_tui.text.display.state_labels import plural
+from bevel_tui.records.preset_problem import YamlPath
+from bevel_tui.text.display.state_labels import glyph, plural, style
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.activity import activity
 from bevel_tui.ui.help import with_help
-from bevel_tui.ui.themes import join_lines
+from bevel_tui.ui.themes import join_lines, theme_style
 from bevel_tui.ui.widgets.dialog import (
     DialogButton,
     ask_consent,
@@ -40,11 +38,11 @@ from bevel_tui.ui.widgets.dialog import (
     show_choice_dialog,
     show_dialog,
 )
-from bevel_tui.ui.widgets.form import draw_field_problem
-from bevel_tui.ui.widgets.options import DescribedOptions, FactList
 from bevel_tui.ui.widgets.tabs import TabbedScroll, TabChosen
 from bevel_tui.ui.wizard import plan_summary
 from bevel_tui.ui.wizard.editor import edit_preset
+from bevel_tui.ui.wizard.question import EditScreen
+from bevel_tui.ui.wizard.review_list import ReviewList
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen, create_step_screen
 from bevel_tui.ui.yaml_text import yaml_content
@@ -54,7 +52,7 @@ from bevel_tui.views.review import review_facts
 from bevel_tui.views.review.change_list import draw_effects, draw_review, is_blocked
 from bevel_tui.views.review.confirmation_text import targets
 from bevel_tui.views.review.effects import list_needed_names
-from bevel_tui.views.review.plan_needs import draw_needs
+from bevel_tui.views.review.review_rows import MORE, ReviewTable
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
@@ -63,9 +61,14 @@ if TYPE_CHECKING:
 
 #: The minimum width for showing a preset with its comments
 _MIN_WIDTH_FOR_COMMENTS = 120
+#: The minimum height for showing the summary below the answers
+_MIN_HEIGHT_FOR_TAB = 36
 #: The width of the text in a dialog
 _DIALOG_WIDTH = 68
 _BACK = make_no_button("Back to review")
+_CHECK_FIRST = Content.styled(
+    "! These values are permanent. Check them, and then choose Deploy again.", "bold $warning"
+)
 View = Literal["document", "plan", "needs", "changes"]
 _VIEWS: tuple[tuple[View, str], ...] = (
     ("document", "Preset"),
@@ -99,10 +102,12 @@ class ReviewScreen(StepScreen):
             "E",
             "edit_text",
             "Editor",
+            show=False,
             id="review.editor",
             tooltip="Save the preset, edit it in $EDITOR and reload it",
         ),
-        Binding("ctrl+e", "more", show=False, id="wizard.more"),
+        Binding("slash", "open_filter", "Search", id="filter", tooltip="Search all settings"),
+        Binding("ctrl+e", "more", "More", show=False, id="wizard.more", tooltip="Show or hide the other settings"),
         Binding("ctrl+r", "review", show=False, id="wizard.review"),
         *(
             # These keys are shown in the tab titles instead of the footer.
@@ -115,7 +120,6 @@ class ReviewScreen(StepScreen):
     def __init__(self, setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> None:
         super().__init__(setup, editing=editing, focus=focus)
         self._view: View = "needs"
-        self._problems: list[PresetProblem] = []
         #: The validation result that is currently displayed
         self._validation: ValidationResult | None = None
         #: What a deployment would use, or None if the answers have errors. It is an estimate until the clusters respond.
@@ -131,18 +135,18 @@ class ReviewScreen(StepScreen):
     def content(self) -> ComposeResult:
         yield Static(id="verdict")
         with Vertical(id="split"):
-            answers = DescribedOptions(id="answers", classes="panel", compact=True)
-            answers.border_title = "Answers"
-            yield with_help(
-                answers, "\n\nNothing is changed until you confirm the deployment. Press Enter to edit an answer."
-            )
+            yield ReviewList(str(self._focus[0]) if self._focus else "")
             with TabbedScroll(id="views", classes="panel"):
                 yield Static("", id="view")
+
+    @property
+    def _answers(self) -> ReviewList:
+        return self.query_one(ReviewList)
 
     def on_mount(self) -> None:
         with_help(
             self.query_one("#views"),
-            "\n\nPress 1 to 3 to see the preset with its equivalent command, the plan, or the summary. "
+            "Press Esc to return to your answers.\n\nPress 1 to 3 to see the preset with its equivalent command, the plan, or the summary. "
             "Press Ctrl+S to save the preset, or Ctrl+N to deploy.",
         )
         self.set_focus(self.query_one("#answers"))
@@ -185,15 +189,23 @@ class ReviewScreen(StepScreen):
         self._update_forecast()
         super().show_answers()
         self._validation = self.draft.evaluate()
-        self._problems = sorted(self._validation.problems, key=lambda problem: problem.severity != "error")
-        answers = self.query_one("#answers", OptionList)
-        selected_index = answers.highlighted
-        answers.clear_options()
-        answers.add_options(self._list_answer_options())
-        answers.highlighted = min(selected_index or 0, answers.option_count - 1)
+        self._lock_after_deployment()
+        table = ReviewTable(self.draft, self._forecast, self.setup.running)
+        self._answers.show(table, is_running=self.setup.is_running)
+        self.header.heading = "Edit" if self.setup.running else self.heading
+        self.set_class(self.setup.running is not None, "-editing")
         self._compare_if_running()
         self._show_view()
         self.query_one("#verdict", Static).update(self._draw_readiness(self._validation))
+
+    def _lock_after_deployment(self) -> None:
+        """Lock the permanent values once they are deployed. After a failure, the user may still need to correct one."""
+        network = self.setup.deployed.get(str(self.draft.get(("name",))))
+        if network is None or (self.setup.running and self.setup.running.network is network):
+            return
+        runs = self._list_runs()
+        if runs and runs[-1].has_succeeded:
+            self.setup.lock_settings(network)
 
     def describe_network(self) -> Drawing:
         if self._forecast is None:
@@ -240,7 +252,9 @@ class ReviewScreen(StepScreen):
         badge = (" ✓ Ready to deploy ", "bold $background on $success")
         if self._is_checking:
             badge = (" ◐ Checking…       ", "reverse")
-        return Content.assemble(badge, (f"  {counts}.", "bold"), (warnings, "$warning"))
+        losses = assess_network(self._forecast.network)
+        outlook = (f"\n{glyph(losses.state)} {losses.sentence}", theme_style(style(losses.state)))
+        return Content.assemble(badge, (f"  {counts}.", "bold"), (warnings, "$warning"), outlook)
 
     def _compare_if_running(self) -> None:
         if not self.is_current:  # a deployment may be changing the clusters
@@ -298,31 +312,50 @@ class ReviewScreen(StepScreen):
 
     # ------------------------------------------------------------ answers
 
-    def _list_answer_options(self) -> list[Option]:
-        def draw_facts(*rows: tuple[str, str]) -> FactList:
-            return FactList([(label.ljust(review_facts.LABEL_WIDTH), text) for label, text in rows])
+    def on_option_list_option_highlighted(self) -> None:
+        for answers in self.query(ReviewList):  # the screen may be closing
+            row = answers.selected_row
+            text = "" if row is None else row.help
+            with_help(answers, f"You can't change this, because {row.lock}." if row and row.lock else text)
+            self._show_hint(self.focused)
+            self.refresh_bindings()
 
-        rows_by_section = review_facts.list_answers(self.draft, self._forecast)
-        options = [Option(draw_facts(*rows), id=section_id) for section_id, rows in rows_by_section.items()]
-        file_settings = ", ".join(questions.unasked(self.draft))
-        if file_settings:
-            options.append(Option(draw_facts(("Only in file", file_settings)), disabled=True))
-        for number, problem in enumerate(self._problems):
-            option = Option(draw_field_problem(problem, f"{format_path(place(problem))}: "), id=f"problem-{number}")
-            options.insert(number if problem.severity == "error" else len(options), option)
-        return options
+    def on_option_list_option_selected(self) -> None:
+        """Open the page that changes the selected value."""
+        row = self._answers.selected_row
+        if row is None:
+            return
+        self.app.clear_notifications()
+        if row.lock:
+            key = self.get_key_label("edit_text")
+            self.notify(f"This needs a new ledger. To start over, press {key} and edit the preset.", title="Locked")
+        elif row.key == MORE:
+            self._answers.toggle_rare_rows()
+        elif row.section == "review":
+            self.action_edit_text()
+        elif row.is_single:
+            self.app.push_screen(EditScreen(self.setup, row.section, focus=row.path, is_single=True))
+        else:
+            self.app.push_screen(create_step_screen(row.section, self.setup, editing=True, focus=row.path))
 
-    def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:
-        """Open the step that the selected answer or error belongs to."""
-        name = event.option.id or ""
-        focus: YamlPath | None = None
-        if name.startswith("problem-"):
-            problem = self._problems[int(name.removeprefix("problem-"))]
-            name = questions.section_of(problem, self.draft).id
-            focus = place(problem)
-            if name == "review":
-                return
-        self.app.push_screen(create_step_screen(name, self.setup, editing=True, focus=focus))
+    async def action_more(self) -> None:
+        self._close_view()
+        self._answers.toggle_rare_rows()
+
+    def action_undo(self) -> None:
+        answers = self._answers
+        if answers.table is not None and answers.selected_row is not None:
+            answers.table.undo_edits(answers.selected_row)
+            self.show_answers()
+
+    def action_open_filter(self) -> None:
+        self._close_view()
+        super().action_open_filter()
+
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        if action == "undo":
+            return any(each.selected_row and each.selected_row.edits for each in self.query(ReviewList))
+        return action == "more" or super().check_action(action, parameters)
 
     # ------------------------------------------------------------ views
 
@@ -330,8 +363,24 @@ class ReviewScreen(StepScreen):
         if view == "changes" and self._compared is None:
             return
         self._view = view
+        self.add_class("-viewing")
         self._show_view()
-        self.query_one("#views", VerticalScroll).scroll_home(animate=False)
+        views = self.query_one("#views", VerticalScroll)
+        views.scroll_home(animate=False)
+        self.set_focus(views)
+
+    def _close_view(self) -> None:
+        self.remove_class("-viewing")
+        self._view = "needs" if self._compared is None else "changes"
+        self._show_view()
+        self.set_focus(self._answers)
+
+    def action_back(self) -> None:
+        """Return from a tab to the answers, or else to the previous screen."""
+        if self.has_class("-viewing"):
+            self._close_view()
+        else:
+            super().action_back()
 
     def action_command(self) -> None:
         """Show the tab that has the equivalent command. For a running network, that is the fourth one, Changes."""
@@ -343,8 +392,13 @@ class ReviewScreen(StepScreen):
     def _show_view(self) -> None:
         names = [name for name, _ in _VIEWS]
         titles = [title for name, title in _VIEWS if name != "changes" or self._compared is not None]
-        self.query_one("#views", TabbedScroll).show_tabs(titles, names.index(self._view))
-        self.query_one("#answers").set_class(self._view == "changes", "-short")
+        views = self.query_one("#views", TabbedScroll)
+        is_closed = (
+            self.app.size.height < _MIN_HEIGHT_FOR_TAB and self._view != "changes" and not self.has_class("-viewing")
+        )
+        views.show_tabs(titles, None if is_closed else names.index(self._view))
+        views.set_class(is_closed, "-closed")
+        views.can_focus = not is_closed
         view = self.query_one("#view", Static)
         view.set_class(self._view == "document", "-whole-lines")
         view.update(self._build_view_content())
@@ -379,9 +433,7 @@ class ReviewScreen(StepScreen):
             return plan_summary.plan_graph(forecast.plan, width, [each.name for each in forecast.network.clusters])
         canvas = Canvas(width)
         warnings = review_facts.draw_warnings(forecast, self._list_warnings(forecast), canvas)
-        footprints = review_facts.measure_clusters(forecast)
-        needs = draw_needs(forecast.plan, footprints, canvas, simulated=self.setup.is_simulated)
-        return join_lines([*warnings, *review_facts.draw_commitments(self.draft, forecast, canvas), (), *needs])
+        return join_lines([*warnings, *review_facts.draw_summary(forecast, canvas, simulated=self.setup.is_simulated)])
 
     def _list_warnings(self, forecast: Forecast) -> list[str]:
         return review_facts.list_warnings(self.draft, forecast, simulated=self.setup.is_simulated)
@@ -394,21 +446,27 @@ class ReviewScreen(StepScreen):
         if errors:
             self.notify(errors[0].message, title="Incomplete", severity="error")
             return
-        skipped = find_skipped_question(self.draft, self.setup.shown_questions, self.section_id)
-        if skipped is not None:  # an answer that was edited from here has added it
-            self.app.push_screen(create_step_screen(skipped.section.id, self.setup, editing=True))
-            self.explain_stop(skipped)
+        self.clear_filter()
+        if self.draft.evaluate() is not self._validation:
+            self.show_answers()
+        if not self.setup.is_running and self._answers.scroll_to_unseen():
+            self._close_view()
+            self.app.clear_notifications()  # they would cover the values
+            self.query_one("#verdict", Static).update(_CHECK_FIRST)
             return
         if self.setup.hooks.deploy is None:
             self.notify(f"Save the preset and run: {self.setup.command()}", title="Deploy")
             return
-        active_run = self._find_active_run()
+        active_run = next((run for run in self._list_runs() if run.running), None)
         if active_run is not None:
             self.notify("Another run is still changing this network. You can deploy when it has finished.")
             cast("RunHost", self.app).show_run(active_run)
             return
         self._update_forecast()
         self._compare_if_running()
+        self._choose_confirmation()
+
+    def _choose_confirmation(self) -> None:
         self.setup.consent = ()
         unknown = self.setup.unknown_contexts()
         comparison = self._comparison
@@ -428,13 +486,15 @@ class ReviewScreen(StepScreen):
         else:
             self._start_deployment()
 
-    def _find_active_run(self) -> Session | None:
+    def _list_runs(self) -> list[Session]:
+        """Return the runs that change or have changed this network."""
+        runs = []
         for run in cast("RunHost", self.app).sessions:
-            if not run.running or run.deployment is None or run.deployment.check:
+            if run.deployment is None or run.deployment.check:
                 continue
             if run.network == self.draft.get(("name",)) and run.deployment.options.kubeconfig == self.setup.kubeconfig:
-                return run
-        return None
+                runs.append(run)
+        return runs
 
     def _ask_consent(self, names: tuple[str, ...]) -> None:
         """Have the user type the names of what the deployment will destroy, which also confirms the deployment."""
@@ -473,15 +533,17 @@ class ReviewScreen(StepScreen):
         """Return paragraphs that describe what will be deployed, and to which clusters and contexts."""
         assert self._forecast is not None  # noqa: S101 - the answers have no errors
         network = self._forecast.network
-        plan = self._forecast.plan
         clusters = targets(network)
         width = max((len(name) for name, _ in clusters), default=0)
         places = "\n".join(f"  {name:<{width}}  context {context}" for name, context in clusters)
         if self._preview is not None:
             changes = self._draw_changes(_DIALOG_WIDTH).plain
             return [f"Changes to network {network.name} in these clusters:\n{places}", changes]
-        notes = [f"Note: {note}" for note in plan.notes]
-        return [f"Network {network.name}: {review_facts.describe_size(self._forecast)}:\n{places}", *notes]
+        notes = ["\n".join(f"! {warning}" for warning in self._list_warnings(self._forecast))]
+        return [
+            f"Network {network.name}: {review_facts.describe_size(self._forecast)}:\n{places}",
+            *filter(None, notes),
+        ]
 
     def _offer_rehearsal(self, unknown: tuple[str, ...]) -> None:
         """Offer simulated, local or other clusters when the preset's contexts are missing from the kubeconfig."""
@@ -518,6 +580,7 @@ class ReviewScreen(StepScreen):
             self.setup.submit(network)
             self.setup.shown = self._preview.shown if self._preview is not None else None
             self._compared = None
+            self._close_view()
             self._forecast_key = None
             self.workers.cancel_group(self, "forecast")
             self.app.clear_notifications()

@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.model import Network
     from bevel_tui.network.wizard.answers import Draft
+    from bevel_tui.network.wizard.settings import RunningSettings
     from bevel_tui.operations.watch.watch import Watching
     from bevel_tui.plan.forecast import Forecast
     from bevel_tui.records.effects import ShownEffects
@@ -113,8 +114,8 @@ class Setup:
     consent: tuple[str, ...] = ()
     #: The effects that the review showed for the next deployment, which the run must not exceed
     shown: ShownEffects | None = None
-    #: The paths of the questions that the user has seen since the wizard started over
-    shown_questions: set[YamlPath] = field(default_factory=set)
+    #: The locks and earlier values of the network that the answers edit, if it is known to have a ledger
+    running: RunningSettings | None = None
     #: How many times the wizard has started over. Screens created before the last restart are outdated.
     restart_count: int = 0
     _draft: Draft | None = None
@@ -162,7 +163,7 @@ class Setup:
         self.load(network, saved)
         self.source = "own" if self.simulated is None else "simulated"
         self._selections.clear()
-        self.shown_questions.clear()
+        self.running = None
         self.restart_count += 1
 
     def load(self, network: Network | None, saved: Path | None) -> None:
@@ -178,6 +179,13 @@ class Setup:
             self.draft.record_survey_row(row)
         self._saved_text = self.text() if network is not None else None
         self._unchanged = export_answers(self.draft, self._origin)
+
+    def lock_settings(self, network: Network) -> None:
+        """Treat the answers as an edit of a running network, whose permanent values are locked."""
+        from bevel_tui.network.wizard.settings import RunningSettings
+
+        self.deployed[network.name] = network
+        self.running = RunningSettings(network, self.draft)
 
     def reload(self) -> None:
         """Reload the answers from the saved preset. Raise BevelError if the file is no longer valid."""
@@ -365,16 +373,22 @@ class Setup:
             self.drafts.remove(self.draft_id)
         self._stored = stored
 
+    def describe_step(self, section_id: str) -> str:
+        """Return a text such as ``step 2 of 5``, or "" for the review and the pages that it opens."""
+        from bevel_tui.network.wizard.questions import list_steps
+
+        steps = [step.id for step in list_steps(self.draft)[:-1]]
+        return f"step {steps.index(section_id) + 1} of {len(steps)}" if section_id in steps else ""
+
     def _describe_draft(self, answers: str) -> StoredDraft:
-        from bevel_tui.network.wizard.questions import SECTIONS
         from bevel_tui.platforms.registry import PLATFORMS
 
-        number = [section.id for section in SECTIONS].index(self._step) + 1
+        progress = self.describe_step(self._step) or "at the review"
         stored = StoredDraft(
             name=str(self.draft.get(("name",))),
             ledger=PLATFORMS[self.draft.platform].title,
             step=self._step,
-            progress=f"step {number} of {len(SECTIONS)}" if self.draft.is_new else "changes not deployed",
+            progress=progress if self.draft.is_new else "changes not deployed",
             source=self.source,
             answers=answers,
         )
@@ -415,7 +429,13 @@ class Setup:
         if file is not None and _hash_text(file.text) == stored.preset_digest:
             self.file = file
             self.saved = file.path
+        # A first deployment that failed may have created no ledger, so its draft can still change anything.
+        if running is not None and not self.draft.is_new and draft_id != self._name_submitted_draft(running):
+            self.lock_settings(running)
         return missing
+
+    def _name_submitted_draft(self, network: Network) -> str:
+        return f"{self.source}-{network.name}"
 
     def submit(self, network: Network) -> None:
         """Record that the answers are being deployed. Their draft is kept until `remove_deployed_drafts` removes it."""
@@ -424,7 +444,7 @@ class Setup:
         self._unchanged = export_answers(self.draft, self._origin)
         if self._stored is not None:
             self.drafts.remove(self.draft_id)
-            submitted_id = f"{self.source}-{network.name}"  # a later deployment overwrites this draft
+            submitted_id = self._name_submitted_draft(network)  # a later deployment overwrites this draft
             self.drafts.write(submitted_id, replace(self._describe_draft(self._unchanged), progress="ready to deploy"))
             self._submitted[submitted_id] = self.adapt_network(network)
         self._detach_draft()

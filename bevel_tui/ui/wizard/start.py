@@ -511,7 +511,7 @@ class StartScreen(BaseScreen):
 
     @activity("Opening the draft", group="open")
     async def _continue_draft(self, key: str) -> None:
-        from bevel_tui.network.wizard.questions import SECTIONS
+        from bevel_tui.network.wizard.questions import list_steps
         from bevel_tui.records.preset_problem import format_path
         from bevel_tui.ui.widgets.dialog import show_errors
 
@@ -524,7 +524,7 @@ class StartScreen(BaseScreen):
                 fields = ", ".join(map(format_path, missing))
                 text = f"Drafts don't store URLs with passwords. Enter these values again: {fields}"
                 self.app.notify(text, severity="warning", timeout=60, markup=False)
-            steps = [section.id for section in SECTIONS]
+            steps = [section.id for section in list_steps(self.setup.draft)]
             if stored.step in steps[:-1]:
                 self._open_steps(*steps[: steps.index(stored.step) + 1])
             else:
@@ -616,7 +616,7 @@ class StartScreen(BaseScreen):
 
 def _import_next_screens() -> None:
     import_module("bevel_tui.network.schema").at(("platform",))
-    steps = ("clusters", "platform", "gateway", "organizations", "services", "review")
+    steps = ("clusters", "question", "review", "organizations")
     for name in (*steps, "network_actions", "existing_networks"):
         import_module(f"bevel_tui.ui.wizard.{name}")
     for name in ("plan.build", "views.dashboard.network_list"):

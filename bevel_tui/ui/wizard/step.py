@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from importlib import import_module
 from typing import ClassVar, Literal, cast
@@ -16,12 +16,11 @@ from textual.widget import Widget
 from textual.widgets import Static
 
 from bevel_tui.network.wizard import questions
-from bevel_tui.network.wizard.answers import Draft, place
-from bevel_tui.network.wizard.permanent_questions import PermanentQuestion, find_skipped_question
-from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path
+from bevel_tui.network.wizard.answers import Draft
+from bevel_tui.network.wizard.labels import FOLDED
+from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.palette import PaletteCommand
-from bevel_tui.ui.widgets.choice import ListedChoice
 from bevel_tui.ui.widgets.form import Form, More
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.wizard.preview import MIN_WIDTH_FOR_SIDE_PREVIEW, NetworkPreview
@@ -30,21 +29,26 @@ from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.views.drawing import Drawing
 from bevel_tui.views.network_drawings import describe_draft
 
+#: Replaces Next on the pages that the review opens
+DONE = Binding("ctrl+n", "next", "Done", id="wizard.next", tooltip="Keep the changes and return to the review")
+
 
 class Steps(Widget):
     """The progress line that lists all steps. When space is short, only the current step is shown by name."""
 
     def __init__(self, section_id: str) -> None:
         super().__init__(id="steps")
+        self._steps: list[questions.Section] = []
         self._current_id = section_id
         #: The columns that each step occupies
         self._spans: list[tuple[range, str]] = []
         self._ids_with_errors: set[str] = set()
 
-    def mark_errors(self, section_ids: set[str]) -> None:
-        """Set the steps that have errors. Only steps before the current one are marked."""
-        if section_ids != self._ids_with_errors:
-            self._ids_with_errors = section_ids
+    def show(self, steps: list[questions.Section], ids_with_errors: set[str]) -> None:
+        """Set the steps. Errors are only marked before the current one."""
+        if (steps, ids_with_errors) != (self._steps, self._ids_with_errors):
+            self._steps = steps
+            self._ids_with_errors = ids_with_errors
             self.refresh()
 
     def render(self) -> Content:
@@ -60,8 +64,8 @@ class Steps(Widget):
     def _draw_step_line(self, *, names: bool) -> Content:
         line = Content("")
         self._spans = []
-        position = [section.id for section in questions.SECTIONS].index(self._current_id)
-        for index, section in enumerate(questions.SECTIONS):
+        position = next((index for index, step in enumerate(self._steps) if step.id == self._current_id), -1)
+        for index, section in enumerate(self._steps):
             if index:
                 joint = " ─── " if self.size.width >= 100 else "›"
                 line += Content.styled(joint, "$primary" if index <= position else "$text-muted")
@@ -98,16 +102,10 @@ class StepScreen(BaseScreen):
     field to focus first.
     """
 
-    section_id: ClassVar[str] = ""
+    section_id = ""
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+n", "next", "Next", id="wizard.next", tooltip="Go to the next step"),
-        Binding(
-            "ctrl+r",
-            "review",
-            "Review",
-            id="wizard.review",
-            tooltip="Go to the review, stopping at any permanent question",
-        ),
+        Binding("ctrl+r", "review", "Review", id="wizard.review", tooltip="Skip to the review"),
         # Priority overrides Ctrl+E (end of line) in text fields, where the End key still works.
         Binding(
             "ctrl+e", "more", "Advanced", id="wizard.more", tooltip="Show or hide advanced settings", priority=True
@@ -126,7 +124,6 @@ class StepScreen(BaseScreen):
         #: The questions that this step had when it was last drawn, except for the advanced ones
         self._drawn_paths: list[YamlPath] = []
         self._beginning = setup.restart_count
-        self._position = questions.SECTIONS.index(self.section)
 
     @property
     def is_outdated(self) -> bool:
@@ -142,13 +139,17 @@ class StepScreen(BaseScreen):
     @property
     def section(self) -> questions.Section:
         """The section that defines this step's questions."""
-        return next(s for s in questions.SECTIONS if s.id == self.section_id)
+        return questions.SECTIONS[self.section_id]
+
+    def list_groups(self) -> Sequence[questions.FieldGroup]:
+        """Return the questions to show."""
+        return self.section.groups(self.draft)
 
     def body(self) -> ComposeResult:
         self.set_class(self.app.size.width >= MIN_WIDTH_FOR_SIDE_PREVIEW, "-beside", update=False)
+        self.set_class(self.editing, "-editing", update=False)
         with Vertical(id="page"):
             yield Steps(self.section_id)
-            yield Static(id="other-error")
             with Vertical(id="columns"):
                 preview = NetworkPreview("Your network" if self.section_id == "review" else "Proposed network")
                 preview.can_focus = self.section_id == "review"  # in other steps, Tab only visits the questions
@@ -162,17 +163,15 @@ class StepScreen(BaseScreen):
                 yield StepButton(self._name_next_step(), "next")
 
     def _name_next_step(self) -> str:
-        following = questions.SECTIONS[self._position + 1 :]
-        if not following:
+        if self.section_id == "review":
             return "Deploy… ›"
-        return "Next: Review ›" if self.editing else f"Next: {following[0].title} ›"
+        return "Done ›" if self.editing else "Next ›"
 
     def content(self) -> ComposeResult:
         """Yield the widgets for this step's questions."""
         yield from ()
 
     def on_mount(self) -> None:
-        self.header.crumbs = (f"step {self._position + 1} of {len(questions.SECTIONS)}",)
         self.show_answers()
 
     def on_unmount(self) -> None:
@@ -180,51 +179,20 @@ class StepScreen(BaseScreen):
         if not self.is_outdated:
             self.setup.store_draft()
 
-    def focus_question(self, selector: str, path: YamlPath) -> None:
-        """Focus the list for the step's main question at `path`, unless the step was opened to edit another field."""
-        if self._focus in (None, path):
-            self.query_one(selector).focus()
-        else:
-            self.query_one(Form).focus_first(self._focus)
-
-    def on_choice_accepted(self) -> None:
-        """Move the focus from the main question to the first field."""
-        self.query_one(Form).focus_first()
-
     def show_answers(self) -> None:
         """Update everything outside the forms after an answer has changed."""
         self.header.network = str(self.draft.get(("name",))) if self.draft.clusters else ""
         self.header.simulated = self.setup.is_simulated
         self._drawn_paths = self._list_basic_paths()
-        self.setup.shown_questions.update(self._drawn_paths)
-        errors = [(questions.section_of(error, self.draft), error) for error in self.draft.evaluate().errors]
-        self.query_one(Steps).mark_errors({section.id for section, _ in errors})
-        self._show_other_error(errors)
+        self.header.crumbs = () if self.editing else tuple(filter(None, [self.setup.describe_step(self.section_id)]))
+        ids_with_errors = {questions.section_of(error, self.draft).id for error in self.draft.evaluate().errors}
+        self.query_one(Steps).show(questions.list_steps(self.draft), ids_with_errors)
         self._draw_network()
         if self.is_current:
             self.setup.store_draft("review" if self.editing else self.section_id)
 
     def _list_basic_paths(self) -> list[YamlPath]:
         return [field.path for field in self.section.list_fields(self.draft) if not field.advanced]
-
-    def _show_other_error(self, errors: list[tuple[questions.Section, PresetProblem]]) -> None:
-        """Show the first error from another step, to explain the error marks in the progress line or the preview.
-
-        Nothing is shown in the review step, which lists all errors itself.
-        """
-        earlier = questions.SECTIONS[: self._position]
-        texts = [
-            f"✗ {section.title}, {format_path(place(error))}: {error.message}"
-            for section, error in errors
-            if section in earlier or (section != self.section and self._is_answered(error))
-        ]
-        line = self.query_one("#other-error", Static)
-        line.display = bool(texts) and self.section_id != "review"
-        line.update(Content.styled("".join(texts[:1]), "$error"))
-
-    def _is_answered(self, error: PresetProblem) -> bool:
-        """Return whether an error concerns an actual answer, rather than a question that has not been asked yet."""
-        return len(error.path) > 2 and error.code != "missing" and self.draft.find_answer(error.path) is not None
 
     @on(events.Resize)
     @on(Form.AdvancedToggled)
@@ -269,14 +237,27 @@ class StepScreen(BaseScreen):
         self._pending_paths.discard(path)
         await self.answered(path)
 
+    async def on_form_accepted(self, event: Form.Accepted) -> None:
+        event.stop()
+        await self.answered(event.path)
+        self.accept_choice(event.path)
+
+    def accept_choice(self, path: YamlPath) -> None:
+        """Go on after the user has pressed Enter in the choice at `path`."""
+        self.query_one(Form).focus_next_field(path)
+
     def on_form_completed(self, event: Form.Completed) -> None:
         event.stop()
+        self.call_next(self.complete_form)
+
+    async def complete_form(self) -> None:
+        """Go on after the user has pressed Enter in the last field."""
         self.action_next()
 
     async def answered(self, path: YamlPath) -> None:
         """Update the forms after the answer at `path` has changed."""
         for form in self.query(Form):
-            await form.show(self.section.groups(self.draft))
+            await form.show(self.list_groups())
         self.show_answers()
 
     def unsaved(self) -> str | None:
@@ -284,15 +265,14 @@ class StepScreen(BaseScreen):
 
     def commands(self) -> Iterable[PaletteCommand]:
         """Yield a palette command for each of the other steps."""
-        for section in questions.SECTIONS:
-            if section.id != self.section_id:
-                yield PaletteCommand(f"Go to {section.title}", section.sentence, partial(self.go, section.id))
+        for place in self.places():
+            yield PaletteCommand(f"Go to {place.title}", place.help, place.run)
 
     def places(self) -> Iterable[PaletteCommand]:
         """Yield a "Go to" entry for each of the other steps."""
-        for section in questions.SECTIONS:
+        for section in () if self.editing or self.setup.running else questions.list_steps(self.draft):
             if section.id != self.section_id:
-                yield PaletteCommand(section.title, "step", partial(self.go, section.id))
+                yield PaletteCommand(section.title, section.sentence, partial(self.go, section.id))
 
     # ------------------------------------------------------------ navigation
 
@@ -314,48 +294,23 @@ class StepScreen(BaseScreen):
             return ""
         return own_errors[0].message
 
-    def answer_main_question(self, value: str) -> bool:
-        """Store the answer to the list above the form. Return False if `value` only opens further options."""
-        raise NotImplementedError
-
-    def _take_highlighted(self) -> Literal["unchanged", "answered", "unfolded"]:
-        """Store the option under the cursor as the answer, if a list of options has the focus."""
-        if any(form.take_highlighted() for form in self.query(Form)):
-            return "answered"
-        choice = self.focused
-        if not isinstance(choice, ListedChoice) or (value := choice.take_highlighted()) is None:
-            return "unchanged"
-        self.call_later(self.answered, ())
-        return "answered" if self.answer_main_question(value) else "unfolded"
+    def _take_highlighted(self) -> bool:
+        """Store the option under the cursor as the answer. Return False if it only unfolds more options."""
+        return all(form.take_highlighted() != FOLDED for form in self.query(Form))
 
     def action_next(self) -> None:
         """Go to the next step if this one has no errors, or return to the review if it was opened from there."""
-        self.complete(questions.SECTIONS[self._position + 1].id)
-
-    def complete(self, section_id: str) -> None:
-        """Take the highlighted answer, and visit another step unless this one has errors."""
-        outcome = self._take_highlighted()
-        if outcome == "answered" and questions.errors_of(self.section, self.draft):
-            self.call_later(self._ask_new_questions, section_id)
-        elif outcome != "unfolded" and not self._stay_for_new_question():
-            self._leave_if_valid(section_id)
-
-    def _stay_for_new_question(self) -> bool:
-        """If the last answer has added a question to this step, show and focus it, and return True."""
+        if not self._take_highlighted():
+            return
         added = [path for path in self._list_basic_paths() if path not in self._drawn_paths]
         if added:
             self.call_later(self._show_question, added[0])
-        return bool(added)
+        else:
+            self._leave_if_valid(questions.find_next_step(self.draft, self.section_id).id)
 
     async def _show_question(self, path: YamlPath) -> None:
         await self.answered(())
-        for form in self.query(Form):
-            form.focus_first(path)
-
-    async def _ask_new_questions(self, section_id: str) -> None:
-        """Show the fields that the last answer has added, so that an error can appear at its field."""
-        await self.answered(())
-        self._leave_if_valid(section_id)
+        self.query_one(Form).focus_first(path)
 
     def _leave_if_valid(self, section_id: str) -> None:
         message = self.find_error()
@@ -374,25 +329,8 @@ class StepScreen(BaseScreen):
             self.go(section_id)
 
     def go(self, section_id: str) -> None:
-        """Go to a step, or to an earlier one that has a permanent question which the user has not seen."""
-        self.app.clear_notifications()
-        skipped = find_skipped_question(self.draft, self.setup.shown_questions, section_id)
-        if skipped is None:
-            self._open_step(section_id)
-            return
-        if skipped.section is self.section:
-            self.call_later(self._show_question, skipped.field.path)
-        else:
-            self._open_step(skipped.section.id)
-        self.explain_stop(skipped)
-
-    def explain_stop(self, question: PermanentQuestion) -> None:
-        """Tell the user why the wizard shows a question before the step that they asked for."""
-        text = f"You can't later change {question.phrase}." if question.phrase else "Some of its answers are permanent."
-        self.notify(text, title="Check this step first", timeout=4)
-
-    def _open_step(self, section_id: str) -> None:
         """Open a step, returning to its screen if it is already open."""
+        self.app.clear_notifications()
         for depth, screen in enumerate(reversed(self.app.screen_stack)):
             if isinstance(screen, StepScreen) and screen.section_id == section_id and not screen.editing:
                 for _ in range(depth):
@@ -420,7 +358,9 @@ class StepScreen(BaseScreen):
             super().action_back()
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Show the Advanced key only if the step has advanced settings."""
+        """Offer only the keys that do something on this page."""
+        if action == "review":
+            return not self.editing
         if action == "more":
             return self.is_mounted and bool(self.query(More))
         return super().check_action(action, parameters)
@@ -430,12 +370,8 @@ class StepScreen(BaseScreen):
 
     def action_review(self) -> None:
         """Go to the review step, which lists any errors and links back to them."""
-        if self._take_highlighted() == "unfolded" or self._stay_for_new_question():
-            return
-        if self.editing:
-            self.dismiss()
-        else:
-            self.go("review")
+        if self._take_highlighted():
+            self.visit("review")
 
     def action_save(self, after: Callable[[], None] | None = None) -> None:
         """Save the preset, then call `after`."""
@@ -446,6 +382,10 @@ def create_step_screen(
     section_id: str, setup: Setup, *, editing: bool = False, focus: YamlPath | None = None
 ) -> StepScreen:
     """Create the screen for a wizard section."""
+    if section_id not in ("clusters", "organizations", "review"):
+        module = import_module("bevel_tui.ui.wizard.question")
+        screen_class = module.EditScreen if editing else module.QuestionScreen
+        return cast("StepScreen", screen_class(setup, section_id, focus=focus))
     module = import_module(f"bevel_tui.ui.wizard.{section_id}")
     step_screen: StepScreen = getattr(module, f"{section_id.capitalize()}Screen")(setup, editing=editing, focus=focus)
     return step_screen

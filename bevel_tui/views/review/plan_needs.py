@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.problem import Problem
     from bevel_tui.records.survey import SurveyRow
 
-_SIZE_ADVICE = "; choose a smaller size in the Options step"
+_SIZE_ADVICE = "; choose a smaller size in the review"
 
 
 def list_firewall_tasks(plan: Plan) -> list[str]:
@@ -80,9 +80,11 @@ def _round_figures(footprint: Footprint) -> tuple[float, ...]:
     return footprint.releases, footprint.pods, cores, memory, footprint.gibibytes, footprint.balancers
 
 
-def describe_total(wanted: Mapping[str, Footprint]) -> str:
+def describe_total(wanted: Mapping[str, Footprint], *, is_short: bool = False) -> str:
     """Return what the network requests in all clusters together."""
     _, _, cores, memory, volumes, balancers = map(sum, zip(*map(_round_figures, wanted.values()), strict=True))
+    if is_short:
+        return f"{cores:.1f} cores, {memory:.1f} GiB, {volumes} GiB of volumes"
     text = f"{cores:.1f} cores, {memory:.1f} GiB of memory, {volumes} GiB of volumes"
     return f"{text}, {plural(int(balancers), 'load balancer')}" if balancers else text
 

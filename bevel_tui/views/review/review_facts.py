@@ -14,15 +14,9 @@ from dataclasses import replace
 from bevel_tui.network.fatal_losses import describe_cluster_losses
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_ledger_nodes, list_services
-from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.network.wizard.loss_outlook import assess_network
-from bevel_tui.network.wizard.summary import (
-    describe_ledger,
-    describe_version_status,
-    list_permanent_choices,
-    summarize_section,
-)
+from bevel_tui.network.wizard.version_status import describe_version_status
 from bevel_tui.plan.footprint import Footprint, footprint
 from bevel_tui.plan.forecast import Forecast
 from bevel_tui.platforms.common.pod_roles import find_roles
@@ -31,40 +25,25 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.text.address_names import is_placeholder
 from bevel_tui.text.display.state_labels import Line, plural
 from bevel_tui.text.display.text_width import Canvas, wrap, wrap_fact
-from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.drawing import Drawing, DrawnNode, name_role
 from bevel_tui.views.findings.problems import format_error
 from bevel_tui.views.network_drawings import describe_draft
 from bevel_tui.views.review.confirmation_text import targets
-from bevel_tui.views.review.plan_needs import describe_total, list_cluster_warnings
-
-LABEL_WIDTH = len("Organizations")
+from bevel_tui.views.review.plan_needs import describe_total, draw_needs, list_cluster_warnings
 
 
-def list_answers(draft: Draft, forecast: Forecast | None) -> dict[str, list[tuple[str, str]]]:
-    """Return (label, text) rows by section ID. `forecast` is None if the answers have errors."""
-    rows = {each.id: [(each.title, summarize_section(draft, each.id))] for each in questions.SECTIONS[:-1]}
-    if forecast is None:
-        return rows
-    network = forecast.network
-    rows["clusters"] = [("" if index else "Clusters", text) for index, text in enumerate(_describe_clusters(network))]
-    rows["platform"] = [("Ledger", describe_ledger(draft, getattr(network.platform, "version", "")))]
-    domains = _read_domains(network)
-    if domains:
-        rows["gateway"].append(("Domains", ", ".join(domains.values())))
-    if forecast.volumes:
-        rows["services"].append(("Volumes", _describe_volumes(forecast)))
-    return rows
-
-
-def _describe_clusters(network: Network) -> Iterable[str]:
+def describe_clusters(network: Network) -> list[str]:
+    """Return each cluster's name and context."""
     contexts = dict(targets(network))
+    texts = []
     for cluster in network.clusters:
         place = f"context {cluster.context}" if cluster.name in contexts else "another operator deploys it"
-        yield f"{cluster.name}: {place}"
+        texts.append(f"{cluster.name}: {place}")
+    return texts
 
 
-def _read_domains(network: Network) -> dict[str, str]:
+def read_domains(network: Network) -> dict[str, str]:
+    """Return the domain of each cluster that has one, or its pattern if it depends on the gateway's address."""
     if network.gateway.type == "none" or PLATFORMS[network.platform.type].nodes_by_address:
         return {}
     domains = {}
@@ -76,13 +55,13 @@ def _read_domains(network: Network) -> dict[str, str]:
     return domains
 
 
-def _describe_volumes(forecast: Forecast) -> str:
+def describe_volumes(forecast: Forecast) -> str:
     """Describe the storage of each kind of node, largest first, such as ``50 GiB per orderer``."""
     roles = find_roles(forecast.network)
     sizes_by_role: dict[str, list[str]] = {}
     for step, sizes in sorted(forecast.volumes, key=lambda volumes: -sum(volumes.sizes)):
         role = roles.get(step.id) or name_role(step.release, step.organization or "")
-        sizes_by_role.setdefault(role.upper() if role in ("ca", "ipfs") else role, []).append(_format_sizes(sizes))
+        sizes_by_role.setdefault(_name_kind(role), []).append(_format_sizes(sizes))
     return ", ".join(f"{' or '.join(dict.fromkeys(texts))} per {role}" for role, texts in sizes_by_role.items())
 
 
@@ -117,12 +96,26 @@ def describe_size(forecast: Forecast) -> str:
     return f"{nodes} of {organizations} in {plural(len(forecast.network.clusters), 'cluster')}"
 
 
-def draw_commitments(draft: Draft, forecast: Forecast, canvas: Canvas) -> list[Line]:
-    """Render what the network's layout costs, and which answers cannot be changed after the first deployment."""
-    permanent = join_names(list(list_permanent_choices(draft).values()), "or")
+def count_nodes(forecast: Forecast) -> str:
+    """Count the nodes of each kind, such as ``3 orderers, 3 peers``."""
+    counts = Counter(role for _, role in _list_nodes(forecast))
+    return ", ".join(
+        plural(count, _name_kind(role), "notaries" if role == "notary" else "") for role, count in counts.items()
+    )
+
+
+def _name_kind(role: str) -> str:
+    return {"ca": "CA", "ipfs": "IPFS node"}.get(role, role)
+
+
+def draw_summary(forecast: Forecast, canvas: Canvas, *, simulated: bool) -> list[Line]:
+    """Render where the network runs, what it costs, and what the user has to do."""
     return [
-        *wrap_fact(canvas, "Cost       ", _describe_cost(forecast)),
-        *wrap_fact(canvas, "Permanent  ", f"You can't later change {permanent}."),
+        *wrap_fact(canvas, "Clusters  ", "; ".join(describe_clusters(forecast.network))),
+        *wrap_fact(canvas, "Cost      ", _describe_cost(forecast)),
+        *wrap_fact(canvas, "Volumes   ", describe_volumes(forecast)),
+        (),
+        *draw_needs(forecast.plan, measure_clusters(forecast), canvas, simulated=simulated),
     ]
 
 
@@ -141,7 +134,7 @@ def describe_forecast(draft: Draft, forecast: Forecast) -> Drawing:
     """Return a drawing of the draft with the forecast's nodes and domains."""
     drawing = describe_draft(draft)
     nodes = _list_nodes(forecast)
-    domains = _read_domains(forecast.network)
+    domains = read_domains(forecast.network)
     clusters = []
     for cluster in drawing.clusters:
         boxes = []

@@ -30,7 +30,8 @@ def drafted(platform: str = "besu", clusters: int = 2, gateway: str | None = Non
         draft.set(("gateway", "type"), gateway)
     for index in range(clusters if gateway == "gateway-api" else 0):
         draft.set(("clusters", index, "existing_gateway"), {"namespace": "edge", "name": "public"})
-        draft.set((SWITCH, "reach"), "everyone")
+    has_token = PLATFORMS[platform].can_restrict_rpc and gateway != "gateway-api"
+    draft.set((SWITCH, "reach"), "token" if has_token else "everyone")
     return draft
 
 
@@ -170,7 +171,7 @@ def test_one_domain_is_the_pattern_of_the_others() -> None:
     draft.set(("clusters", 0, "domain"), "odd.example.com")
     assert draft.get(("clusters", 1, "domain")) is None
     found = draft.evaluate().errors
-    assert {sections.section_of(p, draft).id for p in found} == {"gateway"}
+    assert {sections.section_of(p, draft).id for p in found} == {"domains"}
 
 
 @pytest.mark.parametrize(
@@ -198,9 +199,9 @@ def test_clusters_get_short_names(context: str, name: str) -> None:
         (("gateway", "p2p_ports"), "9-1", "gateway"),
         (("organizations", 1, "name"), "supplychain", "organizations"),
         (("organizations", 0, "besu", "validators"), 60, "organizations"),
-        (("dns", "ttl"), 0, "services"),
-        (("dns", "mode"), "rfc2136", "services"),
-        (("name",), "No Blanks", "platform"),
+        (("dns", "ttl"), 0, "dns"),
+        (("dns", "mode"), "rfc2136", "dns"),
+        (("name",), "No Blanks", "name"),
     ],
 )
 def test_what_is_wrong_is_said_where_it_is_put_right(path: tuple[str | int, ...], value: object, section: str) -> None:
@@ -218,7 +219,7 @@ def test_a_secret_itself_is_refused_and_never_repeated() -> None:
     draft = drafted()
     draft.set(("~", "keys"), "vault")
     draft.set(("vault", "address"), "https://vault.example.com")
-    token = next(f for group in sections.services(draft) for f in group.fields if f.path == ("vault", "token"))
+    token = next(f for f in sections.SECTIONS["keys"].list_fields(draft) if f.path == ("vault", "token"))
     draft.set(token.path, token.read("s.hunter2"))
     problems = draft.evaluate().at(token.path)
     assert problems
@@ -238,11 +239,16 @@ def test_simulated_clusters_get_names_of_directions() -> None:
 def test_proposals_for_more_networks_do_not_collide(platform: str) -> None:
     """Three networks on the same simulated clusters, each with nothing but proposals."""
     plans: list[tuple[str, tuple[Step, ...]]] = []
+    organizations = ()
     for _ in range(3):
         draft = Draft()
         for context in ("sandbox-1", "sandbox-2"):
             names = tuple(name for name, _ in plans)
-            draft.record_survey_row(SurveyRow(context=context, server="https://s", simulated=True, networks=names))
+            draft.record_survey_row(
+                SurveyRow(
+                    context=context, server="https://s", simulated=True, networks=names, organizations=organizations
+                )
+            )
         draft.pick(["sandbox-1", "sandbox-2"])
         draft.set(("platform", "type"), platform)
         network = draft.evaluate().network
@@ -258,17 +264,24 @@ def test_proposals_for_more_networks_do_not_collide(platform: str) -> None:
         steps = build(network, RecordedState.of(network, shared.list_used_ports())).steps
         join_shared_releases(steps, shared, network.name)  # raises an error if the networks collide
         plans.append((network.name, steps))
+        organizations += tuple(organization.name for organization in network.organizations)
     assert len({name for name, _ in plans}) == 3
 
 
 def test_clusters_without_a_domain_get_names_with_addresses() -> None:
     draft = Draft()
     draft.pick(["kind-east", "kind-west"])
+    draft.set((SWITCH, "reach"), "token")
     assert draft.evaluate().errors
     draft.set((sections.SWITCH, "names"), "address")
     network = draft.evaluate().network
     assert network is not None and network.has_undecided_domains
-    asked = {field.path for section in sections.SECTIONS for group in section.groups(draft) for field in group.fields}
+    asked = {
+        field.path
+        for section in sections.SECTIONS.values()
+        for group in section.groups(draft)
+        for field in group.fields
+    }
     assert ("clusters", 0, "domain") not in asked and ("dns", "service") in asked
     assert Draft.of(network).evaluate().network == network
 
@@ -282,7 +295,7 @@ def test_monitoring_is_asked_where_nodes_have_metrics() -> None:
     assert Draft.of(network).evaluate().network == network
     draft.set((sections.SWITCH, "monitoring"), "none")
     assert draft.evaluate().network.monitoring is None
-    assert "Monitoring" not in {group.title for group in sections.services(drafted("indy"))}
+    assert sections.SECTIONS["monitoring"].list_fields(drafted("indy")) == []
 
 
 def test_ranges_are_required_once_the_network_is_narrowed() -> None:

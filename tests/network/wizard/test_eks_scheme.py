@@ -10,7 +10,12 @@ SCHEME = (SWITCH, "scheme", 0)
 
 
 def list_asked(draft):
-    return [field.path for group in questions.gateway(draft) for field in group.fields if not field.advanced]
+    return [
+        field.path
+        for group in questions.SECTIONS["addresses"].groups(draft)
+        for field in group.fields
+        if not field.advanced
+    ]
 
 
 def test_answer_becomes_the_annotation_of_that_cluster():

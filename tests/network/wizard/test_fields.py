@@ -24,7 +24,7 @@ def asked(platform: str, gateway: str | None = None) -> list[Field]:
         draft.set((SWITCH, switch), value)
     draft.set((SWITCH, "edge", 0), "existing")
     draft.set(("dns", "mode"), "rfc2136")
-    return [f for s in sections.SECTIONS for g in s.groups(draft) for f in g.fields]
+    return [f for s in sections.SECTIONS.values() for g in s.groups(draft) for f in g.fields]
 
 
 @pytest.mark.parametrize("platform", PLATFORMS)

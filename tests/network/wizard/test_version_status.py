@@ -3,7 +3,7 @@
 import pytest
 
 from bevel_tui.network.wizard.answers import Draft
-from bevel_tui.network.wizard.summary import describe_version_status
+from bevel_tui.network.wizard.version_status import describe_version_status
 
 
 @pytest.mark.parametrize(("platform", "version", "status"), [("besu", "26.8.0", "warning"), ("fabric", "2.5.16", "ok")])

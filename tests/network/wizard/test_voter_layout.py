@@ -14,9 +14,6 @@ from bevel_tui.network.load import load
 from bevel_tui.network.wizard import tables
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.network.wizard.loss_outlook import predict_losses
-from bevel_tui.network.wizard.questions import SECTIONS
-from bevel_tui.network.wizard.settings import find_lock
-from bevel_tui.network.wizard.summary import list_permanent_choices
 from bevel_tui.platforms.registry import PLATFORMS
 from tests.platforms.besu.partners import make_file
 
@@ -200,20 +197,8 @@ def test_joined_chain_gets_no_validators_and_no_check_mark(tmp_path):
     assert set(predict_losses(draft).clusters.values()) == {"unknown"}
 
 
-@pytest.mark.parametrize(
-    ("platform", "setting"), [("fabric", "state_database"), ("besu", "chain_id"), ("besu", "consensus")]
-)
-def test_editor_locks_the_settings_that_the_review_calls_permanent(platform, setting):
-    draft = propose(platform, 3)
-    assert ("platform", setting) in list_permanent_choices(draft)
-    running = Draft.of(draft.evaluate().network)
-    (field,) = (field for field in SECTIONS[1].list_fields(running) if field.path[-1] == setting)
-    assert find_lock(running, field)
-
-
 def test_an_organization_that_starts_with_orderers_must_keep_one():
     draft = propose("fabric", 4)
-    assert ("organizations", 0, "fabric", "orderers") in list_permanent_choices(draft)
     recorded_state = RecordedState.of(draft.evaluate().network)
     draft.set(("organizations", 1, "fabric", "orderers"), 0)
     assert "found" in {effect.kind for effect in list_effects(recorded_state, draft.evaluate().network)}

@@ -9,6 +9,7 @@ from bevel_tui.text.display.state_labels import strip_styles
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.views.review import review_facts
+from bevel_tui.views.review.review_rows import ReviewTable
 from tests.deployed import with_deployed_copy
 
 
@@ -20,7 +21,11 @@ def open_preset(name, **settings):
 
 def read_rows(setup, forecast=None):
     forecast = forecast or setup.estimate(setup.draft.evaluate().network)
-    return dict(row for rows in review_facts.list_answers(setup.draft, forecast).values() for row in rows)
+    rows = {row.label: row.text for row in ReviewTable(setup.draft, forecast).rows}
+    return rows | {
+        "Volumes": review_facts.describe_volumes(forecast),
+        "Clusters": review_facts.describe_clusters(forecast.network)[0],
+    }
 
 
 def describe_halves(role):

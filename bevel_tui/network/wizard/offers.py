@@ -1,0 +1,107 @@
+"""Build the questions whose choices depend on the other answers, or on what the survey has found in the clusters."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bevel_tui.network.wizard import choices
+from bevel_tui.network.wizard.answers import ACCESS, FOUNDER_CHOICE, GATEWAY_CHOICE, RPC_ANSWERS, Draft
+from bevel_tui.network.wizard.fields import Field, field
+from bevel_tui.network.wizard.labels import Label, explain_term, find_label, read_review_texts
+from bevel_tui.platforms.common.versions.tested_versions import TESTED_VERSIONS
+from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.records.gateways.facts import GATEWAYS
+from bevel_tui.records.preset_problem import YamlPath
+from bevel_tui.text.enumerations import join_names
+
+#: answers to the access question, safest first
+_ACCESS_ANSWERS = ("token", "ranges", "no-rpc", "everyone")
+#: the gateways' names after a verb
+_SHORT_TITLES = {"ambassador": "Ambassador", "gateway-api": "Gateway API"}
+
+
+def _build_choice(path: YamlPath, label: str, common: dict[str, Label], rare: dict[str, Label]) -> Field:
+    labels = common | rare
+    return Field(
+        path, label, "choice", explain_term(path), tuple(labels), labels=tuple(labels.items()), folded=tuple(rare)
+    )
+
+
+def offer_ledgers() -> Field:
+    """Return the choice of the ledger. Those that are no longer fully maintained are folded."""
+    common = {}
+    rare = {}
+    for name, record in PLATFORMS.items():
+        if record.maintenance == "maintained":
+            common[name] = Label(record.title, record.purpose, details=f"{record.sentence} It needs {record.needs}.")
+        else:
+            tested = "Tested on real nodes" if name in TESTED_VERSIONS else "Never run on real nodes"
+            rare[name] = Label(record.title, record.purpose, details=f"{tested}. Upstream: {record.maintenance}.")
+    return _build_choice(("platform", "type"), "Ledger", common, rare)
+
+
+def offer_gateways(draft: Draft) -> Field:
+    """Return the choice of the gateway. The ways to use one that the survey has not found are folded."""
+    common: dict[str, Label] = {}
+    rare: dict[str, Label] = {}
+    reasons = []
+    for name, refusal in draft.list_gateway_refusals().items():
+        title, sentence, ports = choices.GATEWAYS[name]
+        if refusal:
+            reasons.append(f"{title}: {refusal}")
+        elif name == "none":
+            common[name] = Label(title, sentence, details=read_review_texts().text("help", "no_domains"))
+        else:
+            offered = common if draft.find_gateways(name) else rare
+            offered[f"{name}:existing"] = _describe_existing_gateway(draft, name)
+        if refusal or name == "none" or not GATEWAYS[name].is_installable:
+            continue
+        details = f"Each cluster gets one load balancer. Open in your firewall: {ports}."
+        label = Label(f"Install {_SHORT_TITLES.get(name, title)}", sentence, title, details)
+        if name == "ambassador":
+            common["ambassador:emissary"] = label
+            licensed = field(("gateway", "edition")).describe("edge-stack")
+            rare["ambassador:edge-stack"] = Label("Install Edge Stack", licensed.help, licensed.title, details)
+        else:
+            common[name] = label
+    order = list(GATEWAYS)
+    common = dict(sorted(common.items(), key=lambda entry: order.index(entry[0].partition(":")[0])))
+    question = _build_choice(GATEWAY_CHOICE, "Gateway", common, rare)
+    return replace(question, help="\n\n".join(reasons) or question.help)
+
+
+def _describe_existing_gateway(draft: Draft, kind: str) -> Label:
+    title, sentence, _ = choices.GATEWAYS[kind]
+    is_installable = GATEWAYS[kind].is_installable
+    label = Label(f"Use your {_SHORT_TITLES.get(kind, title)}", name=f"Your existing {title}")
+    gateways = draft.find_gateways(kind)
+    if not gateways:
+        return label._replace(help="You enter the name of its Service" if is_installable else sentence)
+    clusters = draft.list_names("clusters")
+    places = [f"{gateway.namespace}/{gateway.service} in {clusters[index]}" for index, gateway in gateways.items()]
+    details = f"Uses {join_names(places, most=3)}."
+    if len(gateways) < len(clusters):
+        details += " The other clusters get a new one." if is_installable else " The other clusters need one too."
+    return label._replace(
+        help=f"Found in {join_names([clusters[index] for index in gateways], most=3)}", details=details
+    )
+
+
+def offer_access(draft: Draft) -> Field:
+    """Return the choice of who may connect, which says what strangers could do on the chosen ledger."""
+    labels = {}
+    for answer in _ACCESS_ANSWERS:
+        if answer not in RPC_ANSWERS or PLATFORMS[draft.platform].can_restrict_rpc:
+            labels[answer] = find_label(ACCESS, answer)
+    consequence = read_review_texts().text("open_access", draft.platform) or labels["everyone"].help
+    labels["everyone"] = labels["everyone"]._replace(help=consequence)
+    return _build_choice(ACCESS, "Access", labels, {})
+
+
+def offer_founders(draft: Draft) -> Field:
+    """Return the choice of the organization that creates the ledger."""
+    labels = {}
+    for index, name in enumerate(draft.list_names("organizations")):
+        cluster = draft.get(("organizations", index, "cluster"))
+        labels[str(index)] = Label(name, f"in {cluster}", f"{name}, in {cluster}")
+    return _build_choice(FOUNDER_CHOICE, "Founder", labels, {})

@@ -1,0 +1,313 @@
+"""The rows of the wizard's review, which is also its editor. The screen and the plain prompts show the same ones.
+
+A row shows a value and names the page that changes it. Permanent values come first. Nothing here does any I/O.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, replace
+from typing import Literal
+
+from bevel_tui.network.wizard import questions, tables
+from bevel_tui.network.wizard.answers import ACCESS, FOUNDER_CHOICE, GATEWAY_CHOICE, SWITCH, Draft, place
+from bevel_tui.network.wizard.labels import explain_organizations, explain_term, name_field, read_review_texts
+from bevel_tui.network.wizard.questions import SECTIONS
+from bevel_tui.network.wizard.settings import RunningSettings, Setting, list_settings
+from bevel_tui.plan.forecast import Forecast
+from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.records.preset_problem import YamlPath, format_path
+from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.text_filter import is_match
+from bevel_tui.text.display.text_width import Canvas, wrap
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.views.review import review_facts
+from bevel_tui.views.review.plan_needs import describe_total
+
+RowGroup = Literal["errors", "permanent", "changeable", "warnings"]
+HEADINGS: dict[RowGroup, str] = {
+    "errors": "Fix these first",
+    "permanent": "Permanent: you can't change these after the deployment",
+    "changeable": "You can change these later",
+    "warnings": "Warnings",
+}
+RUNNING_HEADINGS: dict[RowGroup, str] = {**HEADINGS, "permanent": "Permanent", "changeable": "You can change these"}
+#: the key of the row that stands for the rare ones
+MORE = "more"
+_RARE_SECTIONS = ("images", "monitoring", "placement", "charts", "probe")
+_MAX_LABEL_WIDTH = 34
+
+
+@dataclass(frozen=True, slots=True)
+class ReviewRow:
+    """A value and the page that changes it. If `section` is ``review``, only the preset's text can."""
+
+    key: str
+    label: str
+    text: str
+    section: str
+    help: str = ""
+    group: RowGroup = "changeable"
+    #: the field or table to start at
+    path: YamlPath | None = None
+    #: whether to ask for the field at `path` alone
+    is_single: bool = False
+    is_rare: bool = False
+    state: Literal["", "warning", "failed"] = ""
+    #: why a running network can't change the value
+    lock: str = ""
+    #: the keys of a running network's edited settings
+    edits: tuple[str, ...] = ()
+
+
+class ReviewTable:
+    """The rows for one state of the answers. `forecast` is None if they have errors."""
+
+    def __init__(self, draft: Draft, forecast: Forecast | None, running: RunningSettings | None = None) -> None:
+        self._draft = draft
+        self._forecast = forecast
+        self._running = running
+        self._ledger = PLATFORMS[draft.platform]
+        self._texts = read_review_texts()
+        self._settings = list_settings(draft)
+        self._keys = {setting.field.path: key for key, setting in self._settings.items()}
+        rows = [*self._list_problems(), *self._list_permanent(), *self._list_changeable(), *self._list_rare()]
+        self.rows = _sort_rows(rows)
+
+    def list_common(self) -> list[ReviewRow]:
+        """Return the rows, with one that stands for the rare ones."""
+        rare = [row for row in self.rows if row.is_rare and not row.edits]
+        labels = ", ".join(row.label.lower() for row in rare[:5]).capitalize()
+        more = ReviewRow(MORE, "More", f"{labels}...", "review", self._texts.text("help", MORE))
+        return _sort_rows([*(row for row in self.rows if row not in rare), more])
+
+    def search(self, pattern: str) -> list[ReviewRow]:
+        """Return the rows and the single settings that match. Descriptions only count if no name or value does."""
+        rows = {row.key: row for row in self.rows}
+        names = {key: f"{row.label} {row.text}" for key, row in rows.items()}
+        descriptions = {key: row.help for key, row in rows.items()}
+        shown = {(row.label, row.section) for row in self.rows}
+        for key, setting in self._settings.items():
+            if key in rows or (setting.label, setting.section.id) not in shown:
+                names[key] = f"{key} {setting.text}"
+                descriptions[key] = " ".join((setting.field.help, *setting.field.choices))
+        keys = [key for key, name in names.items() if is_match(name, pattern)]
+        keys = keys or [key for key, name in names.items() if is_match(f"{name} {descriptions[key]}", pattern)]
+        return _sort_rows(rows.get(key) or self._describe_setting(key) for key in keys)
+
+    def undo_edits(self, row: ReviewRow) -> None:
+        """Give the row's settings the answers that they had before the user edited them."""
+        for key in row.edits:
+            if self._running is not None:
+                self._running.undo_edit(self._draft, key, self._settings[key])
+
+    # ------------------------------------------------------------ kinds of rows
+
+    def _describe_setting(self, key: str) -> ReviewRow:
+        setting = self._settings[key]
+        path = setting.field.path
+        help_text = explain_term(path) or setting.field.help
+        row = ReviewRow(
+            key, setting.label, setting.text or "default", setting.section.id, help_text, path=path, is_single=True
+        )
+        if self._running is None:
+            return replace(row, group="permanent") if self._is_permanent(setting) else row
+        return replace(
+            self._lock_row(row, path),
+            text=self._running.describe_value(key, setting) or row.text,
+            edits=(key,) if self._running.is_edited(key, setting) else (),
+        )
+
+    def _describe_section(self, section_id: str, text: str, path: YamlPath | None = None) -> ReviewRow:
+        section = SECTIONS[section_id]
+        help_text = self._texts.text("help", section_id) or section.sentence
+        edits = []
+        for key, setting in self._settings.items():
+            if setting.section is section and self._running is not None and self._running.is_edited(key, setting):
+                edits.append(key)
+        return ReviewRow(section_id, section.title, text, section_id, help_text, path=path, edits=tuple(edits))
+
+    def _describe_table(self, table: tables.ListTable) -> ReviewRow:
+        names = [tables.name_entry(self._draft, root) for root in tables.list_entries(self._draft, table)]
+        row = self._describe_section("organizations", ", ".join(names) or "None", table.path)
+        edits = tuple(key for key in row.edits if self._settings[key].field.path[: len(table.path)] == table.path)
+        help_text = row.help if table == tables.ORGANIZATIONS else explain_term(table.path)
+        return replace(row, key=table.title.lower(), label=table.title, help=help_text, is_rare=not names, edits=edits)
+
+    def _lock_row(self, row: ReviewRow, path: YamlPath) -> ReviewRow:
+        """Make a row permanent. In a running network, the change rules for the field at `path` decide that."""
+        if self._running is None:
+            return replace(row, group="permanent")
+        lock = self._running.find_lock(self._keys.get(path, ""))
+        return replace(row, group="permanent", lock=lock) if lock else row
+
+    def _list_permanent_names(self) -> list[str]:
+        by_ledger = self._texts.part("permanent_by_ledger").get(self._draft.platform, ())
+        return [*self._texts["permanent"], *by_ledger]
+
+    def _is_permanent(self, setting: Setting) -> bool:
+        names = (*self._list_permanent_names(), *self._texts["permanent_if_set"], *self._texts["permanent_in_rows"])
+        return name_field(setting.field.path) in names
+
+    def _show(self, path: YamlPath) -> str:
+        return self._settings[self._keys[path]].text if path in self._keys else ""
+
+    # ------------------------------------------------------------ the groups
+
+    def _list_problems(self) -> Iterator[ReviewRow]:
+        for number, problem in enumerate(self._draft.evaluate().problems):
+            section = questions.section_of(problem, self._draft)
+            path = place(problem)
+            subject = self._settings[self._keys[path]].label if path in self._keys else format_path(path)
+            text = problem.message if subject in ("", section.title) else f"{subject}: {problem.message}"
+            row = ReviewRow(f"problem-{number}", section.title, text, section.id, path=path)
+            if problem.severity == "error":
+                yield replace(row, group="errors", state="failed")
+            else:
+                yield replace(row, group="warnings", state="warning")
+
+    def _list_permanent(self) -> Iterator[ReviewRow]:
+        yield self._describe_setting(self._keys["name",])
+        yield self._describe_setting(self._keys["platform", "type"])
+        for key, setting in self._settings.items():
+            name = name_field(setting.field.path)
+            is_set = self._draft.find_answer(setting.field.path) not in (None, setting.field.default)
+            if name in self._list_permanent_names() or (is_set and name in self._texts["permanent_if_set"]):
+                yield self._describe_setting(key)
+        if FOUNDER_CHOICE in self._keys:
+            yield self._lock_row(self._describe_section("founder", self._show(FOUNDER_CHOICE)), FOUNDER_CHOICE)
+            organizations = self._describe_table(tables.ORGANIZATIONS)
+            if self._running is None:
+                organizations = replace(
+                    organizations, text=organizations.text + self._describe_kept_nodes(), group="permanent"
+                )
+            yield organizations
+        yield from self._list_domains()
+        yield self._lock_row(self._describe_section("keys", self._show((SWITCH, "keys"))), (SWITCH, "keys"))
+
+    def _describe_kept_nodes(self) -> str:
+        names = self._draft.list_names("organizations")
+        for kind, node in self._texts.mapping("kept_nodes", self._draft.platform).items():
+            owners = []
+            for index, name in enumerate(names):
+                if self._draft.get(("organizations", index, self._ledger.roles_field, kind)):
+                    owners.append(name)
+            if owners:
+                return f"; each keeps {node}" if owners == names else f"; {join_names(owners)} must keep {node}"
+        return ""
+
+    def _list_domains(self) -> Iterator[ReviewRow]:
+        draft = self._draft
+        if draft.by_address:
+            return
+        if draft.gateway == "none":
+            help_text = self._texts.text("help", "no_domains")
+            yield ReviewRow(
+                "domains", "Domains", "None, because there is no gateway", "gateway", help_text, "permanent"
+            )
+            return
+        if self._forecast is not None:
+            domains = list(review_facts.read_domains(self._forecast.network).values())
+        elif draft.has_address_names:
+            domains = [self._show((SWITCH, "names"))]
+        else:
+            domains = [self._show(("clusters", index, "domain")) or "?" for index in range(len(draft.clusters))]
+        yield self._lock_row(self._describe_section("domains", ", ".join(domains)), (SWITCH, "names"))
+
+    def _list_changeable(self) -> Iterator[ReviewRow]:
+        draft = self._draft
+        yield self._describe_access()
+        if draft.organizations:
+            nodes = review_facts.count_nodes(self._forecast) if self._forecast else "?"
+            yield ReviewRow("nodes", "Nodes", nodes, "organizations", explain_organizations(self._ledger.roles_field))
+            yield from map(self._describe_table, tables.list_tables(draft)[1:])
+        for name in self._ledger.main_settings:
+            key = self._keys.get(("platform", name))
+            if key is not None and not self._is_permanent(self._settings[key]):
+                yield self._describe_setting(key)
+        yield self._describe_section("clusters", ", ".join(draft.list_names("clusters")) or "None")
+        if draft.gateway != "none" or draft.by_address:
+            yield self._describe_section("gateway", self._show(GATEWAY_CHOICE))
+        if ("dns", "mode") in self._keys:
+            is_automatic = draft.is_on_this_machine and draft.dns_modes() == {"manual"}
+            yield self._describe_section(
+                "dns", "Automatic in this trial" if is_automatic else self._show(("dns", "mode"))
+            )
+        size = self._show(("pods", "size"))
+        if self._forecast is not None:
+            size += f": {describe_total(review_facts.measure_clusters(self._forecast), is_short=True)}"
+        yield self._describe_section("size", size)
+
+    def _describe_access(self) -> ReviewRow:
+        draft = self._draft
+        if draft.gateway == "none":
+            text = "Whoever can reach the node ports" if draft.by_address else "Only pods in the cluster"
+            return ReviewRow("access", "Access", text, "gateway", SECTIONS["access"].sentence)
+        ranges = self._show(("exposure", "source_ranges"))
+        row = self._describe_section("access", self._show(ACCESS) or "?")
+        if draft.reach == "everyone":
+            return replace(
+                row, text=self._settings[self._keys[ACCESS]].field.describe("everyone").help, state="warning"
+            )
+        if draft.reach == "ranges":
+            return replace(row, text=f"Only from {ranges or '?'}")
+        if ranges:
+            return replace(row, text=f"{row.text}, only from {ranges}")
+        if draft.reach and not draft.get(("platform", "node_allowlist")):
+            return replace(row, text=f"{row.text}; the P2P ports are open to any node", state="warning")
+        return row
+
+    def _list_rare(self) -> Iterator[ReviewRow]:
+        path = ("platform", "version")
+        version = getattr(self._forecast.network.platform, "version", "") if self._forecast else ""
+        text = f"{version or self._show(path)}, and the ledger's other settings"
+        yield replace(self._describe_section("platform", text, path), label="Version", is_rare=self._running is None)
+        for section_id in (*_RARE_SECTIONS, "addresses"):
+            settings = [setting for setting in self._settings.values() if setting.section.id == section_id]
+            if not settings:
+                continue
+            answers = []
+            for setting in settings:
+                if self._draft.get(setting.field.path) not in (None, setting.field.default):
+                    answers.append(f"{setting.label}: {setting.text}")
+            row = self._describe_section(section_id, ", ".join(answers) or "Default", settings[0].field.path)
+            yield self._describe_addresses(row, settings) or replace(row, is_rare=not answers)
+        file_settings = ", ".join(questions.unasked(self._draft))
+        if file_settings:
+            yield ReviewRow("file", "Only in file", file_settings, "review", self._texts.text("help", "file"))
+
+    def _describe_addresses(self, row: ReviewRow, settings: Iterable[Setting]) -> ReviewRow | None:
+        """Return the row for the addresses if the survey suggests checking them, as on EKS or behind NAT."""
+        asked = [each for each in settings if each.section.id == "addresses" and not each.field.advanced]
+        if not asked:
+            return None
+        text = ", ".join(f"{each.owner}: {each.text}" for each in asked if each.text)
+        row = replace(row, text=text or "As the clusters report them; change this behind NAT", path=None)
+        row = replace(row, is_rare=self._draft.is_on_this_machine and not text)
+        is_in_ledger = self._draft.by_address or self._draft.has_address_names
+        return self._lock_row(row, asked[0].field.path) if is_in_ledger and not row.is_rare else row
+
+
+def _sort_rows(rows: Iterable[ReviewRow]) -> list[ReviewRow]:
+    return sorted(rows, key=lambda row: (list(HEADINGS).index(row.group), row.is_rare))
+
+
+def measure_labels(rows: Iterable[ReviewRow]) -> int:
+    """Return the width of the label column."""
+    return min(_MAX_LABEL_WIDTH, max((len(row.label) for row in rows), default=0))
+
+
+def draw_row(row: ReviewRow, label_width: int, canvas: Canvas) -> list[Line]:
+    """Render a row. A long value wraps, because nothing permanent may be cut off."""
+    marker = "▸ " if row.key == MORE and canvas.unicode else "  "
+    spans = [(f"{marker}{row.label:<{label_width}}  ", "dim")]
+    if row.state:
+        sign = canvas.sign(row.state)
+        spans += [sign, (row.text, sign[1])]
+    else:
+        spans.append((row.text, "dim" if row.lock or row.key == MORE else ""))
+    if row.lock:
+        spans.append((" (locked)", "dim"))
+    elif row.edits and not row.is_single:
+        spans.append((" (edited)", "cyan"))
+    return wrap(canvas, *spans, hang=label_width + 4)

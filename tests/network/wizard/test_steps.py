@@ -1,0 +1,81 @@
+"""The steps of a new network, and the choices that they offer."""
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.network.wizard import offers, questions
+from bevel_tui.network.wizard.answers import ACCESS, FOUNDER_CHOICE, GATEWAY_CHOICE, Draft
+from bevel_tui.records.survey import FoundGateway, SurveyRow
+
+
+def propose(ledger="besu", contexts=("east", "west", "north"), **facts):
+    draft = Draft()
+    draft.pick(contexts)
+    for context in contexts:
+        draft.record_survey_row(SurveyRow(context=context, server="https://s", **facts))
+    draft.set(("platform", "type"), ledger)
+    draft.set(("clusters", 0, "domain"), "east.acme.org")
+    return draft
+
+
+def list_error_codes(draft):
+    return [error.code for error in draft.evaluate().errors]
+
+
+@pytest.mark.parametrize("ledger", ["besu", "fabric"])
+@pytest.mark.parametrize("facts", [{}, {"provider": "EKS"}, {"has_private_addresses": True}])
+def test_each_of_the_five_steps_has_one_question(ledger, facts):
+    draft = propose(ledger, **facts)
+    steps = questions.list_steps(draft)
+    assert [step.id for step in steps] == ["clusters", "platform", "gateway", "domains", "access", "review"]
+    for step in steps[1:-1]:
+        assert sum(bool(field.question) and not field.advanced for field in step.list_fields(draft)) == 1
+
+
+def test_the_clusters_add_and_remove_steps():
+    assert questions.find_next_step(propose(load_balancer=False), "gateway").id == "addresses"
+    assert questions.find_next_step(propose(contexts=["east"]), "gateway").id == "review"
+
+
+@pytest.mark.parametrize("facts", [{}, {"provider": "k3s"}, {"provider": "kind"}, {"state": "dead"}])
+def test_access_has_no_default_on_real_clusters(facts):
+    assert list_error_codes(propose(**facts)) == ["access-missing"]
+    assert list_error_codes(propose(simulated=True)) == []
+
+
+@pytest.mark.parametrize(("ledger", "answer", "other"), [("fabric", "everyone", "besu"), ("besu", "token", "fabric")])
+def test_access_is_asked_again_for_another_ledger(ledger, answer, other):
+    draft = propose(ledger)
+    draft.set(ACCESS, answer)
+    draft.set(("platform", "type"), ledger)
+    assert list_error_codes(draft) == []
+    draft.set(("platform", "type"), other)
+    assert list_error_codes(draft) == ["access-missing"]
+
+
+def test_access_is_asked_when_a_preset_gets_its_first_gateway():
+    draft = Draft.of(api.load("besu-one-cluster"))
+    draft.set(GATEWAY_CHOICE, "haproxy")
+    assert "access-missing" in list_error_codes(draft)
+
+
+def test_a_gateway_that_was_found_is_offered_and_used_only_there():
+    draft = propose("fabric")
+    assert offers.offer_gateways(draft).list_offered("haproxy") == ("haproxy", "more")
+    draft.record_survey_row(SurveyRow(context="west", server="", gateways=(FoundGateway("haproxy", "edge", "front"),)))
+    assert offers.offer_gateways(draft).list_offered("haproxy") == ("haproxy:existing", "haproxy", "more")
+    draft.set(GATEWAY_CHOICE, "haproxy:existing")
+    existing = [cluster.get("existing_gateway") for cluster in draft.document()["clusters"]]
+    assert existing == [None, {"namespace": "edge", "service": "front"}, None]
+
+
+def test_a_new_founder_keeps_its_cluster():
+    draft = propose()
+    draft.set(FOUNDER_CHOICE, "2")
+    homes = [(each["name"], each["cluster"]) for each in draft.document()["organizations"]]
+    assert homes == [("manufacturer", "north"), ("supplychain", "east"), ("carrier", "west")]
+
+
+def test_a_second_network_gets_unused_names():
+    draft = propose(networks=("pay",), organizations=("supplychain", "carrier", "store"))
+    assert draft.list_names("organizations") == ["manufacturer", "warehouse", "bank"]

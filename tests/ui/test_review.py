@@ -1,0 +1,123 @@
+"""The review edits every value, and deploys no permanent one that has not been on the screen."""
+
+import pytest
+
+from bevel_tui.ui.widgets.dialog import Dialog
+from bevel_tui.ui.widgets.form import Form
+from bevel_tui.ui.wizard.session import Hooks
+from bevel_tui.ui.wizard.step import create_step_screen
+from tests.ui.snapshot import read_screen, run_app, settle
+from tests.ui.wizard import (
+    DeployRequests,
+    assert_shows,
+    get_current_step,
+    open_row,
+    open_setting,
+    open_wizard,
+    press,
+    ready_context,
+    type_text,
+    wait_until_idle,
+)
+
+CONTEXTS = ("east", "west", "north")
+
+
+@pytest.fixture
+def wizard(monkeypatch, tmp_path):
+    """The wizard with the proposals for Fabric on three simulated clusters."""
+    app, setup = open_wizard(monkeypatch, tmp_path, hooks=Hooks(deploy=DeployRequests()))
+    setup.record_simulated_contexts(CONTEXTS)
+    setup.draft.pick(CONTEXTS)
+    setup.draft.set(("platform", "type"), "fabric")
+    return app, setup
+
+
+async def open_review(pilot, setup):
+    await pilot.app.push_screen(create_step_screen("review", setup))
+    await wait_until_idle(pilot)
+    await settle(pilot)
+
+
+@pytest.mark.parametrize("to_ledger", [(), ("down",)], ids=["besu", "fabric"])
+async def test_enter_accepts_every_page_but_access_and_all_fit(to_ledger, monkeypatch, tmp_path):
+    app, setup = open_wizard(monkeypatch, tmp_path, map(ready_context, CONTEXTS))
+    async with run_app(app, (80, 24)) as pilot:
+
+        async def expect(step):
+            await settle(pilot)
+            assert (get_current_step(pilot), app.screen.query_one(Form).max_scroll_y) == (step, 0)
+
+        await press(pilot, "enter", "space", "down", "space", "down", "space", "enter")
+        await expect("platform")
+        await press(pilot, *to_ledger, "enter")
+        await expect("gateway")
+        await press(pilot, "enter", "enter")
+        await expect("domains")
+        await type_text(pilot, "east.acme.org")
+        await press(pilot, "enter", "enter", "enter", "enter", "space", "ctrl+n")
+        await expect("access")
+        assert setup.draft.reach == ""
+        await press(pilot, "down", "down", "down", "down", "enter")
+        await settle(pilot)
+        assert (setup.draft.reach, app.screen.query_one("#answers").max_scroll_y) == ("everyone", 0)
+
+
+async def test_deploying_first_scrolls_through_the_permanent_values(wizard):
+    app, setup = wizard
+    async with run_app(app, (80, 11)) as pilot:
+        await open_review(pilot, setup)
+        screens = []
+        while not isinstance(app.screen, Dialog) and len(screens) < 6:
+            screens.append(read_screen(app))
+            await press(pilot, "ctrl+n")
+            await settle(pilot)
+        assert isinstance(app.screen, Dialog) and "Kubernetes Secrets" not in screens[0]
+        for value in ("CouchDB", "supplychain, in east", "north.example.test", "Kubernetes Secrets"):
+            assert value in "".join(screens)
+
+
+@pytest.mark.parametrize("keys", [("1",), ("slash", "z", "enter")], ids=["tab", "search"])
+async def test_a_value_that_changed_out_of_sight_is_shown_before_deploying(keys, wizard):
+    app, setup = wizard
+    async with run_app(app, (80, 24)) as pilot:
+        await open_review(pilot, setup)
+        await press(pilot, *keys)
+        setup.draft.set(("platform", "state_database"), "leveldb")
+        await press(pilot, "ctrl+n")
+        await settle(pilot)
+        assert get_current_step(pilot) == "review"
+        assert_shows(pilot, "State database LevelDB")
+        await press(pilot, "ctrl+n")
+        assert isinstance(app.screen, Dialog)
+
+
+async def test_the_rows_rename_an_organization_add_a_channel_and_choose_the_founder(wizard):
+    app, setup = wizard
+    async with run_app(app, (80, 24)) as pilot:
+        await open_review(pilot, setup)
+        await open_row(pilot, "organizations")
+        await press(pilot, "down", "enter")
+        await type_text(pilot, "bank")
+        await press(pilot, "ctrl+n")
+        await open_row(pilot, "channels")
+        await press(pilot, "plus")
+        await type_text(pilot, "claims")
+        await press(pilot, "ctrl+n")
+        await open_row(pilot, "founder")
+        await press(pilot, "down", "enter")
+        await settle(pilot)
+        assert_shows(pilot, "Founder bank, in west", "Channels allchannel, claims", "Ready to deploy")
+
+
+async def test_escape_cancels_an_unfinished_edit(wizard):
+    app, setup = wizard
+    before = setup.draft.document()
+    async with run_app(app, (80, 24)) as pilot:
+        await open_review(pilot, setup)
+        await open_setting(pilot, "vault")
+        await press(pilot, "down", "enter")
+        await settle(pilot)
+        assert app.focused.id == "field-vault-address"
+        await press(pilot, "escape")
+        assert (get_current_step(pilot), setup.draft.document()) == ("review", before)
