@@ -41,9 +41,10 @@ def play_run() -> Iterator[events.AnyEvent]:
     draft.pick([f"cluster-{number}" for number in range(CLUSTERS)])
     draft.set(("platform", "type"), "fabric")
     draft.set(("clusters", 0, "domain"), "cluster-0.example.org")
-    network = draft.judge().network
+    draft.set(("~", "reach"), "everyone")
+    network = draft.evaluate().network
     if network is None:
-        raise SystemExit(draft.judge().errors)
+        raise SystemExit(draft.evaluate().errors)
     plan = api.plan(network)
     steps = tuple(map(to_planned_step, plan.steps))
     yield events.RunStarted(network=network.name, plan=plan.id, platform="fabric", clusters=plan.clusters, steps=steps)

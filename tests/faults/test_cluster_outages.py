@@ -156,6 +156,7 @@ async def run_drills(platform, count, folder, drills):
     draft = Draft()
     draft.pick(contexts)
     draft.set(("platform", "type"), platform)
+    draft.set(("~", "reach"), "token" if platform == "besu" else "everyone")
     for index, context in enumerate(contexts):
         draft.set(("clusters", index, "domain"), f"{context}.example.test")
     network = draft.evaluate().network

@@ -1,12 +1,15 @@
 """Drafts store no passwords, and continuing one changes no answer without saying so."""
 
+import json
+
 import pytest
 
 from bevel_tui import api
 from bevel_tui.masking.url_credentials import strip_credentials
+from bevel_tui.ui.wizard.drafts import StoredDraft
 from bevel_tui.ui.wizard.session import Setup
 from tests.ui import snapshot
-from tests.ui.wizard import open_wizard, ready_context
+from tests.ui.wizard import get_current_step, open_wizard, press, ready_context
 
 PRESET = """\
 apiVersion: bevel-tui/v1
@@ -136,3 +139,32 @@ async def test_the_home_screen_names_the_values_to_enter_again(path, monkeypatch
         assert [notification.message for notification in app._notifications] == [
             "Drafts don't store URLs with passwords. Enter these values again: platform.chaincodes[0].env.READ"
         ]
+
+
+@pytest.mark.parametrize(
+    ("stored_step", "step", "access"),
+    [("gateway", "gateway", ""), ("organizations", "review", "token"), ("services", "review", "token")],
+)
+async def test_a_draft_of_version_0_10_keeps_the_access_that_it_had_accepted(
+    stored_step, step, access, monkeypatch, tmp_path
+):
+    app, setup = open_wizard(monkeypatch, tmp_path, [ready_context("east"), ready_context("west")])
+    clusters = [{"context": "east", "domain": "east.acme.org"}, {"context": "west"}]
+    tree = {"gateway": {}, "clusters": clusters, "organizations": [{"name": "mint"}, {}], "dns": {}}
+    answers = {
+        "tree": tree,
+        "platform": None,
+        "settings": {},
+        "switches": [],
+        "is_new": True,
+        "kept_layout": None,
+        "has_exposure": False,
+    }
+    setup.drafts.write(
+        "old", StoredDraft("besu-network", "Hyperledger Besu", stored_step, "step 4 of 6", "own", json.dumps(answers))
+    )
+    async with snapshot.run_app(app, (80, 24)) as pilot:
+        await press(pilot, "enter")
+        await snapshot.settle(pilot)
+        assert (get_current_step(pilot), setup.draft.reach) == (step, access)
+        assert setup.draft.list_names("organizations") == ["mint", "carrier"]

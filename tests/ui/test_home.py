@@ -59,14 +59,14 @@ async def test_quitting_keeps_invalid_answers_for_the_next_start(monkeypatch, tm
     app, setup = open_wizard(monkeypatch, tmp_path, [ready_context("oslo")])
     async with run_app(app, (80, 24)) as pilot:
         await press(pilot, "enter", "ctrl+n")
-        app.screen.query_one("#field-name").value = "No Name"
+        setup.draft.set(("name",), "No Name")
         answers = setup.draft.document()
         await pilot.press("ctrl+q")
     assert app.return_value == 0
 
     app, setup = open_wizard(monkeypatch, tmp_path, [ready_context("oslo")])
     async with run_app(app, (80, 24)) as pilot:
-        assert "✎ No Name  Draft" in read_screen(app) and "step 2 of 6" in read_screen(app)
+        assert "✎ No Name  Draft" in read_screen(app) and "step 2 of 3" in read_screen(app)
         await press(pilot, "enter")
         assert app.screen.section_id == "platform"
         assert setup.draft.document() == answers
@@ -81,7 +81,7 @@ async def test_home_names_the_missing_kubeconfig_and_a_drafts_age_and_clusters()
     app, _ = build_wizard("~/absent", None, 1)
     async with run_app(app, (80, 24)):
         assert "No kubeconfig was found at ~/absent." in read_screen(app)
-        assert "trade  Draft, 3 days ago" in read_screen(app) and "step 2 of 6 · oslo" in read_screen(app)
+        assert "trade  Draft, 3 days ago" in read_screen(app) and "step 2 of 3 · oslo" in read_screen(app)
 
 
 def test_only_this_sessions_drafts_are_mentioned_on_exit(tmp_path):

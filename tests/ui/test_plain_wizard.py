@@ -107,7 +107,7 @@ def test_the_same_questions_lead_to_the_same_preset(setup: Setup) -> None:
     assert "same cluster as west-admin" in heard
     assert "hunter2" not in heard + "\n".join(person.refused)
     assert "Cluster east has all 5 orderers, so losing it stops channel allchannel." in heard
-    assert "localhost refers to the pod itself" in heard  # only the whole shows it
+    assert "localhost refers to the pod itself" in " ".join(heard.split())  # only the whole shows it
     assert len(person.refused) == 3
     assert not person.answers
 
@@ -256,4 +256,4 @@ def test_older_ledgers_are_behind_one_entry(setup: Setup) -> None:
     person = Person(("want to do?", "sandbox"), ("Which ledger", "more"), ("Which ledger", "corda"), ("next?", "leave"))
     plain.run(setup, person, sandbox=True)
     assert setup.draft.platform == "corda"
-    assert "  Never run on real nodes. Upstream: maintained, but deploys 4.9 from 2022." in person.heard
+    assert "  Tested on real nodes. Upstream: maintained, but deploys 4.9 from 2022." in person.heard

@@ -51,9 +51,9 @@ def start_to_review(screen: Terminal) -> None:
     screen.wait("2 of 3 selected", "● ready")
     for words in (
         "Ethereum for organizations",
-        "in the firewall for east, west",
-        "supplychain (founder)",
-        "Who creates the DNS records?",
+        "Open in your firewall",
+        "Which hostnames",
+        "Who may connect",
     ):
         screen.keys("C-n")
         screen.wait(words)
@@ -122,10 +122,14 @@ def test_the_same_with_typed_answers_on_a_dumb_terminal(tmp_path: Path) -> None:
     ) as person:
         person.wait("What do you want to do?", "1. New network in simulated", "Number [1]:")
         person.keys("Enter")
-        person.wait("Step 2 of 6. Ledger", "Number [1]:")
-        while not person.said("Network name [besu-network]:"):
+        person.wait("Step 1 of 5. Clusters", "]:")
+        while not person.said("What do you want to do next?"):
             person.keys("Enter")
             person.wait("]:")
+        person.text("change\r")
+        person.wait("What do you want to change?", "]:")
+        person.text("1\r")
+        person.wait("Network name [besu-network]:")
         person.text("East!\r")
         person.wait("Error: ")
         person.text("eastern\r")

@@ -103,6 +103,8 @@ class Draft:
         self.is_new = True
         #: the platform whose voters stay where a preset or an earlier version's draft has them, instead of being spread
         self.kept_layout: str | None = None
+        #: False for a draft of version 0.10.0 or earlier, which does not store the access that the user accepted
+        self.asks_for_access = True
         #: whether the answers came from a preset with an `exposure` section, which is kept even without a gateway
         self._has_exposure = False
         #: cluster index -> its organizations, tracked while another cluster has the same name
@@ -152,6 +154,7 @@ class Draft:
             "is_new": self.is_new,
             "kept_layout": self.kept_layout,
             "has_exposure": self._has_exposure,
+            "asks_for_access": self.asks_for_access,
         }
 
     def restore(self, exported: Mapping[str, Any]) -> None:
@@ -163,6 +166,7 @@ class Draft:
         self._switches = {tuple(key): answer for *key, answer in exported["switches"]}
         self.is_new = exported["is_new"]
         self._has_exposure = exported["has_exposure"]
+        self.asks_for_access = exported.get("asks_for_access", False)
         # Drafts of version 0.8.0 and earlier have no such key, and do not store the nodes that were proposed.
         has_layout = not self.is_new or len(self.clusters) >= MIN_CLUSTERS
         self.kept_layout = exported.get("kept_layout", self.platform if has_layout else None)
@@ -218,7 +222,11 @@ class Draft:
 
     def _propose_switch(self, name: str) -> str:
         """Return the default answer for a switch. Access has none if strangers may be able to reach a cluster."""
-        return "" if name == "reach" and not self.is_on_this_machine else SWITCHES[name][0]
+        if name != "reach" or self.is_on_this_machine:
+            return SWITCHES[name][0]
+        if self.asks_for_access:
+            return ""
+        return "token" if platform(self.platform).can_restrict_rpc and not proposals.is_trial(self) else "everyone"
 
     def find_answer(self, path: YamlPath) -> Any:
         """Return the user's answer at `path`, or None if there is none."""
@@ -257,6 +265,7 @@ class Draft:
             return
         if self.get(ACCESS) != "ranges":  # the other answers let strangers do different things on each ledger
             self.set(ACCESS, None)
+            self.asks_for_access = True
         self._drop_unusable_gateway()
 
     def _set_field(self, path: YamlPath, value: object) -> None:

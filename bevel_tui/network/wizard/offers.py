@@ -12,6 +12,7 @@ from bevel_tui.platforms.common.versions.tested_versions import TESTED_VERSIONS
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.preset_problem import YamlPath
+from bevel_tui.text.display.state_labels import clean
 from bevel_tui.text.enumerations import join_names
 
 #: answers to the access question, safest first
@@ -79,7 +80,7 @@ def _describe_existing_gateway(draft: Draft, kind: str) -> Label:
         return label._replace(help="You enter the name of its Service" if is_installable else sentence)
     clusters = draft.list_names("clusters")
     places = [f"{gateway.namespace}/{gateway.service} in {clusters[index]}" for index, gateway in gateways.items()]
-    details = f"Uses {join_names(places, most=3)}."
+    details = clean(f"Uses {join_names(places, most=3)}.")
     if len(gateways) < len(clusters):
         details += " The other clusters get a new one." if is_installable else " The other clusters need one too."
     return label._replace(

@@ -1,7 +1,4 @@
-"""Saves the wizard's answers as a preset, prompting for a path and resolving conflicts as needed.
-
-It is shared by the wizard's steps and the settings screen.
-"""
+"""Saves the wizard's answers as a preset, prompting for a path and resolving conflicts as needed."""
 
 from __future__ import annotations
 

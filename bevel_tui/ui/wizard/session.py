@@ -422,6 +422,8 @@ class Setup:
         except (ValueError, LookupError, TypeError, AttributeError):
             self.begin()
             raise BevelError(Code.USAGE, "This draft is corrupt.", remedy="Delete it on the home screen.") from None
+        if stored.step in ("clusters", "platform", "gateway"):  # no version has asked about access by then
+            self.draft.asks_for_access = True
         self.draft_id = draft_id
         self._stored = stored
         await self.choose_source(stored.source, self.draft.contexts)

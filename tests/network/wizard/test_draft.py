@@ -89,6 +89,7 @@ def test_another_platform_keeps_what_was_said_of_the_first() -> None:
     assert "besu" not in draft.document()["organizations"][0]
     assert draft.document()["gateway"]["type"] == "haproxy"
     draft.set(("platform", "type"), "besu")
+    draft.set((SWITCH, "reach"), "token")  # each ledger asks again
     assert draft.document() == before
     draft.set(("platform", "type"), "fabric")
     assert draft.document()["organizations"][0]["fabric"]["orderers"] == 5
@@ -344,15 +345,6 @@ def test_an_answer_about_blocks_wins_over_the_proposal():
     assert draft.get(("platform", "channels", 0, "batch", "max_messages")) == 500
     batch = draft.evaluate().network.platform.channels[0].batch
     assert (batch.timeout, batch.max_messages) == ("2s", 500)
-
-
-@pytest.mark.parametrize(("is_simulated", "rpc"), [(False, "token"), (True, "public")])
-def test_real_clusters_get_a_token_for_json_rpc(is_simulated, rpc):
-    draft = drafted("besu")
-    draft.record_survey_row(SurveyRow(context="kind-c0", server="", simulated=is_simulated))
-    assert draft.evaluate().network.exposure.rpc == rpc
-    draft.set((SWITCH, "reach"), "everyone")
-    assert draft.evaluate().network.exposure.rpc == "public"
 
 
 def test_proposed_organizations_follow_the_number_of_clusters() -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from bevel_tui.network.wizard import choices as platforms
+from bevel_tui.network.wizard.offers import offer_ledgers
 from bevel_tui.platforms.common.versions.tested_versions import TESTED_VERSIONS
 from bevel_tui.platforms.registry import PLATFORMS
 
@@ -19,7 +20,7 @@ def test_only_what_rules_refuse_is_refused() -> None:
 
 
 def test_every_platform_and_gateway_is_told_of() -> None:
-    assert [len(names) for names in platforms.group_other_platforms().values()] == [3, 2]
+    assert offer_ledgers().list_offered("besu") == ("besu", "fabric", "more")
     for about in (*PLATFORMS.values(), *platforms.GATEWAYS.values()):
         assert about.title and about.sentence
 

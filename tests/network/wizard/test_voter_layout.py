@@ -26,6 +26,7 @@ def propose(platform: str, clusters: int) -> Draft:
     draft.pick(CONTEXTS[:clusters])
     draft.set(("platform", "type"), platform)
     draft.set(("clusters", 0, "domain"), "east.example.test")
+    draft.set(("~", "reach"), "everyone")
     return draft
 
 
