@@ -257,3 +257,7 @@ def test_older_ledgers_are_behind_one_entry(setup: Setup) -> None:
     plain.run(setup, person, sandbox=True)
     assert setup.draft.platform == "corda"
     assert "  Tested on real nodes. Upstream: maintained, but deploys 4.9 from 2022." in person.heard
+
+
+def test_a_typed_number_is_the_position_in_the_menu(monkeypatch, capsys) -> None:
+    assert typed(monkeypatch, capsys, "1\n").choice("Which?", [("0", "First"), ("1", "Second")], "1") == "0"

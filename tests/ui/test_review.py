@@ -121,3 +121,21 @@ async def test_escape_cancels_an_unfinished_edit(wizard):
         assert app.focused.id == "field-vault-address"
         await press(pilot, "escape")
         assert (get_current_step(pilot), setup.draft.document()) == ("review", before)
+
+
+async def test_names_that_change_behind_the_confirmation_are_not_deployed(wizard):
+    app, setup = wizard
+    async with run_app(app, (80, 24)) as pilot:
+        await open_review(pilot, setup)
+        await press(pilot, "ctrl+n")
+        setup.record_survey_row(ready_context("east", simulated=True, organizations=("carrier",)))
+        await press(pilot, "y")
+        assert (get_current_step(pilot), setup.hooks.deploy.calls) == ("review", [])
+
+
+async def test_the_open_access_of_a_trial_does_not_move_to_real_clusters(wizard):
+    _, setup = wizard
+    setup.source = "simulated"
+    setup.submit(setup.draft.evaluate().network)
+    await setup.choose_source("own", ["oslo", "lima"])
+    assert setup.draft.reach == ""

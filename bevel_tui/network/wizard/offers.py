@@ -50,6 +50,8 @@ def offer_gateways(draft: Draft) -> Field:
         title, sentence, ports = choices.GATEWAYS[name]
         if refusal:
             reasons.append(f"{title}: {refusal}")
+        elif name == "none" and draft.by_address:
+            common[name] = Label(title, "Each node is published on a node port")
         elif name == "none":
             common[name] = Label(title, sentence, details=read_review_texts().text("help", "no_domains"))
         else:

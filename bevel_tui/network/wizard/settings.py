@@ -13,7 +13,7 @@ from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.network.wizard import questions
-from bevel_tui.network.wizard.answers import FOUNDER_CHOICE, SWITCH, Draft
+from bevel_tui.network.wizard.answers import FOUNDER_CHOICE, GATEWAY_CHOICE, SWITCH, Draft
 from bevel_tui.network.wizard.fields import Field
 from bevel_tui.network.wizard.labels import name_field
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -26,7 +26,7 @@ _FIXED_CHOICES: dict[YamlPath, str] = {
     ("platform", "type"): "a different ledger requires a new network",
     FOUNDER_CHOICE: "the founder can't leave the network",
     (SWITCH, "keys"): "bevel-tui can't move keys to or from Vault",
-    (SWITCH, "names"): "the nodes know each other by their hostnames",
+    (SWITCH, "names"): "the nodes know each other by their addresses",
 }
 
 
@@ -138,9 +138,11 @@ def find_lock(running: Draft, field: Field) -> str:
         return "this name identifies it in the clusters"
     if path in _FIXED_CHOICES:
         return _FIXED_CHOICES[path]
+    if path[-1] in ("domain", "public_ip") or (path == GATEWAY_CHOICE and running.gateway == "none"):
+        return _FIXED_CHOICES[SWITCH, "names"]
     # only the clusters can show whether another organization is in the genesis, and which versions have opened the data
     is_after_first = path[0] in ("organizations", "clusters") and path[1] != 0
-    if network is None or is_after_first or path[-1] == "version":
+    if network is None or is_after_first or str(path[-1]).endswith("version"):
         return ""
     return _try_other_values(running, field, resolve_defaults(network))
 
@@ -149,14 +151,14 @@ def _try_other_values(running: Draft, field: Field, network: Network) -> str:
     """Return the first reason for refusal if the change rules refuse every other valid value, or "" otherwise."""
     recorded_state = PermanentFacts(applied=network, founding=network)
     reason = ""
+    unrelated = list(list_effects(recorded_state, network))
     for value in _list_other_values(running, field):
         trial = copy.deepcopy(running)
         trial.set(field.path, value)
         wanted = trial.evaluate().network
         if wanted is not None:
-            fixed = [
-                effect.reason for effect in list_effects(recorded_state, wanted) if effect.kind in ("found", "never")
-            ]
+            effects = [effect for effect in list_effects(recorded_state, wanted) if effect not in unrelated]
+            fixed = [effect.reason for effect in effects if effect.kind in ("found", "never")]
             if not fixed:
                 return ""
             reason = reason or fixed[0]
@@ -172,5 +174,5 @@ def _list_other_values(draft: Draft, field: Field) -> list[object]:
     if isinstance(value, bool):
         return [not value]
     if isinstance(value, int):
-        return [value + 1]
+        return [value + 1, value - 1]
     return [f"x{value or ''}"] if field.kind == "text" else []

@@ -18,7 +18,7 @@ from textual.widget import Widget
 from bevel_tui.key_bindings import NO_KEY
 
 #: Actions to drop first when space is short. They are either rare or common to all screens, and F1 still lists them.
-_DROPPED_FIRST = ("jump", "shell", "adopt", "go", "review", "again", "move", "prompt", "filter", "checks")
+_DROPPED_FIRST = ("jump", "shell", "adopt", "go", "again", "move", "prompt", "filter", "checks")
 #: The primary action, which is listed first and highlighted
 _PRIMARY_ACTION = "next"
 #: Actions that are dropped last

@@ -75,7 +75,7 @@ class TerminalPrompts:
         suggested = str(values.index(default) + 1) if default in values else ""
         while True:
             answer = self._read_line("Number", suggested)
-            if answer in values:
+            if answer in values and not answer.isdecimal():
                 return answer
             if answer.isdecimal() and 1 <= int(answer) <= len(values):
                 return values[int(answer) - 1]
@@ -160,6 +160,7 @@ class PlainWizard:
         self._can_simulate = sandbox
         self._sandbox = False
         self._explained: set[str] = set()
+        self._refused: set[YamlPath] = set()
 
     def run(self) -> WizardOutcome:
         """Ask all questions and return the outcome."""
@@ -312,9 +313,12 @@ class PlainWizard:
         draft = self.setup.draft
         if text.strip() != current_answer or draft.find_answer(field.path) is not None:
             draft.set(field.path, field.read(text))
+        if not text.strip() and field.path in self._refused:  # an earlier answer may rule out every value
+            return True
         for problem in draft.evaluate().at(field.path):
             if problem in questions.errors_of(section, draft):
-                return problem.message
+                self._refused.add(field.path)
+                return f"{problem.message}. To decide in the review, leave it empty."
         return True
 
     # ------------------------------------------------------------ clusters and organizations

@@ -108,7 +108,6 @@ class ReviewScreen(StepScreen):
         ),
         Binding("slash", "open_filter", "Search", id="filter", tooltip="Search all settings"),
         Binding("ctrl+e", "more", "More", show=False, id="wizard.more", tooltip="Show or hide the other settings"),
-        Binding("ctrl+r", "review", show=False, id="wizard.review"),
         *(
             # These keys are shown in the tab titles instead of the footer.
             Binding(number, f"view('{view}')", title, show=False, id=f"review.{view}", tooltip=f"{title} tab")
@@ -131,6 +130,8 @@ class ReviewScreen(StepScreen):
         self._compared: Network | None = None
         self._comparison: Preview | BevelError | None = None
         self._deploys_after_comparison = False
+        #: The network that the user has been asked to confirm. A cluster that responds late can change proposed names.
+        self._offered: Network | None = None
 
     def content(self) -> ComposeResult:
         yield Static(id="verdict")
@@ -326,7 +327,7 @@ class ReviewScreen(StepScreen):
         if row is None:
             return
         self.app.clear_notifications()
-        if row.lock:
+        if row.lock and not row.has_open_fields:
             key = self.get_key_label("edit_text")
             self.notify(f"This needs a new ledger. To start over, press {key} and edit the preset.", title="Locked")
         elif row.key == MORE:
@@ -468,6 +469,7 @@ class ReviewScreen(StepScreen):
 
     def _choose_confirmation(self) -> None:
         self.setup.consent = ()
+        self._offered = self.draft.evaluate().network
         unknown = self.setup.unknown_contexts()
         comparison = self._comparison
         if unknown:
@@ -551,7 +553,7 @@ class ReviewScreen(StepScreen):
         def plan_local_clusters() -> None:
             self.setup.plan_local_clusters(unknown)
             self.show_answers()
-            self._confirm_deployment()
+            self._choose_confirmation()
 
         text = f"Not found in your kubeconfig: {', '.join(unknown)}."
         answers = [DialogButton("c", "Choose other clusters", partial(self.go, "clusters")), _BACK]
@@ -571,12 +573,15 @@ class ReviewScreen(StepScreen):
             self.notify(" ".join((error.message, *error.details)), title="Sandbox failed to start", severity="error")
             return
         self.show_answers()
+        self._offered = self.draft.evaluate().network
         self._start_deployment()
 
     def _start_deployment(self) -> None:
         network = self.draft.evaluate().network
         deploy = self.setup.hooks.deploy
-        if network is not None and deploy is not None:
+        if network != self._offered:
+            self.notify("The values have changed meanwhile. Check them, and deploy again.", severity="warning")
+        elif network is not None and deploy is not None:
             self.setup.submit(network)
             self.setup.shown = self._preview.shown if self._preview is not None else None
             self._compared = None

@@ -221,6 +221,8 @@ class Setup:
         if source == "local":
             contexts = contexts or LOCAL_CONTEXTS
             self.plan_local_clusters(contexts)
+        if source == "own" != previous_source and self.draft.reach == "everyone":
+            self.draft.set(("~", "reach"), None)  # a trial's access was not chosen for real clusters
         self._selections[previous_source] = self.draft.contexts
         self.preselect(contexts)
 
@@ -426,6 +428,7 @@ class Setup:
             self.draft.asks_for_access = True
         self.draft_id = draft_id
         self._stored = stored
+        self.source = stored.source
         await self.choose_source(stored.source, self.draft.contexts)
         # Only reuse the preset file if it is unchanged, because saving would silently undo any later edits.
         if file is not None and _hash_text(file.text) == stored.preset_digest:

@@ -105,7 +105,7 @@ class StepScreen(BaseScreen):
     section_id = ""
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+n", "next", "Next", id="wizard.next", tooltip="Go to the next step"),
-        Binding("ctrl+r", "review", "Review", id="wizard.review", tooltip="Skip to the review"),
+        Binding("ctrl+r", "review", "Review", show=False, id="wizard.review", tooltip="Skip to the review"),
         # Priority overrides Ctrl+E (end of line) in text fields, where the End key still works.
         Binding(
             "ctrl+e", "more", "Advanced", id="wizard.more", tooltip="Show or hide advanced settings", priority=True
@@ -358,9 +358,7 @@ class StepScreen(BaseScreen):
             super().action_back()
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Offer only the keys that do something on this page."""
-        if action == "review":
-            return not self.editing
+        """Show the Advanced key only if the step has advanced settings."""
         if action == "more":
             return self.is_mounted and bool(self.query(More))
         return super().check_action(action, parameters)

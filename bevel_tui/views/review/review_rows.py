@@ -24,11 +24,12 @@ from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.review import review_facts
 from bevel_tui.views.review.plan_needs import describe_total
 
-RowGroup = Literal["errors", "permanent", "changeable", "warnings"]
+RowGroup = Literal["errors", "permanent", "changeable", "file", "warnings"]
 HEADINGS: dict[RowGroup, str] = {
     "errors": "Fix these first",
     "permanent": "Permanent: you can't change these after the deployment",
     "changeable": "You can change these later",
+    "file": "Only in the preset file",
     "warnings": "Warnings",
 }
 RUNNING_HEADINGS: dict[RowGroup, str] = {**HEADINGS, "permanent": "Permanent", "changeable": "You can change these"}
@@ -56,6 +57,8 @@ class ReviewRow:
     state: Literal["", "warning", "failed"] = ""
     #: why a running network can't change the value
     lock: str = ""
+    #: whether the page of a locked row has other fields, such as the domain of a new cluster
+    has_open_fields: bool = False
     #: the keys of a running network's edited settings
     edits: tuple[str, ...] = ()
 
@@ -86,11 +89,11 @@ class ReviewTable:
         rows = {row.key: row for row in self.rows}
         names = {key: f"{row.label} {row.text}" for key, row in rows.items()}
         descriptions = {key: row.help for key, row in rows.items()}
-        shown = {(row.label, row.section) for row in self.rows}
+        row_keys = {(row.label, row.section): row.key for row in self.rows}
         for key, setting in self._settings.items():
-            if key in rows or (setting.label, setting.section.id) not in shown:
-                names[key] = f"{key} {setting.text}"
-                descriptions[key] = " ".join((setting.field.help, *setting.field.choices))
+            row_key = row_keys.get((setting.label, setting.section.id), key)
+            names[row_key] = f"{names.get(row_key, '')} {key} {setting.text}"
+            descriptions[row_key] = " ".join((descriptions.get(row_key, setting.field.help), *setting.field.choices))
         keys = [key for key, name in names.items() if is_match(name, pattern)]
         keys = keys or [key for key, name in names.items() if is_match(f"{name} {descriptions[key]}", pattern)]
         return _sort_rows(rows.get(key) or self._describe_setting(key) for key in keys)
@@ -130,7 +133,9 @@ class ReviewTable:
     def _describe_table(self, table: tables.ListTable) -> ReviewRow:
         names = [tables.name_entry(self._draft, root) for root in tables.list_entries(self._draft, table)]
         row = self._describe_section("organizations", ", ".join(names) or "None", table.path)
-        edits = tuple(key for key in row.edits if self._settings[key].field.path[: len(table.path)] == table.path)
+        edits = tuple(
+            key for key in row.edits if tables.find_table(self._draft, self._settings[key].field.path) == table
+        )
         help_text = row.help if table == tables.ORGANIZATIONS else explain_term(table.path)
         return replace(row, key=table.title.lower(), label=table.title, help=help_text, is_rare=not names, edits=edits)
 
@@ -139,7 +144,15 @@ class ReviewTable:
         if self._running is None:
             return replace(row, group="permanent")
         lock = self._running.find_lock(self._keys.get(path, ""))
-        return replace(row, group="permanent", lock=lock) if lock else row
+        if not lock:
+            return row
+        keys = [key for key, setting in self._settings.items() if setting.section.id == row.key]
+        has_open_fields = not all(map(self._running.find_lock, keys))
+        return replace(row, group="permanent", lock=lock, has_open_fields=has_open_fields)
+
+    def _mark_permanent(self, row: ReviewRow) -> ReviewRow:
+        """Make the row of a list permanent, unless the network runs. Then it stays open, so that entries can be added."""
+        return replace(row, group="permanent") if self._running is None else row
 
     def _list_permanent_names(self) -> list[str]:
         by_ledger = self._texts.part("permanent_by_ledger").get(self._draft.platform, ())
@@ -147,7 +160,10 @@ class ReviewTable:
 
     def _is_permanent(self, setting: Setting) -> bool:
         names = (*self._list_permanent_names(), *self._texts["permanent_if_set"], *self._texts["permanent_in_rows"])
-        return name_field(setting.field.path) in names
+        is_node_count = setting.field.path[2:3] == (self._ledger.roles_field,)
+        return name_field(setting.field.path) in names or (
+            is_node_count and self._draft.platform in self._texts["fixed_nodes"]
+        )
 
     def _show(self, path: YamlPath) -> str:
         return self._settings[self._keys[path]].text if path in self._keys else ""
@@ -177,13 +193,23 @@ class ReviewTable:
         if FOUNDER_CHOICE in self._keys:
             yield self._lock_row(self._describe_section("founder", self._show(FOUNDER_CHOICE)), FOUNDER_CHOICE)
             organizations = self._describe_table(tables.ORGANIZATIONS)
-            if self._running is None:
-                organizations = replace(
-                    organizations, text=organizations.text + self._describe_kept_nodes(), group="permanent"
-                )
-            yield organizations
+            yield self._mark_permanent(replace(organizations, text=organizations.text + self._describe_kept_nodes()))
+        yield self._mark_permanent(self._describe_section("clusters", self._describe_clusters()))
         yield from self._list_domains()
         yield self._lock_row(self._describe_section("keys", self._show((SWITCH, "keys"))), (SWITCH, "keys"))
+
+    def _describe_clusters(self) -> str:
+        residents: dict[str, list[str]] = {name: [] for name in self._draft.list_names("clusters")}
+        for index, name in enumerate(self._draft.list_names("organizations")):
+            residents.get(self._draft.get(("organizations", index, "cluster")), []).append(name)
+        return ", ".join(f"{name} ({', '.join(names) or 'empty'})" for name, names in residents.items()) or "None"
+
+    def _describe_nodes(self) -> ReviewRow:
+        text = review_facts.count_nodes(self._forecast) if self._forecast else "?"
+        reason = self._texts.text("fixed_nodes", self._draft.platform)
+        help_text = reason or explain_organizations(self._ledger.roles_field)
+        row = replace(self._describe_table(tables.ORGANIZATIONS), key="nodes", label="Nodes", text=text, help=help_text)
+        return self._mark_permanent(row) if reason else row
 
     def _describe_kept_nodes(self) -> str:
         names = self._draft.list_names("organizations")
@@ -202,9 +228,8 @@ class ReviewTable:
             return
         if draft.gateway == "none":
             help_text = self._texts.text("help", "no_domains")
-            yield ReviewRow(
-                "domains", "Domains", "None, because there is no gateway", "gateway", help_text, "permanent"
-            )
+            row = ReviewRow("domains", "Domains", "None, because there is no gateway", "gateway", help_text)
+            yield self._lock_row(row, GATEWAY_CHOICE)
             return
         if self._forecast is not None:
             domains = list(review_facts.read_domains(self._forecast.network).values())
@@ -218,16 +243,15 @@ class ReviewTable:
         draft = self._draft
         yield self._describe_access()
         if draft.organizations:
-            nodes = review_facts.count_nodes(self._forecast) if self._forecast else "?"
-            yield ReviewRow("nodes", "Nodes", nodes, "organizations", explain_organizations(self._ledger.roles_field))
+            yield self._describe_nodes()
             yield from map(self._describe_table, tables.list_tables(draft)[1:])
         for name in self._ledger.main_settings:
             key = self._keys.get(("platform", name))
             if key is not None and not self._is_permanent(self._settings[key]):
                 yield self._describe_setting(key)
-        yield self._describe_section("clusters", ", ".join(draft.list_names("clusters")) or "None")
         if draft.gateway != "none" or draft.by_address:
-            yield self._describe_section("gateway", self._show(GATEWAY_CHOICE))
+            gateway = self._describe_section("gateway", self._show(GATEWAY_CHOICE))
+            yield self._lock_row(gateway, GATEWAY_CHOICE) if draft.by_address or draft.has_address_names else gateway
         if ("dns", "mode") in self._keys:
             is_automatic = draft.is_on_this_machine and draft.dns_modes() == {"manual"}
             yield self._describe_section(
@@ -241,17 +265,20 @@ class ReviewTable:
     def _describe_access(self) -> ReviewRow:
         draft = self._draft
         if draft.gateway == "none":
-            text = "Whoever can reach the node ports" if draft.by_address else "Only pods in the cluster"
-            return ReviewRow("access", "Access", text, "gateway", SECTIONS["access"].sentence)
+            row = ReviewRow("access", "Access", "Only pods in the cluster", "gateway", SECTIONS["access"].sentence)
+            if draft.by_address:
+                row = replace(row, text="Anyone who can reach the node ports", state="warning")
+            return row if self._running is None else self._lock_row(row, GATEWAY_CHOICE)
         ranges = self._show(("exposure", "source_ranges"))
         row = self._describe_section("access", self._show(ACCESS) or "?")
-        if draft.reach == "everyone":
-            return replace(
-                row, text=self._settings[self._keys[ACCESS]].field.describe("everyone").help, state="warning"
-            )
+        is_unenforced = any(problem.code == "source-ranges-unused" for problem in draft.evaluate().problems)
+        is_open = is_unenforced or any(each.endswith("/0") for each in ranges.split(", "))
+        if draft.reach == "everyone" or (draft.reach == "ranges" and is_open):
+            consequence = self._settings[self._keys[ACCESS]].field.describe("everyone").help
+            return replace(row, text=consequence, state="warning")
         if draft.reach == "ranges":
             return replace(row, text=f"Only from {ranges or '?'}")
-        if ranges:
+        if ranges and not is_open:
             return replace(row, text=f"{row.text}, only from {ranges}")
         if draft.reach and not draft.get(("platform", "node_allowlist")):
             return replace(row, text=f"{row.text}; the P2P ports are open to any node", state="warning")
@@ -274,7 +301,8 @@ class ReviewTable:
             yield self._describe_addresses(row, settings) or replace(row, is_rare=not answers)
         file_settings = ", ".join(questions.unasked(self._draft))
         if file_settings:
-            yield ReviewRow("file", "Only in file", file_settings, "review", self._texts.text("help", "file"))
+            row = ReviewRow("file", "Other fields", file_settings, "review", self._texts.text("help", "file"))
+            yield replace(row, group="file")
 
     def _describe_addresses(self, row: ReviewRow, settings: Iterable[Setting]) -> ReviewRow | None:
         """Return the row for the addresses if the survey suggests checking them, as on EKS or behind NAT."""

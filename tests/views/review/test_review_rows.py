@@ -34,7 +34,7 @@ def test_whatever_a_running_network_locks_was_called_permanent(ledger):
 @pytest.mark.parametrize(("ledger", "own"), [("fabric", ["State database"]), ("besu", ["Consensus", "Chain ID"])])
 def test_the_permanent_rows_come_first_and_are_locked_later(ledger, own):
     draft = propose(ledger)
-    permanent = ["Network name", "Ledger", *own, "Founder", "Organizations", "Domains", "Keys"]
+    permanent = ["Network name", "Ledger", *own, "Founder", "Organizations", "Clusters", "Domains", "Keys"]
     rows = find_rows(draft)
     assert (
         [label for label, row in rows.items() if row.group == "permanent"] == permanent == list(rows)[: len(permanent)]
@@ -42,6 +42,7 @@ def test_the_permanent_rows_come_first_and_are_locked_later(ledger, own):
     network = draft.evaluate().network
     draft.load(network)
     permanent.remove("Organizations")  # others can join
+    permanent.remove("Clusters")
     assert [label for label, row in find_rows(draft, RunningSettings(network, draft)).items() if row.lock] == permanent
 
 
@@ -65,6 +66,7 @@ def test_the_review_says_who_must_keep_an_orderer():
         ("besu", "everyone", ["192.0.2.0/24"], "warning", "Anyone can read and send transactions"),
         ("besu", "token", None, "warning", "Clients with a token; the P2P ports are open to any node"),
         ("besu", "token", ["192.0.2.0/24"], "", "Clients with a token, only from 192.0.2.0/24"),
+        ("besu", "ranges", ["0.0.0.0/0"], "warning", "Anyone can read and send transactions"),
         ("fabric", "ranges", ["192.0.2.0/24"], "", "Only from 192.0.2.0/24"),
         ("fabric", "everyone", None, "warning", "Anyone can connect; only members read or write"),
     ],
@@ -107,3 +109,12 @@ def test_an_edit_shows_both_values_and_can_be_undone():
     assert row.text == "1 → 3"
     table.undo_edits(row)
     assert draft.evaluate().network == network
+
+
+def test_the_domain_of_a_new_cluster_can_be_entered_in_a_running_network():
+    network = api.load("fabric-two-clusters")
+    draft = Draft.of(network)
+    running = RunningSettings(network, draft)
+    assert not find_rows(draft, running)["Domains"].has_open_fields
+    draft.pick([*draft.contexts, "north"])
+    assert find_rows(draft, running)["Domains"].has_open_fields
