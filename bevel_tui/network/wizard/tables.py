@@ -98,6 +98,12 @@ def name_entry(draft: Draft, root: YamlPath) -> str:
     return str(draft.get((*root, "name")) or "")
 
 
+def describe_entry(draft: Draft, root: YamlPath) -> str:
+    """Return the name of a row, with that of its organization if it belongs to one."""
+    name = name_entry(draft, root)
+    return f"{name} of {name_entry(draft, root[:2])}" if ListTable(root[:-1]).is_by_organization else name
+
+
 def list_fields(path: YamlPath, section: str = "") -> Iterator[Field]:
     """Yield the fields of a row other than an organization, including the fields of its nested sections."""
     for key in schema.at(path)[0].part("properties"):

@@ -124,7 +124,7 @@ class ClustersScreen(StepScreen):
         with Vertical(id="split"):
             yield with_help(
                 ContextTable(id="contexts", title=Content.styled(self.section.sentence, "bold")),
-                "Select clusters with Space, then press Enter. The first one hosts the founder.\n\n"
+                "\n\nSelect clusters with Space, then press Enter. The first one hosts the founder.\n\n"
                 "bevel-tui reads all contexts in your kubeconfig in parallel. It changes nothing in the clusters and never "
                 "writes kubeconfig files.",
             )
@@ -375,7 +375,7 @@ class ClustersScreen(StepScreen):
     def show_answers(self) -> None:
         """Show the number of selected clusters below the table."""
         super().show_answers()
-        count = f"{len(self.draft.contexts)} of {len(self.setup.rows)} selected"
+        count = f"Space selects, Enter continues · {len(self.draft.contexts)} of {len(self.setup.rows)} selected"
         self.table.border_subtitle = count if self.setup.rows else None
 
     # ------------------------------------------------------------ actions

@@ -351,7 +351,7 @@ class PlainWizard:
         """Let the user change, add or remove one entry."""
         draft = self.setup.draft
         roots = tables.list_entries(draft, table)
-        entries = [(str(number), tables.name_entry(draft, root)) for number, root in enumerate(roots)]
+        entries = [(str(number), tables.describe_entry(draft, root)) for number, root in enumerate(roots)]
         choices = [*((number, f"Change {name}") for number, name in entries), ("add", "Add one")]
         if len(roots) > (table == tables.ORGANIZATIONS):
             choices.append(("remove", "Remove one"))

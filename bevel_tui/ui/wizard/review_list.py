@@ -41,6 +41,7 @@ class ReviewList(DescribedOptions):
         self._rows: dict[str, ReviewRow] = {}
         #: The row and the words of each line. A heading has no row.
         self._drawn: list[tuple[ReviewRow | None, str]] = []
+        self._visible_lines: list[tuple[ReviewRow | None, str]] = []
         self._seen: set[tuple[ReviewRow | None, str]] = set()
 
     @property
@@ -102,7 +103,7 @@ class ReviewList(DescribedOptions):
         self.scroll_y = top
         for row in sorted(rows, key=lambda row: (row.key != selected_key, bool(row.lock)))[:1]:
             self.highlighted = self.get_option_index(row.key)
-        self.call_after_refresh(self.record_visible_lines)
+        self.call_after_refresh(self._record_visible_lines)
 
     def watch_highlighted(self, highlighted: int | None) -> None:
         super().watch_highlighted(highlighted)
@@ -110,23 +111,30 @@ class ReviewList(DescribedOptions):
             self.scroll_y = 0
 
     def watch_scroll_y(self, old_value: float, new_value: float) -> None:
+        self._mark_seen()
         super().watch_scroll_y(old_value, new_value)
-        self.call_after_refresh(self.record_visible_lines)
+        self.call_after_refresh(self._record_visible_lines)
 
-    def record_visible_lines(self) -> None:
+    def _record_visible_lines(self) -> None:
         if self.is_attached and self.screen.is_active:
             top = self.scroll_offset.y
-            self._seen.update(self._drawn[top : top + self.content_region.height])
+            self._visible_lines = self._drawn[top : top + self.content_region.height]
+
+    @on(events.Blur)
+    def _mark_seen(self) -> None:
+        """Count the visible lines when the user moves on, so that a frame during the layout does not count."""
+        self._seen.update(self._visible_lines)
 
     def scroll_to_unseen(self) -> bool:
         """Scroll to the first permanent value that has not been on the screen, and return whether there is one.
 
         End any search first.
         """
+        self._mark_seen()
         for number, (row, text) in enumerate(self._drawn):
             if row is not None and row.group == "permanent" and (row, text) not in self._seen:
                 self.highlighted = self.get_option_index(row.key)
                 self.scroll_y = number if number > 1 else 0
-                self.call_after_refresh(self.record_visible_lines)
+                self.call_after_refresh(self._record_visible_lines)
                 return True
         return False

@@ -32,7 +32,11 @@ HEADINGS: dict[RowGroup, str] = {
     "file": "Only in the preset file",
     "warnings": "Warnings",
 }
-RUNNING_HEADINGS: dict[RowGroup, str] = {**HEADINGS, "permanent": "Permanent", "changeable": "You can change these"}
+RUNNING_HEADINGS: dict[RowGroup, str] = {
+    **HEADINGS,
+    "permanent": "Permanent and locked",
+    "changeable": "You can change these",
+}
 #: the key of the row that stands for the rare ones
 MORE = "more"
 _RARE_SECTIONS = ("images", "monitoring", "placement", "charts", "probe")
@@ -131,7 +135,7 @@ class ReviewTable:
         return ReviewRow(section_id, section.title, text, section_id, help_text, path=path, edits=tuple(edits))
 
     def _describe_table(self, table: tables.ListTable) -> ReviewRow:
-        names = [tables.name_entry(self._draft, root) for root in tables.list_entries(self._draft, table)]
+        names = [tables.describe_entry(self._draft, root) for root in tables.list_entries(self._draft, table)]
         row = self._describe_section("organizations", ", ".join(names) or "None", table.path)
         edits = tuple(
             key for key in row.edits if tables.find_table(self._draft, self._settings[key].field.path) == table
@@ -334,8 +338,6 @@ def draw_row(row: ReviewRow, label_width: int, canvas: Canvas) -> list[Line]:
         spans += [sign, (row.text, sign[1])]
     else:
         spans.append((row.text, "dim" if row.lock or row.key == MORE else ""))
-    if row.lock:
-        spans.append((" (locked)", "dim"))
-    elif row.edits and not row.is_single:
+    if row.edits and not row.is_single:
         spans.append((" (edited)", "cyan"))
     return wrap(canvas, *spans, hang=label_width + 4)
