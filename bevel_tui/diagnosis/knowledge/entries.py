@@ -49,6 +49,8 @@ class Entry:
     #: whether the pattern only describes a symptom, so that the remedy applies only if the message gives no deeper
     #: reason
     is_symptom: bool = False
+    #: whether the remedy is about a ledger node and its data, so that it does not apply to a Job
+    is_about_node: bool = False
     #: whether the entry only identifies the failing component. The text in the `why` group may have its own remedy
     has_own_reason: bool = False
 

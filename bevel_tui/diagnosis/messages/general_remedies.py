@@ -38,6 +38,7 @@ _LOST = LazyRegex(
     r"(?i)KeyNotFound|\b(?:not found|no such|does(?:n't| not) exist|missing|lost|cannot (?:find|load|read)|"
     r"could not (?:find|load|read)|does not have|no (?:\w+ ){1,3}key|undefined)\b"
 )
+_FIX_JOB = Remedy("Fix the first error in the Job's log, because the later ones may follow from it. Then deploy again.")
 
 
 def without_envelopes(message: str) -> str:
@@ -57,7 +58,7 @@ _NETWORK = LazyRegex(r"(?i)conn|dial|://|\b(?:tcp|udp|i/o|route|unreachable|ETIM
 
 
 @lru_cache(maxsize=4096)  # many containers fail with the same message
-def find_remedy(message: str) -> Remedy:
+def find_remedy(message: str, *, is_job: bool = False) -> Remedy:
     """Return a remedy for a message, or an empty one if it is not a known kind of error.
 
     The remedy never suggests replacing a lost key or identity.
@@ -66,6 +67,8 @@ def find_remedy(message: str) -> Remedy:
     if _IDENTITY.search(text) and _LOST.search(text) and not _KEY_SETTING.search(text):
         return KEEP_IDENTITY
     for error_kind, parts in find_error_kinds(text):
+        if is_job and error_kind.is_about_node:
+            return _FIX_JOB
         if error_kind.remedy is not CONNECT:
             return error_kind.remedy.fill(**parts)
         if _is_about_connection(text):

@@ -171,7 +171,7 @@ def _report_crash(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatu
     lines = select_error_lines(log)
     warning = find_unusual_warning(snapshot, pod)
     count = count_failures(container)
-    reason, remedy = _explain_crash(exit_code, lines, warning)
+    reason, remedy = _explain_crash(exit_code, lines, warning, is_job=pod.owner.kind == "Job")
     arguments = f"logs {pod.name} -c {container.name}" + (" --previous" if container.restarts else "")
     has_log = f"{pod.namespace}/{pod.name}/{container.name}" in snapshot.logs
     # Besu exits with 0 when its disk is full [besu: RocksDBTransaction], and a full disk may not hold a log either.
@@ -197,14 +197,14 @@ def _report_crash(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatu
     )
 
 
-def _explain_crash(exit_code: int, lines: Sequence[str], warning: str) -> tuple[str, str | Remedy]:
+def _explain_crash(exit_code: int, lines: Sequence[str], warning: str, *, is_job: bool) -> tuple[str, str | Remedy]:
     """Return the reason and the remedy for a crash.
 
     If the log contains no error, the reason starts with the pod's warning event and the signal that killed the
     container.
     """
     reason = quote(find_main_error(lines))
-    remedy = find_remedy(reason) or UNKNOWN
+    remedy = find_remedy(reason, is_job=is_job) or UNKNOWN
     if any(map(is_error, lines)):
         return reason, remedy
     sentences = [end_sentence(hint) for hint in (warning, _SIGNALS.get(exit_code)) if hint]

@@ -40,7 +40,7 @@ def _report_failed_job(snapshot: ClusterSnapshot, job: Workload) -> FindingDraft
     log = select_error_lines(_read_last_log(snapshot, job, pods))
     last_error = quote(find_main_error(log))
     cause = f"Job {job.name} failed: {_REASONS.get(reason, reason)}."
-    remedy: str | Remedy = find_remedy(last_error) or UNKNOWN
+    remedy: str | Remedy = find_remedy(last_error, is_job=True) or UNKNOWN
     memory_kill = _find_memory_kill(snapshot, pods)
     if memory_kill:
         cause = f"{cause} {memory_kill.cause}"
