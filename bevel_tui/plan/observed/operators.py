@@ -55,12 +55,27 @@ def select_own_names(network: Network, operators: Operators) -> frozenset[str]:
 def read_operators(network_name: str, histories: Iterable[StoredHistory]) -> Operators:
     """Return what the clusters store about their own organizations. Raise BevelError if a record is unreadable."""
     operators: dict[str, frozenset[str]] = {}
-    for history in histories:
-        try:
-            operators |= _read_inventory(network_name, history.last_inventory)
-        except stored_records.UNREADABLE as error:
-            raise stored_records.describe_unreadable(network_name, error) from None
-    return operators
+    inventories: dict[str, Mapping[str, str]] = {}
+    try:
+        for history in histories:
+            stored = _read_inventory(network_name, history.last_inventory)
+            operators |= stored
+            inventories |= dict.fromkeys(stored, history.last_inventory)
+        return {name: _add_later_members(network_name, name, inventories[name], operators) for name in operators}
+    except stored_records.UNREADABLE as error:
+        raise stored_records.describe_unreadable(network_name, error) from None
+
+
+def _add_later_members(network_name: str, name: str, data: Mapping[str, str], operators: Operators) -> frozenset[str]:
+    """Return the group of `name`, with the organizations that joined it after its inventory `data` was written.
+
+    A restored inventory cannot list them. One that knows an organization and omits it has handed it over.
+    """
+    unlisted = {other for other, group in operators.items() if name in group} - operators[name]
+    if not unlisted or not data.get(stored_records.NETWORK_KEY):
+        return operators[name]
+    known = stored_records.parse_inventory(network_name, data[stored_records.NETWORK_KEY]).organizations
+    return operators[name] | (unlisted - {organization.name for organization in known})
 
 
 def _read_inventory(network_name: str, data: Mapping[str, str]) -> Operators:

@@ -65,3 +65,15 @@ def test_inventory_of_an_earlier_version_is_read_from_its_preset():
     history = read_site(deploy_model("e", "w"), "e").history
     earlier = replace(history, inventory={key: text for key, text in history.inventory.items() if key != OPERATORS_KEY})
     assert read_operators("pay", [earlier]) == read_operators("pay", [history]) == {"mint": BOTH}
+
+
+def test_restored_inventory_gains_an_organization_that_joined_after_its_backup():
+    restored = read_site(deploy_model("e"), "e").history
+    survivor = read_site(deploy_model("e", "w"), "w").history
+    assert read_operators("pay", [restored, survivor]) == TOGETHER
+
+
+def test_inventory_that_omits_a_known_organization_has_handed_it_over():
+    east, west = (read_site(deploy_model("e", "w"), context).history for context in "ew")
+    east = replace(east, inventory={**east.inventory, OPERATORS_KEY: '{"mint": ["mint"]}'})
+    assert read_operators("pay", [east, west]) == {"mint": {"mint"}, "bank": BOTH}

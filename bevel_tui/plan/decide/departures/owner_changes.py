@@ -52,8 +52,8 @@ def offer_owner_change(proposal: PlannedProposal) -> list[Notice]:
     names = [one.name for one in facts.applied.organizations if one.name in selected | apart]
     flags = " ".join(f"--as {name}" for name in names)
     text = (
-        f"The clusters record more than one operator for {join_names(names)}. Version 0.9.0 also "
-        f"stored this after a single `deploy --as`. If you run all of them, deploy once with: --set-owner {flags}"
+        f"The clusters record more than one operator for {join_names(names)}. "
+        f"If you run all of them, deploy once with: --set-owner {flags}"
     )
     return [Notice(text=text, code=OWNER_UNCERTAIN)]
 
