@@ -123,9 +123,10 @@ def _find_stopped_departing_validators(recorded_state: PermanentFacts, wanted: N
     A vote needs a chain that is producing blocks. It also needs the validator's address, which is only available from
     the validator's release.
     """
-    absent = [
-        leaver for leaver in read_history(recorded_state).absent_leavers if not has_left(recorded_state, leaver.release)
-    ]
+    # The way back from a removal is judged with the same observations, but there the validator returns.
+    planned = {Member(*validator) for validator in list_nodes(wanted, "validator")}
+    leavers = [leaver for leaver in read_history(recorded_state).absent_leavers if leaver not in planned]
+    absent = [leaver for leaver in leavers if not has_left(recorded_state, leaver.release)]
     stall = _find_stalled_vote(recorded_state, absent)
     if stall:
         yield stall

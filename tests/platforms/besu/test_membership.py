@@ -27,6 +27,7 @@ from bevel_tui.plan.ownership import awaited_steps
 from bevel_tui.platforms.besu import membership_chart
 from bevel_tui.platforms.ethereum.consensus_limits import describe_cluster_loss
 from bevel_tui.records.steps import HandoffStep, ReleaseStep
+from tests.platforms.besu.chain_records import observe
 from tests.platforms.networks import CLUSTERS, besu
 
 NAMES = ("mint", "buyer", "store")
@@ -204,3 +205,11 @@ async def test_admission_script_votes_only_for_announced_validators_that_are_in_
     peers = json.loads(json.loads((tmp_path / "besu-peers").read_text())["data"]["static-nodes.json"])
     assert set(peers) == {*dialled, "enode://member@member.test:15011"}
     assert set(dialled) == {one["enode"] for one in (own, new, *others)}
+
+
+def test_the_way_back_from_a_lost_cluster_does_not_vote_its_validator_out():
+    whole, smaller = consortium(2, 1, 1), consortium(2, 1)
+    running = RecordedState.of(whole).settle({}, "complete")
+    removed = observe(running, smaller).after(smaller).settle({}, "complete")
+    assert removed.ledger.absent_leavers
+    assert "leaver-is-stopped" not in {effect.code for effect in list_effects(removed, whole)}
