@@ -139,7 +139,7 @@ def unseal(content: bytes, identities: Sequence[bytes]) -> Backup:
         raise BevelError(
             Code.USAGE,
             "The decrypted file is not a bevel-tui backup.",
-            remedy="Use a file created by `bevel-tui backup`.",
+            remedy="Use a file created by the `backup` command.",
         ) from None
 
 

@@ -12,7 +12,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Literal
 
 from bevel_tui.locations import expand_home
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.remedy import advise
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.text.shell import quoted
 
@@ -113,7 +115,8 @@ async def write_backups(
     others = [organization.name for organization in network.organizations if not organization.managed]
     if others:
         warn(f"This backup does not include {', '.join(others)}. To back up an organization you operate, add: --as ORG")
-    tell(f"To restore a backup: bevel-tui restore {quoted(options.folder / 'FILE')} --key KEY-FILE")
+    restore = next_command(f"restore {quoted(options.folder / 'FILE')} --key KEY-FILE")
+    tell(f"To restore a backup: {restore.spell()}")
     if failures:
         raise _combine_failures(*failures)
     tell(_describe_success(backups))
@@ -158,7 +161,7 @@ async def _save_volumes(
 
 def _combine_failures(first: BevelError, *others: BevelError) -> BevelError:
     further_lines = (line for failure in others for line in (failure.message, *failure.details))
-    return BevelError(first.code, first.message, remedy=first.remedy, details=(*first.details, *further_lines))
+    return BevelError(first.code, first.message, remedy=first.advice, details=(*first.details, *further_lines))
 
 
 def _write_backup(backup: Backup, options: BackupOptions, tell: Tell) -> None:
@@ -203,8 +206,11 @@ def _report_missing_objects(network: Network, backup: Backup) -> list[BevelError
             f"The backup of {backup.organization} is incomplete: cluster {backup.cluster} is missing {len(missing)} of the "
             "objects that its nodes need.",
             details=describe_missing_objects(missing),
-            remedy="Keep the earlier backups. If one of them contains these objects, restore it: bevel-tui restore FILE --key "
-            "KEY-FILE. If the nodes are new in the preset, deploy them first, then create another backup.",
+            remedy=advise(
+                "Keep the earlier backups. If one of them contains these objects, restore it: ",
+                next_command("restore FILE --key KEY-FILE"),
+                ". If the nodes are new in the preset, deploy them first, then create another backup.",
+            ),
         )
     ]
 

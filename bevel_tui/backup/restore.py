@@ -37,6 +37,7 @@ from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, RESTORED
 from bevel_tui.records.objects import KubeObject, Object
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ObjectRef
 
 #: timeout in seconds for a pending deletion of the organization's namespace to finish
@@ -113,7 +114,7 @@ async def _wait_for_deletion(access: ConnectedCluster, backup: Backup) -> None:
         except TimeoutError:
             message = f"Namespace {name} is still being deleted after {_DELETION_TIMEOUT:.0f} s. Nothing was changed."
             command = kubectl(None, f"get namespace {name} -o yaml").for_context(access.context)
-            remedy = f"Find out what is blocking the deletion: {command.render()}"
+            remedy = advise("Find out what is blocking the deletion: ", command)
             raise BevelError(Code.STEP_FAILED, message, remedy=remedy) from None
 
 

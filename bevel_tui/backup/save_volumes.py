@@ -44,6 +44,7 @@ from bevel_tui.clusters.nodes.node_pods import NodePods
 from bevel_tui.clusters.nodes.node_stops import NodeStops, StopRefusedError
 from bevel_tui.clusters.operation import NetworkOperation, StopSignal
 from bevel_tui.network.model import Network
+from bevel_tui.network.stop_rule import list_pauses
 from bevel_tui.operations.connections import open_reachable_clusters
 from bevel_tui.operations.volumes.copy_progress import CopyProgress
 from bevel_tui.operations.volumes.read_positions import read_claim, record_positions
@@ -364,7 +365,9 @@ async def _save_node(
     if ledger_node and not node.is_stopped:
         try:
             async for report in stops.wait_for_turn(ledger_node, settings.stop_signal.check, _SKIP_SECONDS):
-                settings.tell(report.text)
+                is_announced = report.kind == "pauses" and bool(list_pauses(settings.network, [node.id]))
+                if not is_announced:
+                    settings.tell(report.text)
         except StopRefusedError as refusal:
             settings.tell(f"{name}: skipping its volumes, because the ledger needs the node")
             result.skipped |= dict.fromkeys(copy.volumes, refusal)
@@ -400,7 +403,7 @@ async def _start_after_outage(settings: _SaveSettings, node: VolumeNode) -> None
     commands = []
     for workload, count in node.replicas.items():
         scale = kubectl(node.namespace, f"scale --replicas={count} {workload.kind.lower()}/{workload.name}")
-        commands.append(scale.for_context(context).render())
+        commands.append(scale.for_context(context).spell())
     command = " && ".join(commands)
     settings.tell(
         f"{node.release}: waiting for cluster {node.cluster} to respond, to start the node again with: {command}"

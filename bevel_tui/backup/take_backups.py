@@ -33,7 +33,7 @@ async def take_backups(
                 if organization.cluster in unreachable:
                     cause = unreachable[organization.cluster]
                     message = f"{organization.name} was not backed up. {cause.message}"
-                    raise BevelError(cause.code, message, remedy=cause.remedy, details=cause.details)
+                    raise BevelError(cause.code, message, remedy=cause.advice, details=cause.details)
                 rule = partial(select_backup, organization, retired_contexts=retired_contexts)
                 backup = await apply_rule(rule, proposal, clusters)
                 saved.append(replace(backup, vault=await vault_secrets.read(proposal.network, organization, vault)))

@@ -19,6 +19,7 @@ from bevel_tui.platforms.common.manifest_builders import meta
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.text.quantities import quantity
 
@@ -113,7 +114,7 @@ async def _wait_for_status(
         Code.STEP_FAILED,
         f"VolumeSnapshot {namespace}/{name} in cluster {access.name} "
         + (f"failed: {error}" if error else "was not ready in time"),
-        remedy=f"For details, run: {command.render()}",
+        remedy=advise("For details, run: ", command),
     )
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import errno
-import io
 import os
 import sys
 from importlib import import_module
@@ -16,10 +15,12 @@ from bevel_tui import __version__
 from bevel_tui.cli.common import help_format
 from bevel_tui.cli.common import options as shared
 from bevel_tui.cli.common.command_names import ALIASES, COMMANDS, EVERYDAY, HIDDEN, MODULES, SECTIONS, SHOWS_ALL
+from bevel_tui.cli.common.record_invocation import record_invocation
 from bevel_tui.cli.common.run_settings import SettingsDefaults, require_valid_settings
 from bevel_tui.clusters.shared_connections import share_connections
 from bevel_tui.clusters.silent_contexts import remember_silence
-from bevel_tui.records.errors import BevelError, ExitCode
+from bevel_tui.records.errors import BevelError, Code, ExitCode
+from bevel_tui.records.invocation import RETRY_OPTIONS, get_invocation
 
 _EXIT_CODES = """\b
 Exit codes: 0 ok, 1 deployment failed, 2 usage or invalid preset, 3 a cluster
@@ -58,6 +59,16 @@ class _Commands(help_format.ClickGroup):
         command: click.Command = module.command
         command.name = cmd_name
         return command
+
+    def invoke(self, ctx: click.Context) -> Any:
+        """Run the command. If Ctrl+C ends one that can be repeated, say how."""
+        try:
+            return super().invoke(ctx)
+        except KeyboardInterrupt:
+            if get_invocation().subcommand not in RETRY_OPTIONS:
+                raise
+            click.echo(err=True)  # the terminal has echoed ^C
+            raise BevelError(Code.INTERRUPTED, "The command was interrupted.") from None
 
     def resolve_command(
         self, ctx: click.Context, args: list[str]
@@ -123,6 +134,7 @@ def cli(ctx: click.Context, /, preset: str | None, **options: Any) -> None:
         ctx.exit(ExitCode.USAGE)
     from bevel_tui.cli.deploy import deploy
 
+    record_invocation(ctx)
     ctx.exit(deploy(preset, **options))
 
 
@@ -173,9 +185,7 @@ def _run_command(program: str | None, arguments: list[str] | None) -> int:
     except click.exceptions.Exit as done:
         return done.exit_code
     except click.ClickException as error:
-        message = io.StringIO()
-        error.show(message)
-        _print_error(message.getvalue().removesuffix("\n"))
+        _show_usage_error(error)
         return ExitCode.USAGE
     except (click.exceptions.Abort, KeyboardInterrupt):
         return ExitCode.INTERRUPTED
@@ -186,7 +196,7 @@ def _run_command(program: str | None, arguments: list[str] | None) -> int:
         if error.errno not in {errno.ENOSPC, errno.EDQUOT, errno.EIO, errno.EROFS, errno.EACCES}:
             return _show_bug(error)
         with contextlib.suppress(OSError):
-            _print_error(f"error: {error.filename or 'the output'}: {error.strerror}")
+            _show_file_error(error)
         with contextlib.suppress(OSError):
             sys.stdout.close()  # otherwise the interpreter flushes it at exit and reports an error
         return ExitCode.FAILED
@@ -201,16 +211,35 @@ def _run_command(program: str | None, arguments: list[str] | None) -> int:
     return result if isinstance(result, int) else ExitCode.OK
 
 
-def _print_error(text: str) -> None:
-    from bevel_tui.cli.output.text_stream import print_text
+def _show_problem(cause: str, remedy: str, code: str = "") -> None:
+    from bevel_tui.cli.output.errors import show_problem
+    from bevel_tui.records.problem import Problem
 
-    print_text(text, err=True)
+    show_problem(Problem(cause, remedy, code=code))
+
+
+def _show_usage_error(error: click.ClickException) -> None:
+    ctx = error.ctx if isinstance(error, click.UsageError) else None
+    message = error.format_message()
+    if type(error).__name__ == "NoArgsIsHelpError":  # its message is the help; click 8.1 has no such class
+        click.echo(message, err=True)
+        return
+    command = ctx.command_path if ctx else "bevel-tui"
+    _show_problem(" ".join(message.split()), f"See `{command} --help`.", Code.USAGE)
+
+
+def _show_file_error(error: OSError) -> None:
+    cause = f"Cannot use {error.filename}" if error.filename else "Cannot write the output"
+    is_full = error.errno in {errno.ENOSPC, errno.EDQUOT}
+    remedy = "Free some disk space" if is_full else "Check the permissions and the disk"
+    _show_problem(f"{cause}: {error.strerror}.", f"{remedy}, then run the same command again.")
 
 
 def _show_bug(error: Exception) -> ExitCode:
     from bevel_tui.bug_reports import report_bug
 
-    _print_error(f"error: {report_bug(error)}")
+    report = report_bug(error)
+    _show_problem(report.message, report.remedy)
     return ExitCode.FAILED
 
 

@@ -13,6 +13,7 @@ from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.output_file import require_new_file, write_preset
 from bevel_tui.cli.output.text_stream import print_text
+from bevel_tui.records.commands import next_command
 
 if TYPE_CHECKING:
     from bevel_tui.interop.adoption.releases_to_networks import Adopted
@@ -90,9 +91,9 @@ def report_adoption(found: Adopted, output: Path | None, kubeconfig: str | None)
         return
     flags = f"--preset {quoted(str(output))}" + (f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else "")
     yield "Next:"
-    yield f"  bevel-tui check {flags}"
-    yield f"  bevel-tui plan {flags} --diff"
-    yield f"  bevel-tui deploy {flags}   (bevel-tui then manages the network)"
+    yield "  " + next_command(f"check {flags}").spell()
+    yield "  " + next_command(f"plan {flags} --diff").spell()
+    yield "  " + next_command(f"deploy {flags}").spell() + "   (bevel-tui then manages the network)"
 
 
 def _count_nodes(roles: dict[str, object]) -> str:

@@ -16,7 +16,9 @@ from bevel_tui.cli.common.confirmation import describe_contexts
 from bevel_tui.cli.common.effects_prompt import confirm_effects, needs_new_consent, print_preview
 from bevel_tui.cli.common.run_output import show_run, write_summary
 from bevel_tui.cli.common.signals import cancel_on_signals
+from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command
 from bevel_tui.records.errors import BevelError, Code, ExitCode
+from bevel_tui.records.remedy import advise
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
@@ -56,7 +58,10 @@ def _refuse_adopted_network(network: Network) -> None:
         raise BevelError(
             Code.USAGE,
             f"All of your organizations in network {network.name} are adopted, so their releases' values are not changed.",
-            remedy="Close them with the tool that deployed them. To see what is exposed, run: bevel-tui check --preset FILE",
+            remedy=advise(
+                "Close them with the tool that deployed them. To see what is exposed, run: ",
+                bevel_tui_command(ANY_PRESET, "check"),
+            ),
         )
 
 

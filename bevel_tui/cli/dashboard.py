@@ -14,7 +14,9 @@ from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.run_settings import read_appearance
 from bevel_tui.clusters.kube.tls_buffers import shrink_tls_buffers
 from bevel_tui.garbage_collection import collect_garbage_sooner
+from bevel_tui.records.commands import CHECK, DIAGNOSE
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.remedy import advise
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
@@ -56,7 +58,7 @@ def command(preset: str | None, kubeconfig: str | None, readonly: bool, probe: f
         raise BevelError(
             Code.USAGE,
             "The dashboard needs a terminal with a UTF-8 locale.",
-            remedy="Without a terminal, use bevel-tui diagnose or bevel-tui check.",
+            remedy=advise("Without a terminal, use ", DIAGNOSE, " or ", CHECK, "."),
         )
     shrink_tls_buffers()
     network = options.load_deployed(preset) if preset is not None else None

@@ -16,7 +16,10 @@ from bevel_tui.cli.common.confirmation import can_prompt, confirm, describe_cont
 from bevel_tui.cli.common.effects_prompt import needs_new_consent
 from bevel_tui.cli.common.run_output import show_run, write_summary
 from bevel_tui.cli.common.signals import cancel_on_signals
+from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.invocation import get_invocation
+from bevel_tui.records.remedy import advise
 from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
@@ -64,7 +67,7 @@ def command(preset: str | None, yes: bool, output: str, color: str, **run_fields
 
     code, view = asyncio.run(run())
     if output != "jsonl":
-        steps = _list_next_steps(view, _format_target(network, name, run_options.kubeconfig))
+        steps = _list_next_steps(view, network.name)
         _write_result(view, color, steps, is_wide=output == "wide")
     return code
 
@@ -90,26 +93,15 @@ def _require_unambiguous_network(*, is_named: bool) -> None:
         return
     name = deployed.network.name
     context = quoted(deployed.found.contexts[0])
-    remedy = f"If you mean network {name}, specify its name: bevel-tui destroy {name}"
+    remedy = advise(f"If you mean network {name}, specify its name: ", bevel_tui_command(name, "destroy"))
     if deployed.unread:
-        remedy = f"If you mean network {name}, add: {'' if is_named else name + ' '}--context {context}"
+        remedy = advise(f"If you mean network {name}, add: {'' if is_named else name + ' '}--context {context}")
     raise BevelError(
         Code.USAGE,
         f"With --yes, destroy requires the network's {'context' if is_named else 'name'}.",
         details=tuple(f"context {unread} cannot be read and may contain another network" for unread in deployed.unread),
         remedy=remedy,
     )
-
-
-def _format_target(network: Network, preset: str, kubeconfig: str | None) -> str:
-    """Return the arguments that select this network in a follow-up command."""
-    # With a preset file, --as would make the next deployment drop this operator's other organizations.
-    needs_connection_options = options.format_current_options(kubeconfig, with_own=False) or any(
-        cluster.kubeconfig for cluster in network.clusters
-    )
-    needs_file = options.get_found_network() is None and needs_connection_options
-    target = f"--preset {quoted(preset)}" if needs_file else network.name
-    return target + options.format_current_options(kubeconfig)
 
 
 async def _confirm_removal(network: Network, run_options: api.RunOptions) -> api.RunOptions:
@@ -154,13 +146,17 @@ async def _show_losses(network: Network, run_options: api.RunOptions) -> api.Run
     return replace(run_options, shown=preview.shown)
 
 
-def _list_next_steps(view: RunView, flags: str) -> tuple[NextStep, ...]:
+def _list_next_steps(view: RunView, network: str) -> tuple[NextStep, ...]:
     """Return the commands to resume or purge the network, if its data was retained."""
     from bevel_tui.records.events import DATA_KEPT
     from bevel_tui.views.deployment.next_steps import NextStep
 
     if not any(notice.code == DATA_KEPT for notice in view.notices):
         return ()
-    resume = NextStep("Deploy the network again, with its existing ledger", f"bevel-tui deploy {flags}")
-    purge = NextStep("Delete the ledger permanently: volumes, keys, genesis", f"bevel-tui destroy {flags} --purge-data")
+    # The name is preferred: with a preset file, --as would make a deployment drop this operator's other organizations.
+    target = ANY_PRESET if get_invocation().has_option("--context", "-n", "--domain", "--kubeconfig") else network
+    deploy = bevel_tui_command(target).spell()
+    destroy = bevel_tui_command(target, "destroy --purge-data").spell()
+    resume = NextStep("Deploy the network again, with its existing ledger", deploy)
+    purge = NextStep("Delete the ledger permanently: volumes, keys, genesis", destroy)
     return resume, purge

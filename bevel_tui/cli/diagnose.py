@@ -13,6 +13,7 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
+from bevel_tui.records.commands import CHECK
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.tasks import run_blocking
 from bevel_tui.text.shell import quoted
@@ -75,7 +76,7 @@ def command(
         diagnosis = api.diagnose(snapshot, kubeconfig=kubeconfig)
         snapshot, diagnosis = select_network(snapshot, diagnosis, network)
         has_file = preset is not None and options.get_found_network() is None
-        preset_option = f"--preset {quoted(preset or '')}{options.format_current_options()}" if has_file else ""
+        preset_option = f"--preset {quoted(preset or '')}" if has_file else ""
         diagnosis = adapt_findings(diagnosis, snapshot, preset_option=preset_option)
         if output == "prompt":
             _print_prompt(snapshot, diagnosis, kubeconfig, is_live=file is None)
@@ -85,7 +86,7 @@ def command(
             printer = results(colour=color)
             status.print_diagnosis(printer, snapshot, diagnosis, kubeconfig=kubeconfig, wide=output == "wide")
             if no_checks and not diagnosis.findings:
-                printer.line("Addresses were not checked (--no-checks). To test them, run bevel-tui check.")
+                printer.line(f"Addresses were not checked (--no-checks). To test them, run {CHECK.spell()}.")
     return exit_code(snapshot, diagnosis)
 
 

@@ -12,7 +12,9 @@ from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.output_file import require_new_file, write_output
 from bevel_tui.cli.output.text_stream import print_text
+from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command, next_command
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.remedy import advise
 from bevel_tui.text import address_names
 from bevel_tui.text.enumerations import join_names
 
@@ -108,7 +110,7 @@ def _check_partners(network: Network) -> None:
     effects = platform(network.platform.type).list_partner_effects(network, "export")
     for effect in effects:
         if effect.kind != "note":
-            remedy = "Manage this network with `bevel-tui deploy`."
+            remedy = advise("Manage this network with `", next_command("deploy"), "`.")
             raise BevelError(Code.USAGE, make_sentence(effect.reason), remedy=remedy)
         print_text(f"note: {effect.reason}.", err=True)
 
@@ -119,7 +121,11 @@ def _refuse_adopted_organizations(network: Network) -> None:
         raise BevelError(
             Code.USAGE,
             f"The releases for {', '.join(existing)} keep their current values, which are not included in the export.",
-            remedy="Change the values where they are defined; `bevel-tui plan --preset FILE --diff` lists the values.",
+            remedy=advise(
+                "Change the values where they are defined; `",
+                bevel_tui_command(ANY_PRESET, "plan --diff"),
+                "` lists the values.",
+            ),
         )
 
 

@@ -12,6 +12,7 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.output.text_stream import print_text
+from bevel_tui.records.commands import DEPLOY
 from bevel_tui.records.errors import BevelError, Code
 
 if TYPE_CHECKING:
@@ -109,7 +110,7 @@ def import_bundle(
         _write_lines(f"imported into {targets}")
     else:
         _write_lines(f"nothing new: the handoff bundle is already stored in {targets}")
-    _write_lines("A waiting deployment continues automatically. To start a deployment: bevel-tui deploy --preset FILE")
+    _write_lines(f"A waiting deployment continues automatically. To start a deployment: {DEPLOY.spell()}")
 
 
 @command.command("show")

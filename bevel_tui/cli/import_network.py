@@ -12,7 +12,9 @@ from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.output_file import require_new_file, write_preset
 from bevel_tui.cli.output.text_stream import print_text
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.remedy import advise
 from bevel_tui.text.display.state_labels import plural
 from bevel_tui.text.shell import quoted
 
@@ -113,7 +115,10 @@ def _choose_network(running_networks: tuple[RunningNetwork, ...], file_places: I
             Code.USAGE,
             f"There is no {platform(file_places.platform).title} network in {', '.join(file_places.contexts)}.",
             details=tuple(f"found: {network.label}" for network in running_networks),
-            remedy="Specify the context for an organization: bevel-tui import FILE --existing --context ORG=CONTEXT",
+            remedy=advise(
+                "Specify the context for an organization: ",
+                next_command("import FILE --existing --context ORG=CONTEXT"),
+            ),
         )
     # A file that adds an organization may list only the new organization.
     chosen = [
@@ -121,9 +126,9 @@ def _choose_network(running_networks: tuple[RunningNetwork, ...], file_places: I
     ] or platform_networks
     if len(chosen) > 1:
         several = SeveralNetworksError(", ".join(file_places.contexts), chosen)
-        command = ["bevel-tui adopt", *(f"--context {quoted(context)}" for context in file_places.contexts)]
+        command = ["adopt", *(f"--context {quoted(context)}" for context in file_places.contexts)]
         command += [f"-n {namespace}" for namespace in several.networks[0][1]]
-        several.remedy = f"Adopt one of these networks: {' '.join(command)}"
+        several.set_advice(advise("Adopt one of these networks: ", next_command(" ".join(command))))
         raise several
     return chosen[0]
 

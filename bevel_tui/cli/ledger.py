@@ -17,8 +17,10 @@ from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.run_settings import read_appearance
 from bevel_tui.cli.common.signals import cancel_on_signals
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
+from bevel_tui.records.remedy import advise
 
 if TYPE_CHECKING:
     from bevel_tui.cli.output.text_stream import TextStream
@@ -104,7 +106,11 @@ async def _print_entry(network: Network, name: str, arguments: LedgerArguments) 
         raise BevelError(
             Code.USAGE,
             f"The ledger in network {network.name} has no block or transaction {name}.",
-            remedy="Use a block number, block hash or transaction ID. To list recent blocks and transactions, run bevel-tui ledger.",
+            remedy=advise(
+                "Use a block number, block hash or transaction ID. To list recent blocks and transactions, run ",
+                next_command("ledger"),
+                ".",
+            ),
         )
     if arguments.output == "json":
         sys.stdout.write(json.dumps({"version": ledger.JSON_VERSION, **ledger.to_data(entry)}, indent=2) + "\n")
@@ -114,7 +120,6 @@ async def _print_entry(network: Network, name: str, arguments: LedgerArguments) 
 
 
 def _open_screen(network: Network, arguments: LedgerArguments) -> int:
-    from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.ui.app import BevelApp
     from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen
 
@@ -123,9 +128,6 @@ def _open_screen(network: Network, arguments: LedgerArguments) -> int:
         kubeconfig=arguments.kubeconfig,
         channel=arguments.channel,
         organization=arguments.organization,
-        preset_option=f"--preset {TextStream.preset_option}"
-        if options.get_found_network()
-        else TextStream.preset_option,
         find_simulated=partial(_has_simulated_cluster, network, arguments.kubeconfig),
     )
     with api.terminal_taken():

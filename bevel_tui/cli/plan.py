@@ -14,6 +14,7 @@ from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.effects_prompt import decide_plan_exit_code, print_preview
 from bevel_tui.cli.output.text_stream import TextStream, fit_to_terminal, print_text
 from bevel_tui.garbage_collection import pause_garbage_collection
+from bevel_tui.records.commands import retry_command
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
@@ -76,24 +77,15 @@ def _print_changes(network: Network, run_options: api.RunOptions, output: str, *
         raise BevelError(Code.USAGE, "--diff does not support Mermaid output. Use -o text, wide or json.")
     preview = print_preview(network, run_options, as_json=output == "json", wide=output == "wide")
     if output != "json" and preview.changes and not (preview.is_refused or preview.error):
-        _suggest_deployment(run_options)
+        TextStream(sys.stdout).write_unwrapped(f"To apply: {retry_command('deploy').spell()}")
     sys.stdout.flush()
     if output == "wide" or (output != "json" and preview.error is None):
         for note in preview.notes:
             print_text(f"note: {note}", err=True)
         _warn_about_exposure(network, run_options.kubeconfig)
-    if output != "json" and isinstance(preview.error, ConsentNeededError):  # the list above has its details
-        raise BevelError(preview.error.code, preview.error.message, remedy=preview.error.remedy)
+    if output != "json" and isinstance(preview.error, ConsentNeededError):
+        raise preview.error
     return decide_plan_exit_code(preview, exit_code=exit_code)
-
-
-def _suggest_deployment(run_options: api.RunOptions) -> None:
-    has_charts = run_options.charts or run_options.gateway_charts
-    has_consents = run_options.allow_destructive or run_options.forget_clusters or run_options.set_owner
-    if has_charts or has_consents or run_options.corrections:
-        print_text("To apply, run `deploy` with the same preset and options.")
-    else:
-        TextStream(sys.stdout).write_unwrapped("To apply: bevel-tui deploy --preset FILE")
 
 
 def _warn_about_exposure(network: Network, kubeconfig: str | None) -> None:
@@ -108,7 +100,7 @@ def _warn_about_exposure(network: Network, kubeconfig: str | None) -> None:
     printer = TextStream(sys.stderr)
     problems = [replace(from_check(warning), places=(warning.facts["organization"],)) for warning in warnings]
     for problem in merge_equal(problems):
-        printer.problem(problem, evidence=False, heading=(f"warning [{problem.code}]: ", "yellow"))
+        printer.problem(problem, evidence=False)
 
 
 def _build_plan(network: Network) -> Plan:

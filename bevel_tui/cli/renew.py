@@ -13,6 +13,7 @@ from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import confirm, describe_contexts
 from bevel_tui.cli.common.signals import cancel_on_signals
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.text.enumerations import join_names
 
@@ -164,7 +165,7 @@ def _require_all_renewed(reports: Sequence[Renewal]) -> None:
         raise BevelError(
             Code.STEP_FAILED,
             f"bevel-tui cannot renew the certificates of {join_names(names)}, although they are due.",
-            remedy='Follow the advice in the lines marked "not renewed", and run `bevel-tui renew` again.',
+            remedy='Follow the advice in the lines marked "not renewed", and run the same command again.',
         )
 
 
@@ -175,7 +176,7 @@ def _describe_success(network: Network, work: list[Renewal], new_keys: tuple[str
         users = join_names(f"{user.organization}/{user.name}" for user in work)
         return [
             f"bevel-tui replaced the keys of {users}, and revoked the old certificates.",
-            "Next, give applications the new keys (`bevel-tui connect`), and make a new backup.",
+            f"Next, give applications the new keys (`{next_command('connect').spell()}`), and make a new backup.",
         ]
     summary = "bevel-tui renewed all certificates that expire within the specified period."
     return [summary, *list_next_steps(network, work)]

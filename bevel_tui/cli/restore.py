@@ -14,6 +14,7 @@ from bevel_tui.backup.backup_folder import RestoreOptions, choose_kubeconfig, op
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import confirm
 from bevel_tui.cli.output.text_stream import print_text
+from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command, retry_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.text.shell import quoted
 
@@ -83,7 +84,8 @@ def command(
         target_context = context
         kubeconfig = choose_kubeconfig(backup, context, kubeconfig)
     else:
-        target_context, kubeconfig = asyncio.run(choose_target(backup, kubeconfig, _format_command()))
+        retry = retry_command().without("--kubeconfig", "--yes").spell()
+        target_context, kubeconfig = asyncio.run(choose_target(backup, kubeconfig, retry))
         if target_context != backup.context:
             print_text(f"Cluster {backup.cluster} is now in context {target_context}, not {backup.context}.", err=True)
     place = f"context {target_context}" + (f" in {kubeconfig}" if kubeconfig else "")
@@ -108,23 +110,12 @@ def command(
     assignment = (
         "" if target_context == backup.context else f" --context {quoted(f'{backup.cluster}={target_context}')}"
     )
-    printer.line(f"Now deploy the network with its preset: bevel-tui deploy --preset FILE{assignment}")
+    deploy = bevel_tui_command(ANY_PRESET, f"deploy{assignment}")
+    printer.line(f"Now deploy the network with its preset: {deploy.spell()}")
     if context and context != backup.context:
         flags = f"--context {quoted(target_context)}" + (f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else "")
-        printer.line(f"If this was a drill, don't deploy. Delete the copy: bevel-tui cleanup {backup.network} {flags}")
-
-
-def _format_command() -> str:
-    """Return the running command without the options that select a cluster."""
-    given = click.get_current_context().params
-    words = ["bevel-tui restore", quoted(given["file"]), *(f"--key {quoted(key)}" for key in given["keys"])]
-    for name in ("vault", "storage_class"):
-        if given[name]:
-            words.append(f"--{name.replace('_', '-')} {quoted(given[name])}")
-    if given["without_volumes"]:
-        words.append("--without-volumes")
-    words += [f"--allow-destructive {quoted(name)}" for name in given["allow_destructive"]]
-    return " ".join(words)
+        cleanup = bevel_tui_command(backup.network, f"cleanup {flags}")
+        printer.line(f"If this was a drill, don't deploy. Delete the copy: {cleanup.spell()}")
 
 
 def _ask_passphrase(key: Path) -> str:

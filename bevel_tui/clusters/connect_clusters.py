@@ -17,9 +17,11 @@ from bevel_tui.clusters.shared_connections import get_shared_connections
 from bevel_tui.clusters.silent_contexts import find_silence, record_silence
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.organizations import founder
-from bevel_tui.records.errors import REMEDY, BevelError, Code
+from bevel_tui.records.commands import next_command
+from bevel_tui.records.errors import ADVICE, BevelError, Code
 from bevel_tui.records.network_record import HOME, founding_name, inventory_name
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.remedy import Remedy, advise, make_remedy
 from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMAP_NAMESPACE, Simulation
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_outcomes
@@ -110,9 +112,8 @@ def _explain_failures(network: Network, failures: Mapping[str, BevelError], *, i
         name for name, failure in failures.items() if failure.code in {Code.CONTEXT_UNKNOWN, Code.CLUSTER_UNREACHABLE}
     ]
     if gone and is_deployed:
-        error.remedy = (
-            f"{error.remedy} Only if {join_names(gone)} no longer exists: {_advise_on_lost_clusters(network, gone)}"
-        )
+        advice = f" Only if {join_names(gone)} no longer exists: " + _advise_on_lost_clusters(network, gone)
+        error.set_advice(error.advice + advice)
     return error
 
 
@@ -158,23 +159,26 @@ def _combine_errors(failures: Mapping[str, BevelError]) -> BevelError:
     more = dict.fromkeys(error.message for error in other_errors if error.message != first.message)
     alike = [error for error in failures.values() if error.message == first.message]
     details = dict.fromkeys(detail for error in alike for detail in error.details)
-    remedy = first.remedy
-    if remedy == REMEDY[Code.CONTEXT_UNKNOWN]:
+    remedy = first.advice
+    if remedy == make_remedy(ADVICE[Code.CONTEXT_UNKNOWN]):
         flags = " ".join(f"--context {name}=CONTEXT" for name, error in failures.items() if error.code == first.code)
         remedy += f" To choose a context, set the cluster's `context` in the preset, or add `{flags}`."
     return BevelError(first.code, first.message, remedy=remedy, details=(*more, *details))
 
 
-def _advise_on_lost_clusters(network: Network, gone: Sequence[str]) -> str:
+def _advise_on_lost_clusters(network: Network, gone: Sequence[str]) -> Remedy:
     """Return advice on how to keep a deployed network running after losing the clusters in `gone`."""
-    restore = (
-        "set `context` in the preset to a new cluster, restore the backups there (bevel-tui restore FILE --key KEY-FILE "
-        "--context CONTEXT), then deploy."
+    command = next_command("restore FILE --key KEY-FILE --context CONTEXT")
+    restore = advise(
+        "set `context` in the preset to a new cluster, restore the backups there (", command, "), then deploy."
     )
     if founder(network).cluster in gone:
         return restore
     flags = " ".join(f"--forget-cluster {name}" for name in gone)
-    return f"{restore} To continue without it, remove the cluster and its organizations from the preset, then deploy with {flags}."
+    return (
+        restore
+        + f" To continue without it, remove the cluster and its organizations from the preset, then deploy with {flags}."
+    )
 
 
 async def _is_deployed_in(clusters: Iterable[ConnectedCluster], network: str) -> bool:
@@ -196,7 +200,7 @@ async def _connect_one(name: str, context: str, kubeconfig: str | None, open_clu
     except BevelError as error:
         local = find_by_context(context)
         if local:
-            error.remedy = local.start_remedy
+            error.set_advice(local.start_remedy)
         raise
     try:
         simulation = await read_simulation(client)

@@ -220,7 +220,7 @@ class _PodWait:
 
 def _suggest_command(access: ConnectedCluster, namespace: str) -> str:
     command = kubectl(namespace, "get pods,events").for_context(access.context)
-    return f"See: {command.render()}"
+    return f"See: {command.spell()}"
 
 
 @contextlib.contextmanager

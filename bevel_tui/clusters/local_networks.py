@@ -14,6 +14,7 @@ from typing import Literal
 from pydantic import BaseModel, ValidationError
 
 from bevel_tui import locations
+from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network
 from bevel_tui.text import text_files
@@ -89,7 +90,7 @@ class LocalNetwork(BaseModel, defer_build=True):
     @property
     def start_remedy(self) -> str:
         """The remedy to show when the local clusters are not responding."""
-        return f"To start the clusters on this machine, run: bevel-tui deploy {self.name} --local"
+        return f"To start the clusters on this machine, run: {bevel_tui_command(self.name, 'deploy --local').spell()}"
 
 
 def name_context(network: str, cluster: str) -> str:

@@ -51,7 +51,7 @@ class StopSignal:
         if self._lost:
             raise BevelError(Code.LEASE_HELD, self._lost, remedy=_RERUN_REMEDY)
         if self._cancel.stopping.is_set():
-            raise BevelError(Code.INTERRUPTED, "Stopped before the next change.", remedy=_RERUN_REMEDY)
+            raise BevelError(Code.INTERRUPTED, "Stopped before the next change.")
 
 
 class NetworkOperation:

@@ -12,6 +12,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.platforms.common.pod_commands import UNFINISHED, PodCommand, PodOutput
 from bevel_tui.reachability.probe_pod.job import ROLE, START
+from bevel_tui.records.commands import DIAGNOSE
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.problem import Problem
@@ -77,5 +78,5 @@ async def _read_output(job: StartedJob, seconds: float) -> PodOutput:
     except JobFailed as failure:
         if failure.problem.code != LATE:
             raise
-        remedy = "To find the cause, run bevel-tui diagnose."
+        remedy = f"To find the cause, run {DIAGNOSE.spell()}."
         return PodOutput(problem=Problem(f"the sender got no response within {left:.0f} s", remedy, code=UNFINISHED))

@@ -107,7 +107,7 @@ async def read_answers(
                 return await (reader(question) if reader is not None else _query_kubernetes(question, clusters))
         except ApiError as error:
             described = cluster_error(clusters[cluster].client if cluster in clusters else None, error)
-            return _ERRORS.get(error.status, NoAnswer)(described.code, described.message, remedy=described.remedy)
+            return _ERRORS.get(error.status, NoAnswer)(described.code, described.message, remedy=described.advice)
         except BevelError as error:
             return error
 

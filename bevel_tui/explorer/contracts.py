@@ -22,6 +22,7 @@ from bevel_tui.operations.deploy.entry_points import deploy
 from bevel_tui.operations.watch.run_diagnosis import BACKENDS
 from bevel_tui.platforms.common.explorer.module_protocols import Contracts, load_contracts, load_tool_files
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.contracts import (
     ClientIdentity,
     Contract,
@@ -33,6 +34,7 @@ from bevel_tui.records.contracts import (
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import AnyEvent, ReleaseApplied, RunFinished
 from bevel_tui.records.preset_problem import format_path
+from bevel_tui.records.remedy import advise
 from bevel_tui.text.printable import printable
 
 #: request fields that only some platforms support, mapped to their command-line options
@@ -193,7 +195,9 @@ def _find_module(network: Network, request: ContractRequest) -> Contracts:
     kind = platform(network.platform.type)
     module = load_contracts(kind)
     if module is None:
-        remedy = "Use the ledger's own tools. `bevel-tui connect` writes the addresses that they need."
+        remedy = advise(
+            "Use the ledger's own tools. `", next_command("connect"), "` writes the addresses that they need."
+        )
         raise BevelError(Code.USAGE, f"bevel-tui cannot deploy or call contracts on {kind.title}.", remedy=remedy)
     for name, option in _OPTIONS.items():
         if getattr(request, name, None) and name not in module.OPTIONS:

@@ -18,8 +18,10 @@ from bevel_tui.plan.decide.gateways.auto_domains import require_domains
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable
 from bevel_tui.platforms.common.explorer.module_protocols import LedgerReader, load_ledger_reader
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.commands import CHECK
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
+from bevel_tui.records.remedy import advise
 
 
 async def follow_ledger(
@@ -53,7 +55,7 @@ def _find_reader(network: Network) -> LedgerReader:
     kind = platform(network.platform.type)
     reader = load_ledger_reader(kind)
     if reader is None:
-        remedy = "To test whether the ledger works, run `bevel-tui check`."
+        remedy = advise("To test whether the ledger works, run `", CHECK, "`.")
         raise BevelError(Code.USAGE, f"bevel-tui cannot read the {kind.title} ledger.", remedy=remedy)
     return reader
 

@@ -21,6 +21,7 @@ from dataclasses import dataclass, field, replace
 from bevel_tui.network.time_left import TimeLeft, describe_time_left
 from bevel_tui.platforms.common.checks import LedgerRebuild
 from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.records.commands import DIAGNOSE
 from bevel_tui.records.events import NodeProgress
 
 #: How long a node may go without a block. A Fabric peer waits a minute for each block whose private data is missing.
@@ -202,7 +203,7 @@ def describe_stall(backlog: Backlog, now: float) -> str:
             f"{node} is at {position} and is not gaining on the ledger, so bevel-tui stopped waiting. "
             "Reduce the clients' load, or give the node more CPU or a faster disk."
         )
-    return f"{node} is stuck at {position}, so bevel-tui stopped waiting. To find the cause, run: bevel-tui diagnose"
+    return f"{node} is stuck at {position}, so bevel-tui stopped waiting. To find the cause, run: {DIAGNOSE.spell()}"
 
 
 def _describe_position(progress: NodeProgress) -> str:

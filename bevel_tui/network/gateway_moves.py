@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.effects import Effect, format_value
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.network import Cluster, Network
@@ -74,7 +75,7 @@ def _find_address_in_ledger(recorded_state: PermanentFacts, former: Cluster, wan
         if has_genesis and not is_unchanged and names_and_ports.p2p_needed(network).get(former.name):
             return (
                 f"the address of the gateway in cluster {former.name} is permanently stored in the ledger. To start "
-                f"over with another address, first delete the ledger with `bevel-tui destroy {network.name} --purge-data`"
+                f"over with another address, first delete the ledger with `{bevel_tui_command(network.name, 'destroy --purge-data').spell()}`"
             )
         return None
     address = address_names.read_address(former.domain, network.dns.service)

@@ -21,8 +21,10 @@ from bevel_tui.network.defaults import assume_running
 from bevel_tui.network.domain_option import set_domains
 from bevel_tui.network.model import API_VERSION, Network
 from bevel_tui.platforms.common import partner_file
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path
+from bevel_tui.records.remedy import advise
 from bevel_tui.strict_yaml_parser import Tree, YamlSyntaxError, read
 from bevel_tui.text import spelling_suggestions, text_files
 from bevel_tui.text.printable import printable
@@ -137,7 +139,9 @@ def _parse_yaml(text: str, source: str) -> Tree:
         raise BevelError(
             Code.PRESET_INVALID,
             f"{source_name} is a Bevel network.yaml, not a preset",
-            remedy=f"Convert it: bevel-tui import {quoted(source)} > preset.yaml",
+            remedy=advise(
+                "Convert it: ", next_command(f"import {quoted(source)}").without("--kubeconfig"), " > preset.yaml"
+            ),
         )
     foreign_files.refuse_unrelated_file(tree.data, source_name)
     return tree

@@ -13,9 +13,9 @@ from collections.abc import Callable
 from typing import Any
 
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.errors import BevelError, Code, StepDataError
 from bevel_tui.records.objects import JsonView, KubeObject, Object
-from bevel_tui.records.remedy import Remedy, StepDataError
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.steps import ObjectRef, ObjectValue, find_placeholders
 from bevel_tui.text.json_trees import map_leaves
 

@@ -19,6 +19,7 @@ from dataclasses import replace
 from typing import Literal
 
 from bevel_tui.network.model import Network
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.steps import ClusterFact, HandoffStep, ReleaseStep, Step, find_placeholders
 from bevel_tui.text.enumerations import join_names
 
@@ -187,9 +188,13 @@ def describe_bundles(network: Network, steps: Iterable[Step]) -> tuple[str, ...]
     steps = tuple(steps)
     notes = []
     for name, content in _join_by_operator(_list_expected_content(network, steps)).items():
-        notes.append(f"This side waits for a bundle from {name} ({content}): bevel-tui handoff import FILE")
+        notes.append(
+            f"This side waits for a bundle from {name} ({content}): {next_command('handoff import FILE').spell()}"
+        )
     for name, content in _join_by_operator(_list_owed_content(network, steps)).items():
-        notes.append(f"{name} waits for a bundle from this side ({content}): bevel-tui handoff export --for {name}")
+        notes.append(
+            f"{name} waits for a bundle from this side ({content}): {next_command(f'handoff export --for {name}').spell()}"
+        )
     return tuple(notes)
 
 

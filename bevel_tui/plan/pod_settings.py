@@ -22,6 +22,7 @@ from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX, find_roles
 from bevel_tui.platforms.common.release_steps import build_registry_login
 from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id, namespace_id, secret_id
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import BEVEL_DEFAULTS, Network, Placement
 from bevel_tui.records.objects import MutableObject, Object
@@ -36,6 +37,7 @@ from bevel_tui.records.pods import (
     merge_resources,
     merge_trees,
 )
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ReleaseStep, SecretStep, Step
 
 Rule = dict[str, Any]
@@ -344,7 +346,9 @@ def _add_preset_values(step: ReleaseStep, role: str, values: Mapping[str, object
             Code.PRESET_INVALID,
             f"The values for the role {role} override values that bevel-tui relies on.",
             details=tuple(f"pods.roles.{role}.values.{path}: bevel-tui sets it for {step.chart}" for path in conflicts),
-            remedy="Remove these values from the preset. `bevel-tui plan -o json` shows the planned values.",
+            remedy=advise(
+                "Remove these values from the preset. `", next_command("plan -o json"), "` shows the planned values."
+            ),
         )
     return replace(step, values=merge_trees(step.values, stringify_large_numbers(values)), earlier=())
 

@@ -15,9 +15,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.errors import BevelError, Code, StepDataError
 from bevel_tui.records.objects import JsonView, KubeObject, Object
-from bevel_tui.records.remedy import Remedy, StepDataError
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.steps import HandoffStep
 from bevel_tui.text.enumerations import join_names
 

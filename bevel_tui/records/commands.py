@@ -1,7 +1,8 @@
-"""The commands that bevel-tui suggests, as values. This is the only way to build a kubectl command for a cluster.
+"""The commands that bevel-tui suggests, as values. This is the only way to build a command for a cluster or a network.
 
 A rule says what to run, without knowing how this machine reaches the cluster. `CommandAccess` is added at the end, and
-`ShellCommand.render` produces the text. `advised_record` reads it back from stored results.
+`ShellCommand.render` produces the text. `advised_record` reads it back from stored results. `ShellCommand.spell` also
+adds the options of the running command line, for text that the user is about to read.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ from dataclasses import dataclass, replace
 from typing import Literal, NamedTuple, get_args
 
 from bevel_tui.locations import expand_home, find_local_kubeconfig
+from bevel_tui.records.invocation import KEPT_OPTIONS, RETRY_OPTIONS, SELECTION, Invocation, get_invocation
 from bevel_tui.text import shell
 
 #: the effects that a command can have on a cluster, from least to most severe
@@ -44,7 +46,9 @@ _DATA_KINDS = (
     "customresource",
     "node",
 )
-#: stands for the network in a check's command; the command line prints the user's own option instead
+#: commands whose positional arguments are their own, so that only --preset can select the network
+_WITH_ARGUMENTS = ("contract", "handoff", "ledger")
+#: stands for the user's own preset or network, until `ShellCommand.complete` replaces it
 ANY_PRESET = "--preset FILE"
 
 
@@ -79,6 +83,9 @@ class ShellCommand:
     otherwise: ShellCommand | None = None
     pipe: ShellCommand | None = None
     then: ShellCommand | None = None
+    #: whether it continues the running command's change, and which options of that command it must not keep
+    is_retry: bool = False
+    omitted: tuple[str, ...] = ()
 
     @property
     def verb(self) -> str:
@@ -124,15 +131,38 @@ class ShellCommand:
         """Return the command for a context in `kubeconfig`, or for the current context if `context` is None."""
         return self.bind(CommandAccess(context or "", connected_kubeconfig=kubeconfig))
 
+    def without(self, *flags: str) -> ShellCommand:
+        """Return a command that does not keep these options of the running command."""
+        return replace(self, omitted=(*self.omitted, *flags))
+
+    def complete(self, invocation: Invocation) -> ShellCommand:
+        """Return the command with the options of `invocation` that it needs. Its own options take precedence."""
+        chained = {}
+        for name, step in (("otherwise", self.otherwise), ("pipe", self.pipe), ("then", self.then)):
+            if step is not None:
+                chained[name] = self._pass_on(step).complete(invocation)
+        command = replace(self, otherwise=chained.get("otherwise"), pipe=chained.get("pipe"), then=chained.get("then"))
+        if self.subcommand and not (self.verb == "restore" and self.access):
+            return _keep_options(command, invocation)
+        if self.access is None or self.access.kubeconfig:
+            return command
+        file = invocation.find_kubeconfig(self.access.context)
+        return replace(command, access=self.access._replace(cluster_kubeconfig=file))
+
+    def spell(self) -> str:
+        """Return the line for the user to paste, with the options of the running command."""
+        return self.complete(get_invocation()).render()
+
+    def _pass_on(self, step: ShellCommand) -> ShellCommand:
+        return replace(step, access=step.access or self.access, preset_option=step.preset_option or self.preset_option)
+
     def render(self) -> str:
         """Return the command line. Without access, it has the placeholder CONTEXT."""
         text = " ".join(filter(None, self._list_words(self.access or CommandAccess("CONTEXT"))))
         for operator, command in (("|", self.pipe), ("||", self.otherwise), ("&&", self.then)):
             if command is None:
                 continue
-            following = replace(
-                command, access=command.access or self.access, preset_option=self.preset_option
-            ).render()
+            following = self._pass_on(command).render()
             if operator == "&&" and self.otherwise:
                 text = f"({text})"
             text += (
@@ -141,7 +171,7 @@ class ShellCommand:
         return text
 
     def _list_words(self, access: CommandAccess) -> tuple[str, ...]:
-        if self.subcommand == "restore":
+        if self.subcommand == "restore" and self.access and "--context" not in self.arguments:
             file = f"--kubeconfig {shell.quoted(access.kubeconfig)}" if access.kubeconfig else ""
             return self.program, *self.arguments, file, "--context", shell.quoted(access.context)
         if self.subcommand:
@@ -165,6 +195,48 @@ class ShellCommand:
             file = str(expand_home(file))
         options = (("--kubeconfig", file), (_CONTEXT_OPTIONS[self.program], access.context), ("-n", self.namespace))
         return [f"{name} {shell.quoted(value)}" for name, value in options if value]
+
+
+def _keep_options(command: ShellCommand, invocation: Invocation) -> ShellCommand:
+    """Add the network and the options of `invocation` to one bevel-tui command."""
+    flags = set(KEPT_OPTIONS.get(" ".join(command.arguments[:2])) or KEPT_OPTIONS.get(command.verb, ()))
+    if invocation.has_option("--sandbox") and command.verb not in ("deploy", "plan"):
+        return command  # with the preset of a rehearsal, it would act on the real clusters
+    flags.difference_update(command.omitted)
+    if command.access and command.access.shared_kubeconfig:
+        flags.discard("--kubeconfig")
+    # A command with its own context is about that cluster, which may be outside the user's selection.
+    is_selecting = bool(invocation.preset) and "--preset" in flags and "--context" not in command.arguments
+    if command.verb == "doctor" and invocation.is_name:  # it needs a preset, and does not look up networks
+        is_selecting = False
+    if not is_selecting:
+        flags.difference_update(SELECTION)
+    elif _needs_preset(command, invocation):
+        command = _select_preset(command, invocation)
+    elif command.network and not command.preset_option:
+        flags.discard("--domain")  # it requires a preset file
+    if command.is_retry:
+        flags.update(set(RETRY_OPTIONS.get(command.verb, ())).difference(command.omitted))
+    kept = invocation.format_options(flags, command.arguments)
+    if command.network:
+        return replace(command, arguments=(command.verb, *kept, *command.arguments[1:]))
+    return replace(command, arguments=(*command.arguments, *kept))
+
+
+def _needs_preset(command: ShellCommand, invocation: Invocation) -> bool:
+    """Return whether a command has no network yet, or has a name that bevel-tui would not find."""
+    if command.preset_option or "--preset" in command.arguments:
+        return False
+    is_hidden = bool(invocation.cluster_kubeconfigs) or invocation.has_option("--sandbox")
+    return command.network in ("", ANY_PRESET) or is_hidden
+
+
+def _select_preset(command: ShellCommand, invocation: Invocation) -> ShellCommand:
+    preset = shell.quoted(invocation.preset)
+    if command.verb in _WITH_ARGUMENTS:
+        return replace(command, arguments=(*command.arguments, "--preset", preset))
+    option = preset if invocation.is_name else f"--preset {preset}"
+    return replace(command, network=command.network or ANY_PRESET, preset_option=option)
 
 
 def _classify_step(step: ShellCommand) -> CommandEffect:
@@ -194,6 +266,24 @@ def kubectl(namespace: str | None, words: str) -> ShellCommand:
 def bevel_tui_command(network: str, words: str = "deploy") -> ShellCommand:
     """Return a bevel-tui command that uses the preset stored in a network's clusters."""
     return ShellCommand("bevel-tui", tuple(shell.SHELL_WORD.findall(words)), network=network)
+
+
+def next_command(words: str) -> ShellCommand:
+    """Return a bevel-tui command for the preset or network that the user has selected."""
+    return bevel_tui_command("", words)
+
+
+def retry_command(subcommand: str = "") -> ShellCommand:
+    """Return the command that continues the running one, with its consents. `plan` passes the `subcommand` deploy."""
+    invocation = get_invocation()
+    arguments = (subcommand or invocation.subcommand, *map(shell.quoted, invocation.arguments))
+    return ShellCommand("bevel-tui", arguments, is_retry=True)
+
+
+DEPLOY = bevel_tui_command(ANY_PRESET)
+CHECK = next_command("check")
+DIAGNOSE = next_command("diagnose")
+STATUS = next_command("status")
 
 
 def build_json_request(url: str, body: str) -> ShellCommand:

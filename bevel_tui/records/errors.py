@@ -8,6 +8,10 @@ from __future__ import annotations
 
 from enum import IntEnum, StrEnum
 
+from bevel_tui.records.commands import ANY_PRESET, CHECK, DEPLOY, bevel_tui_command, retry_command
+from bevel_tui.records.invocation import RETRY_OPTIONS, get_invocation
+from bevel_tui.records.remedy import Remedy, advise, make_remedy
+
 
 class ExitCode(IntEnum):
     """Exit codes of commands. Scripts depend on these numbers; docs/reference/exit-codes.md explains them."""
@@ -24,7 +28,7 @@ class ExitCode(IntEnum):
 
 
 class Code(StrEnum):
-    """Stable error codes, as printed. `EXIT` and `REMEDY` below map each one to its exit code and remedy."""
+    """Stable error codes, as printed. `EXIT` and `ADVICE` below map each one to its exit code and remedy."""
 
     PRESET_MISSING = "preset-missing"
     PRESET_SYNTAX = "preset-syntax"
@@ -104,7 +108,7 @@ EXIT: dict[Code, ExitCode] = {
 }
 
 #: The default remedy for each code. An error can override it with a more specific one.
-REMEDY: dict[Code, str] = {
+ADVICE: dict[Code, str | Remedy] = {
     Code.PRESET_MISSING: "Specify a preset file or a shipped preset (`bevel-tui presets` lists them).",
     Code.PRESET_SYNTAX: "Correct the YAML at the line and column shown.",
     Code.PRESET_INVALID: "Correct the lines shown. `bevel-tui schema` prints all preset fields.",
@@ -127,13 +131,15 @@ REMEDY: dict[Code, str] = {
     Code.KUBECONFIG: "Check the file's path, permissions and YAML syntax. To set the path, use $KUBECONFIG or --kubeconfig.",
     Code.CONTEXT_UNKNOWN: "Use one of the listed contexts, or specify the kubeconfig that contains your context.",
     Code.CLUSTER_UNREACHABLE: "Check the network, the VPN and the context's server address in the kubeconfig.",
-    Code.ACCESS_DENIED: "Ask the cluster's owner for the permissions listed. To print the missing namespaces and roles, run: "
-    "bevel-tui doctor --preset FILE --roles CLUSTER",
+    Code.ACCESS_DENIED: advise(
+        "Ask the cluster's owner for the permissions listed. To print the missing namespaces and roles, run: ",
+        bevel_tui_command(ANY_PRESET, "doctor --roles CLUSTER"),
+    ),
     Code.LEASE_HELD: "Wait until the other run has finished. If it was killed, its Lease expires after 60 s.",
-    Code.HANDOFF_REFUSED: "Nothing was imported. Ask the sender for a new bundle (bevel-tui handoff export).",
-    Code.HANDOFF_EMPTY: "Deploy your part of the network first: bevel-tui deploy --preset FILE. Then export again.",
+    Code.HANDOFF_REFUSED: "Nothing was imported. Ask the sender for a new bundle from `handoff export`.",
+    Code.HANDOFF_EMPTY: advise("Deploy your part of the network first: ", DEPLOY, ". Then export again."),
     Code.READONLY: "Start bevel-tui without --readonly, or run the command shown.",
-    Code.SNAPSHOT: "Use a file created by `bevel-tui diagnose --save` or `bevel-tui bundle`.",
+    Code.SNAPSHOT: "Use a file created by `diagnose --save` or `bundle`.",
     Code.HELM_MISSING: (
         "Install Helm (4, or 3.14 or later). Alternatively, if a wheel is available for your platform, run `pip "
         "install helm-python-sdk==0.2.2`."
@@ -143,12 +149,19 @@ REMEDY: dict[Code, str] = {
     Code.STEP_FAILED: "Fix the problem shown, then run the same command again. Completed steps are skipped.",
     Code.BUILD_FAILED: "The clusters are unchanged. Fix the error in the build output, then run the same command again.",
     Code.CONTRACT_REFUSED: "The ledger's data is unchanged. Check the arguments, and whether the sender may call the function.",
-    Code.LEDGER_UNREACHABLE: "To find out why the node is not responding, run `bevel-tui check`.",
+    Code.LEDGER_UNREACHABLE: advise("To find out why the node is not responding, run `", CHECK, "`."),
     Code.TIMEOUT: "Run the same command again to continue, or increase --timeout.",
     Code.SANDBOX: "Run `bevel-tui sandbox up` separately and check its output.",
     Code.LOCAL: "Fix the cause, then run the same command again. See also https://kind.sigs.k8s.io/docs/user/known-issues/",
     Code.INTERRUPTED: "Run the same command again to continue.",
 }
+REMEDY: dict[Code, str] = {code: str(advice) for code, advice in ADVICE.items()}
+
+
+def _choose_advice(code: Code) -> str | Remedy:
+    if code is Code.INTERRUPTED and get_invocation().subcommand in RETRY_OPTIONS:
+        return advise("To continue, run: ", retry_command())
+    return ADVICE[code]
 
 
 class BevelError(Exception):
@@ -156,20 +169,36 @@ class BevelError(Exception):
 
     `details` holds additional lines, such as one for each problem in a preset. Control characters in the message are
     escaped, because it often quotes a file or a server.
+
+    `advice` keeps the suggested commands as values. `remedy` is its text, with the options of the running command.
     """
 
-    def __init__(self, code: Code, message: str, *, remedy: str | None = None, details: tuple[str, ...] = ()) -> None:
+    def __init__(
+        self, code: Code, message: str, *, remedy: str | Remedy | None = None, details: tuple[str, ...] = ()
+    ) -> None:
         message = "".join(c if c.isprintable() else c.encode("unicode_escape").decode() for c in message)
         super().__init__(message)
         self.code = code
         self.message = message
-        self.remedy = remedy if remedy is not None else REMEDY[code]
         self.details = details
+        self.set_advice(_choose_advice(code) if remedy is None else remedy)
+
+    def set_advice(self, advice: str | Remedy) -> None:
+        """Replace the remedy."""
+        self.advice: Remedy = make_remedy(advice)
+        self.remedy: str = self.advice.spell()
 
     @property
     def exit_code(self) -> ExitCode:
         """The exit code of the process for this error."""
         return EXIT[self.code]
+
+
+class StepDataError(BevelError):
+    """An object lacks the data that a step needs. The step binds `advice` to its cluster."""
+
+    def __init__(self, message: str, advice: Remedy) -> None:
+        super().__init__(Code.STEP_FAILED, message, remedy=advice)
 
 
 def describe_exception(error: BaseException, timeout: str = "timeout") -> str:

@@ -12,7 +12,7 @@ from enum import IntEnum
 from string import Formatter
 
 from bevel_tui.records.commands import CommandAccess, ShellCommand
-from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.invocation import Invocation, get_invocation
 
 
 class Basis(IntEnum):
@@ -53,6 +53,15 @@ class Remedy:
         """Return the remedy with all of its commands bound to a cluster."""
         parts = tuple(part if isinstance(part, str) else part.bind(access) for part in self.parts)
         return replace(self, words=parts, command=self.command and self.command.bind(access))
+
+    def complete(self, invocation: Invocation) -> Remedy:
+        """Return the remedy with the options of `invocation` in all of its commands."""
+        parts = tuple(part if isinstance(part, str) else part.complete(invocation) for part in self.parts)
+        return replace(self, words=parts, command=self.command and self.command.complete(invocation))
+
+    def spell(self) -> str:
+        """Return the text for the user to read, with the options of the running command."""
+        return self.complete(get_invocation()).text
 
     def fill(self, **values: object) -> Remedy:
         """Return the remedy with its placeholders filled in. A command remains a value."""
@@ -96,12 +105,9 @@ class Explanation:
         return replace(self, remedy=make_remedy(advice, self.remedy.command))
 
 
-class StepDataError(BevelError):
-    """An object lacks the data that a step needs. The step binds `advice` to its cluster."""
-
-    def __init__(self, message: str, advice: Remedy) -> None:
-        super().__init__(Code.STEP_FAILED, message, remedy=advice.text)
-        self.advice = advice
+def advise(*parts: str | ShellCommand) -> Remedy:
+    """Return a remedy whose text contains commands."""
+    return Remedy(parts)
 
 
 def make_remedy(advice: str | Remedy, command: ShellCommand | None = None) -> Remedy:

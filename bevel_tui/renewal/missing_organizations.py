@@ -47,7 +47,7 @@ def require_all_clusters(network: Network, silent: Mapping[str, BevelError]) -> 
     names = join_names(report.organization for report in list_unread(network, silent))
     for error in silent.values():
         message = f"The certificates of {names} were not checked or renewed. The others need no further renewal."
-        raise BevelError(error.code, message, details=(error.message,), remedy=error.remedy)
+        raise BevelError(error.code, message, details=(error.message,), remedy=error.advice)
 
 
 def require_present_users(network: Network, silent: Mapping[str, BevelError], names: Collection[str]) -> None:
@@ -59,7 +59,7 @@ def require_present_users(network: Network, silent: Mapping[str, BevelError], na
             if user in names or f"{one.name}/{user}" in names:
                 error = silent[one.cluster]
                 message = f"Only the CA of {one.name} can replace the keys of {one.name}/{user}. Nothing was changed."
-                raise BevelError(error.code, message, details=(error.message,), remedy=error.remedy)
+                raise BevelError(error.code, message, details=(error.message,), remedy=error.advice)
 
 
 async def approve_restarts(

@@ -9,6 +9,7 @@ from bevel_tui.diagnosis.certificate_list import format_day
 from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes, make_sentence
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import HandoffStep
 from bevel_tui.text.display.state_labels import Line
@@ -56,7 +57,7 @@ def list_next_steps(network: Network, renewed: Sequence[Renewal]) -> list[str]:
     has_new_authority = any(renewal.role == "ca" for renewal in renewed)
     sentences = []
     if has_new_authority:
-        command = f"bevel-tui deploy {network.name}"
+        command = bevel_tui_command(network.name).spell()
         sentences.append(f"Next, update the releases that contain the old CA certificate: {command}")
     if has_new_authority and not all(organization.managed for organization in network.organizations):
         sentences.append("Next, send the new CA certificate to the other operators: bevel-tui handoff export --help")

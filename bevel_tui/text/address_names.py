@@ -94,7 +94,7 @@ def advise_blocked_address(domain: str, service: str) -> str:
     return (
         f"{domain.partition('.')[2]} blocks this address, usually because of a previous owner. To keep the ledger, "
         "ask the service's operators to unblock the address (nip.io uses the same servers). The ledger's hostnames cannot "
-        "change, so the only alternative, if the network is new, is to remove it with `bevel-tui destroy --purge-data`, which "
+        "change, so the only alternative, if the network is new, is to remove it with `destroy --purge-data`, which "
         f"deletes its ledger. Then assign another address to Service {service}, or set clusters[].domain to your own domain."
     )
 

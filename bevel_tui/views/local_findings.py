@@ -19,6 +19,7 @@ from bevel_tui.diagnosis.relations.network_presence import has_inventory, is_sto
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command
 from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.invocation import get_invocation
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.network_state import explain_networks
@@ -65,7 +66,7 @@ def use_own_preset(command: ShellCommand | None, snapshot: Snapshot, preset_opti
     for network in snapshot.networks if preset_option else ():
         is_found = not has_own_kubeconfigs and (has_inventory(snapshot, network.name) or is_stopped(snapshot, network))
         if command and not is_found and any(step.network == network.name for step in command.steps):
-            return replace(command, preset_option=preset_option)
+            return replace(command, preset_option=preset_option).complete(get_invocation())
     return command
 
 

@@ -22,7 +22,7 @@ ERROR = BevelError(Code.DESTRUCTIVE, "The keys of carrier are missing.", remedy=
 
 def test_plain_diff_only_warns_about_a_presumed_loss(capsys):
     assert decide_plan_exit_code(Preview(changes=(LOST,), error=ERROR), exit_code=False) == 0
-    assert "remedy: Restore the backup." in capsys.readouterr().err
+    assert "Fix      Restore the backup." in capsys.readouterr().err
 
 
 def test_a_presumed_loss_does_not_hide_a_refused_change():

@@ -10,7 +10,6 @@ from click.testing import CliRunner, Result
 
 from bevel_tui import api
 from bevel_tui.cli import cli
-from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.snapshot import Snapshot
 from tests.ui.dashboard import sample_snapshots
 
@@ -86,8 +85,7 @@ def test_unknown_ledger_is_not_reported_as_free_of_problems(tmp_path: Path, comm
     assert "Unknown" in result.output and "No problem" not in result.output
 
 
-def test_status_of_an_unfinished_network_ends_with_the_command_to_resume(tmp_path: Path, monkeypatch) -> None:
-    monkeypatch.setattr(TextStream, "preset_option", "")  # an earlier command of this process may have set it
+def test_status_of_an_unfinished_network_ends_with_the_command_to_resume(tmp_path: Path) -> None:
     result = run_status("--snapshot", save_snapshot(sample_snapshots.unfinished(), tmp_path))
     assert "Unfinished" in result.output.splitlines()[0]
     assert result.output.splitlines()[-1].endswith("bevel-tui deploy besu-two-clusters")

@@ -37,7 +37,10 @@ def test_streams_that_are_closed_are_no_error(closed: str) -> None:
 def test_a_full_disk_is_one_line_and_no_traceback() -> None:
     ran = presets(f"> {FULL}")
     assert ran.returncode == 1
-    assert ran.stderr.splitlines() == [f"error: the output: {os.strerror(errno.ENOSPC)}"]
+    assert ran.stderr.splitlines() == [
+        f"✗ Cannot write the output: {os.strerror(errno.ENOSPC)}.",
+        "  Fix      Free some disk space, then run the same command again.",
+    ]
 
 
 class Broken(io.StringIO):

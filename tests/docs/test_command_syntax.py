@@ -40,19 +40,27 @@ def documented() -> list[tuple[str, str]]:
 def read_texts(source: Path) -> Iterator[str]:
     """Yield a module's strings, excluding docstrings, or the lines of a TOML message table."""
     text = source.read_text(encoding="utf-8")
-    if "bevel-tui " not in text:
+    if not re.search(r"bevel-tui |(next|bevel_tui)_command\(", text):
         return
     if source.suffix == ".toml":
+        text = (
+            re.sub(r"\{run\w*:([^}]*)\}", r"bevel-tui \1", re.sub(r"\{\w+\}", _VALUE, text))
+            if "{run:" in text
+            else text
+        )
         yield from text.replace("\\\n", "").replace('"', "\n").splitlines()
         return
     nodes = list(ast.walk(ast.parse(text)))
     skipped = {node.value for node in nodes if isinstance(node, ast.Expr)}
+    calls = (node for node in nodes if isinstance(node, ast.Call) and isinstance(node.func, ast.Name))
+    commands = {call.args[-1] for call in calls if call.func.id in ("next_command", "bevel_tui_command")}
     for node in nodes:
+        program = "bevel-tui " if node in commands else ""
         if isinstance(node, ast.JoinedStr):
             skipped.update(node.values)
-            yield "".join(part.value if isinstance(part, ast.Constant) else _VALUE for part in node.values)
+            yield program + "".join(part.value if isinstance(part, ast.Constant) else _VALUE for part in node.values)
         elif isinstance(node, ast.Constant) and isinstance(node.value, str) and node not in skipped:
-            yield node.value
+            yield program + node.value
 
 
 def said() -> list[tuple[str, str]]:

@@ -152,7 +152,7 @@ def test_a_trace_survives_a_json_round_trip(tls_failure, stored_failure):
 def test_a_stored_trace_shows_its_cause_path_and_evidence(stored_failure):
     assert format_problem(from_check(stored_failure)).splitlines()[:2] == [
         "The gateway in west responds on its node port, but its public address 203.0.113.7:443 fails the TLS handshake.",
-        "  path:   DNS ✓ → 203.0.113.7:443 ✗ → peer0 (not reached)",
+        "  Path     DNS ✓ → 203.0.113.7:443 ✗ → peer0 (not reached)",
     ]
     evidence = format_problem(from_check(stored_failure), evidence=True).splitlines()[-1]
     assert evidence == "  | node port 30443, gateway and peer0 respond when tested directly"

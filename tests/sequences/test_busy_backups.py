@@ -59,7 +59,9 @@ async def restore_whole_fabric_network(operator):
     operator.write_preset(document, "two ordering organizations and two channels")
     await assert_succeeds(operator.deploy())
     with keep_writing(operator):
-        assert "Writes will pause during this backup:" in await back_up(operator, "nightly")
+        output = await back_up(operator, "nightly")
+    assert "Writes will pause during this backup:" in output
+    assert output.count("access to the ledger") == 1
     await lose_east(operator)
     await restore(operator, "nightly", "alpha")
     await restore(operator, "nightly", "beta")

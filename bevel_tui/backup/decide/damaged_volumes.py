@@ -13,6 +13,7 @@ from bevel_tui.backup.backup_file import Backup, SavedVolume
 from bevel_tui.backup.decide.completeness import unsaved_volumes
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.recovery.second_ledger import OLDER_VOLUME
+from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command, next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.objects import KubeObject
@@ -70,10 +71,10 @@ def build_damage_error(
     first, *details = damaged.values()
     kubeconfig_option = f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else ""
     assignment = "" if context == backup.context else f" --context {quoted(f'{backup.cluster}={context}')}"
-    deploy = f"bevel-tui deploy --preset FILE{assignment}{kubeconfig_option}"
+    deploy = bevel_tui_command(ANY_PRESET, f"deploy{assignment}{kubeconfig_option}").spell()
     drill = ""
     if context != backup.context:
-        cleanup = f"bevel-tui cleanup {backup.network} --context {quoted(context)}{kubeconfig_option}"
+        cleanup = next_command(f"cleanup {backup.network} --context {quoted(context)}{kubeconfig_option}").spell()
         drill = f"If this was a drill, don't deploy. Delete the copy, and take a new backup: {cleanup}\n"
     if not omitted:
         details.append("The cluster already has the volumes in question, so nothing is missing.")
@@ -90,7 +91,7 @@ def build_damage_error(
     for unsaved in unsaved_volumes(network, replace(backup, volumes=unaffected)):
         if unsaved.release in releases:
             details.append(f"With an empty volume, {unsaved.release} loses {unsaved.content}.")
-    restore = f"bevel-tui restore OTHER-FILE --key KEY-FILE --context {quoted(context)}{kubeconfig_option}"
+    restore = next_command(f"restore OTHER-FILE --key KEY-FILE --context {quoted(context)}{kubeconfig_option}").spell()
     if releases:
         remedy = (
             f"If you have another backup, restore the missing volumes from it: {restore} --allow-destructive {OLDER_VOLUME}\n"

@@ -36,6 +36,7 @@ from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import PEER_STATE, UNFINISHED
 from bevel_tui.records.objects import KubeObject, MutableObject, Workload
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ObjectRef, SecretStep, Step
 from bevel_tui.text.shell import quoted
 
@@ -179,8 +180,9 @@ def _plan_organization(
             Code.STEP_FAILED,
             f"The backup of {organization.name} is incomplete: {len(problems)} of its {total} volumes cannot be saved.",
             details=tuple(problems),
-            remedy="Keep the earlier backups, which may contain these volumes. "
-            f"To inspect the claims, run: {command.render()}",
+            remedy=advise(
+                "Keep the earlier backups, which may contain these volumes. To inspect the claims, run: ", command
+            ),
         )
     return OrganizationVolumes(copies, incomplete=incomplete, pull_secrets=tuple(pull_secrets))
 
@@ -327,5 +329,5 @@ def describe_how_to_pause(node: VolumeNode, context: str) -> str:
         target = f"{labels[FLUX_NAME]} -n {labels.get(_FLUX_NAMESPACE, node.namespace)} --context {context}"
         return f"Suspend the HelmRelease, and resume it after the backup: flux suspend helmrelease {target}"
     show = kubectl(node.namespace, f"get {workload.kind.lower()} {workload.name} --show-managed-fields -o yaml")
-    command = show.for_context(context).render()
+    command = show.for_context(context).spell()
     return f"Pause the controller that sets the number of replicas. To find its name, run: {command}"

@@ -17,10 +17,12 @@ from bevel_tui.plan.observed.cluster_identities import MOVED_TO, format_successo
 from bevel_tui.plan.observed.data_origins import RESTORED_FROM
 from bevel_tui.plan.observed.irreplaceable_objects import select_irreplaceable
 from bevel_tui.plan.observed.placement import Standing
+from bevel_tui.records.commands import DEPLOY, next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, PART_OF, RESTORED
 from bevel_tui.records.network_record import CREATED
 from bevel_tui.records.objects import KubeObject, MutableObject
+from bevel_tui.records.remedy import advise
 from bevel_tui.text.shell import quoted
 
 _FIELDS = ("apiVersion", "kind", "type", "data", "binaryData", "immutable")
@@ -53,10 +55,13 @@ def select_backup(org: Organization, proposal: Proposal, retired_contexts: Colle
             raise BevelError(
                 Code.STEP_FAILED,
                 f"The keys of {org.name} are missing from namespace {namespace} in cluster {org.cluster}.",
-                remedy=f"Restore an earlier backup: bevel-tui restore FILE --key KEY-FILE --context {quoted(context)}",
+                remedy=advise(
+                    "Restore an earlier backup: ",
+                    next_command(f"restore FILE --key KEY-FILE --context {quoted(context)}"),
+                ),
             )
         message = f"Namespace {namespace} in cluster {org.cluster} contains no keys: {org.name} is not deployed there."
-        raise BevelError(Code.USAGE, message, remedy="Deploy the network first: bevel-tui deploy --preset FILE")
+        raise BevelError(Code.USAGE, message, remedy=advise("Deploy the network first: ", DEPLOY))
     saved_records = [_strip_object(KubeObject(record)) for record in records]
     if standing.standing is Standing.RETIRED and standing.rival is not None:  # the cluster may lack its own mark
         for record in saved_records:

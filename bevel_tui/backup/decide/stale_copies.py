@@ -111,5 +111,5 @@ def _format_remedy(backup: Backup, site: NetworkSite, objects: Sequence[KubeObje
     if can_clean_up:
         return f"Empty the cluster, then restore all of its organizations: {format_cleanup_command(site)}\n{consent}"
     delete = kubectl(objects[0].namespace, f"delete {objects[0].kind.lower()} {' '.join(obj.name for obj in objects)}")
-    command = delete.for_context(site.context, site.kubeconfig).render()
+    command = delete.for_context(site.context, site.kubeconfig).spell()
     return f"{consent}\nIf nobody needs that data, stop its nodes, delete it and restore again: {command}"

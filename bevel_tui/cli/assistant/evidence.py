@@ -23,6 +23,7 @@ from bevel_tui.kubernetes_objects.foreign_values import mask_foreign_values
 from bevel_tui.masking.object_masking import mask_object
 from bevel_tui.masking.redaction import Redaction
 from bevel_tui.operations.watch.read_evidence import open_reader
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeEvent, KubeObject, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
@@ -223,7 +224,9 @@ class EvidenceReader:
             lines.append(f"{check.status} {check.id} {check.cluster} {check.target}: {check.summary}")
             if check.status in ("failed", "warning"):
                 lines += [f"  {line}" for line in (*check.evidence, check.remedy) if line]
-        note = "In-cluster checks start a pod, so the user must run them: bevel-tui check --from clusters"
+        note = (
+            f"In-cluster checks start a pod, so the user must run them: {next_command('check --from clusters').spell()}"
+        )
         return self._build_response(lines, contains, skip, note=note, gap="" if checks else "no checks have run")
 
     def mask(self, text: str) -> str:

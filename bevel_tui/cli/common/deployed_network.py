@@ -24,7 +24,9 @@ from bevel_tui.plan.observed.stored_records import (
     parse_inventory,
     read_facts,
 )
+from bevel_tui.records.commands import STATUS, bevel_tui_command
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.remedy import advise
 from bevel_tui.tasks import run_blocking
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.text.shell import quoted
@@ -82,7 +84,7 @@ def find_deployed_network(
     try:
         search = _search(name, contexts, kubeconfig, assigns_all=accepts_retired, is_quick=is_quick)
     except BevelError as error:
-        raise KubeconfigUnusableError(error.code, error.message, details=error.details, remedy=error.remedy) from None
+        raise KubeconfigUnusableError(error.code, error.message, details=error.details, remedy=error.advice) from None
     networks = search.networks
     if not networks:
         raise _describe_no_network(search, name)
@@ -112,6 +114,16 @@ def _search(
     return run_blocking(find_networks(name, context_names, kubeconfig, assigned, is_quick=is_quick))
 
 
+def explain_failed_search(name: str, error: KubeconfigUnusableError) -> BevelError:
+    """Return the error for a name that is no preset, and that could not be looked up in any cluster."""
+    reason = f"{name} is not a file or a shipped preset, so bevel-tui needs the clusters to find that network"
+    nearest = find_nearest(name, shipped.names())
+    remedy = error.advice
+    if nearest is not None:
+        remedy += f" Or did you mean the shipped preset {nearest}?"
+    return BevelError(error.code, error.message, details=(*error.details, reason), remedy=remedy)
+
+
 def refuse_unknown_name(name: str, contexts: Sequence[str], kubeconfig: str | None) -> None:
     """Raise BevelError for a name that matches no deployed network.
 
@@ -128,9 +140,7 @@ def refuse_unknown_name(name: str, contexts: Sequence[str], kubeconfig: str | No
     elif nearest is not None or Path(name).exists():
         return
     else:
-        remedy = (
-            "Specify a preset file, or the network's kubeconfig (--kubeconfig). To list your networks: bevel-tui status"
-        )
+        remedy = f"Specify a preset file, or the network's kubeconfig (--kubeconfig). To list your networks: {STATUS.without('--preset').spell()}"
     raise BevelError(Code.PRESET_MISSING, f"There is no network, file or shipped preset named {name}.", remedy=remedy)
 
 
@@ -179,8 +189,10 @@ def require_complete_records(deployed: DeployedNetwork, kubeconfig: str | None, 
         raise BevelError(
             Code.USAGE,
             f"The clusters of network {network.name} were deployed for different organizations.",
-            remedy="Specify your organization with --as ORG. If you run all of them, record that once: "
-            f"bevel-tui deploy {network.name} --set-owner {flags}",
+            remedy=advise(
+                "Specify your organization with --as ORG. If you run all of them, record that once: ",
+                bevel_tui_command(network.name, f"deploy --set-owner {flags}"),
+            ),
         )
     if found.state != "unrecorded":
         return

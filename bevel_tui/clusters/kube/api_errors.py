@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.remedy import Remedy
 
 if TYPE_CHECKING:
     from bevel_tui.records.snapshot import AccessState
@@ -59,7 +60,13 @@ class AccessError(BevelError):
     """A cluster cannot be used. `state` gives the reason in a form that views can display."""
 
     def __init__(
-        self, code: Code, state: AccessState, message: str, *, remedy: str | None = None, details: tuple[str, ...] = ()
+        self,
+        code: Code,
+        state: AccessState,
+        message: str,
+        *,
+        remedy: str | Remedy | None = None,
+        details: tuple[str, ...] = (),
     ) -> None:
         super().__init__(code, message, remedy=remedy, details=details)
         self.state: AccessState = state

@@ -9,6 +9,8 @@ import os
 from collections.abc import Sequence
 from pathlib import Path
 
+from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command
+from bevel_tui.records.invocation import get_invocation
 from bevel_tui.text.shell import quoted
 
 #: Where k3s, RKE2, kubeadm, MicroK8s and k0s write their kubeconfig. Only their bundled kubectl looks there.
@@ -26,13 +28,19 @@ def advise_missing_kubeconfig(server_files: Sequence[str] = _SERVER_FILES) -> st
     # Unlike Path.exists, this does not raise for an unreadable folder.
     path = next(filter(os.path.exists, server_files), None)
     if path is None:
-        return (
-            "Specify a kubeconfig file with --kubeconfig or $KUBECONFIG. To try a deployment without clusters, add "
-            "--sandbox to `bevel-tui deploy --preset FILE`."
-        )
+        return f"Specify a kubeconfig file with --kubeconfig or $KUBECONFIG.{_offer_rehearsal()}"
     if os.access(path, os.R_OK):
         return f"This machine runs a cluster. To use it, run: export KUBECONFIG={quoted(path)}"
     return f"This machine runs a cluster. {advise_private_copy(Path(path))}"
+
+
+def _offer_rehearsal() -> str:
+    from bevel_tui.network import shipped
+
+    invocation = get_invocation()
+    if invocation.is_name and invocation.preset not in shipped.names():  # its preset is stored in the clusters
+        return ""
+    return f" To try a deployment without clusters, run: {bevel_tui_command(ANY_PRESET, 'deploy --sandbox').spell()}"
 
 
 def advise_private_copy(path: Path) -> str:

@@ -15,6 +15,7 @@ from bevel_tui.clusters.kube.contexts import Kubeconfig
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import JsonView
+from bevel_tui.records.remedy import advise
 from bevel_tui.text.shell import quoted
 
 #: versions of the plugin protocol that client-go still supports
@@ -54,7 +55,7 @@ def find_usable_entry(kubeconfig: Kubeconfig, name: str) -> ContextEntry:
         raise BevelError(
             Code.KUBECONFIG,
             f"The context {name!r} refers to {missing}.",
-            remedy=f"Add it to the kubeconfig, or correct the context: {command.render()}",
+            remedy=advise("Add it to the kubeconfig, or correct the context: ", command),
         )
     cluster = kubeconfig.entries["clusters", context.cluster]
     user = JsonView(kubeconfig.entries.get(("users", context.user)))

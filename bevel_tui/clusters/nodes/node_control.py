@@ -23,6 +23,7 @@ from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import STOPPED
 from bevel_tui.records.objects import Object, Pod
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import run_tasks
 
@@ -157,5 +158,5 @@ def _make_timeout_error(node: NodePods, problem: str, seconds: float) -> BevelEr
     return BevelError(
         Code.STEP_FAILED,
         f"{node.name} in cluster {node.access.name} {problem} within {seconds:.0f} s.",
-        remedy=f"See: {command.render()}",
+        remedy=advise("See: ", command),
     )

@@ -27,7 +27,7 @@ from bevel_tui.network.services import list_services
 from bevel_tui.network.stop_rule import QuorumShortfall, State
 from bevel_tui.plan.observed.node_roles import find_endorser, plan_stop_lanes
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
-from bevel_tui.records.commands import kubectl
+from bevel_tui.records.commands import CHECK, bevel_tui_command, kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.snapshot import ListedVoters
 from bevel_tui.records.steps import Step
@@ -455,17 +455,17 @@ class NodeStops:
                 f"this deployment only removes {missing.organization}. Make them in a later deployment."
             )
         elif state not in {"down", "unknown"}:
-            advice = f"Find out why {missing} is not taking part: bevel-tui diagnose {self._reader.network.name}"
+            advice = f"Find out why {missing} is not taking part: {bevel_tui_command(self._reader.network.name, 'diagnose').spell()}"
         elif missing.managed and access is not None:
             command = kubectl(missing.namespace, "get pods,events").for_context(access.context)
-            advice = f"Get {missing} running again. Start with: {command.render()}"
+            advice = f"Get {missing} running again. Start with: {command.spell()}"
         elif not missing.organization:
             advice = (
                 f"Ask the operator of {missing.release} to connect it to your nodes, or remove it from the ledger's "
                 f"{missing.role}s. To check its connections, bevel-tui needs permission for pods/portforward."
             )
         else:
-            advice = f"Make sure that {missing} is running and reachable from this machine (use `bevel-tui check`)."
+            advice = f"Make sure that {missing} is running and reachable from this machine (use `{CHECK.spell()}`)."
         return StopRefusedError(
             Code.STEP_FAILED,
             f"bevel-tui did not stop {node}: {objection}.",

@@ -27,6 +27,7 @@ from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, RESTORED, network_labels, object_name
 from bevel_tui.records.objects import KubeObject, MutableObject, Object, get_mutable
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ObjectRef
 
 #: how many seconds to wait for bevel-tui's namespace to finish terminating
@@ -116,7 +117,7 @@ async def ensure_home(client: ClusterClient) -> None:
         except TimeoutError:
             message = f"Namespace {HOME} has been terminating for more than {GONE:.0f} s."
             command = kubectl(None, f"get namespace {HOME} -o yaml").for_context(None)
-            remedy = f"Find and fix the cause: {command.render()}"
+            remedy = advise("Find and fix the cause: ", command)
             raise BevelError(Code.ACCESS_DENIED, message, remedy=remedy) from None
         namespace = await client.get(home)
     if namespace is None:

@@ -28,8 +28,10 @@ from bevel_tui.platforms.common.interop.adoption_records import (
 from bevel_tui.platforms.common.interop.module_protocols import Adoption, load_adoption
 from bevel_tui.platforms.common.platform import Platform
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.commands import DIAGNOSE, STATUS, next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import format_path
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.text.shell import quoted
 
@@ -129,7 +131,7 @@ def _describe_network(running: RunningNetwork, name: str | None) -> Adopted:
             Code.USAGE,
             f"{record.title} networks cannot be adopted yet.",
             details=tuple(f"{place}: {len(place.releases)} releases" for place in places),
-            remedy="To see their pods and releases, run bevel-tui status --context CONTEXT.",
+            remedy=advise("To see their pods and releases, run ", next_command("status --context CONTEXT"), "."),
         )
     try:
         _refuse_old_charts(record, places)
@@ -139,8 +141,12 @@ def _describe_network(running: RunningNetwork, name: str | None) -> Adopted:
         raise BevelError(
             Code.USAGE,
             f"A preset cannot describe this {record.title} network: {error}.",
-            remedy="Nothing was written. These commands do not need a preset: "
-            f"bevel-tui status --context {context}, bevel-tui diagnose --context {context}",
+            remedy=advise(
+                "Nothing was written. These commands do not need a preset: ",
+                next_command(f"status --context {context}"),
+                ", ",
+                next_command(f"diagnose --context {context}"),
+            ),
         ) from None
     try:
         document, unknown = _build_document(kind, clusters, description, name)
@@ -178,8 +184,13 @@ def _unsupported_error(details: Iterable[str]) -> BevelError:
         Code.USAGE,
         "The clusters contain settings that a preset does not support.",
         details=tuple(details),
-        remedy="Nothing was written. If the network spans more clusters or namespaces, specify all of them. "
-        "bevel-tui status and bevel-tui diagnose work without a preset.",
+        remedy=advise(
+            "Nothing was written. If the network spans more clusters or namespaces, specify all of them. ",
+            STATUS,
+            " and ",
+            DIAGNOSE,
+            " work without a preset.",
+        ),
     )
 
 
@@ -257,7 +268,9 @@ def _no_network_error(clusters: Sequence[ClusterContents]) -> NoNetworkError:
         return NoNetworkError(
             Code.USAGE,
             f"There is nothing to adopt in {contexts_text}: bevel-tui already manages {', '.join(managed)}.",
-            remedy=f"To open the dashboard, run: bevel-tui dashboard --context {quoted(clusters[0].context)}",
+            remedy=advise(
+                "To open the dashboard, run: ", next_command(f"dashboard --context {quoted(clusters[0].context)}")
+            ),
         )
     return NoNetworkError(
         Code.USAGE,

@@ -6,7 +6,9 @@ An export is generated from the preset alone, so it does not reflect the network
 from __future__ import annotations
 
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ReleaseStep
 
 
@@ -22,7 +24,11 @@ def list_differing_releases(proposal: Proposal) -> list[str]:
         raise BevelError(
             Code.DESTRUCTIVE,
             f"An export cannot include the {rules}, so nodes deployed from it could not follow the ledger of {proposal.network.name}.",
-            remedy="Keep managing this network with `bevel-tui deploy`. For a new network, export from the preset file.",
+            remedy=advise(
+                "Keep managing this network with `",
+                next_command("deploy"),
+                "`. For a new network, export from the preset file.",
+            ),
         )
     exported = proposal.command.planner(proposal.network, None).steps
     values = {step.id: step.values for step in exported if isinstance(step, ReleaseStep)}

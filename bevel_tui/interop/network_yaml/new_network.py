@@ -42,7 +42,7 @@ def use_current_defaults(imported: Imported) -> Imported:
     if imported.mirror is not None:
         network = network.model_copy(update={"pods": network.pods.model_copy(update={"mirror": imported.mirror})})
         notes = [note for note in notes if (note.kind, note.path) != ("changed", "network.docker.url")]
-        text = f"all images are pulled from {imported.mirror} (pods.mirror), with different paths than in the playbooks; `bevel-tui images` lists what to copy"
+        text = f"all images are pulled from {imported.mirror} (pods.mirror), with different paths than in the playbooks; `images` lists what to copy"
         notes.append(Note("fill-in", "network.docker.url", text))
     return replace(imported, network=network, notes=merge_notes(notes))
 

@@ -33,6 +33,7 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import default_subject, namespace_of
 from bevel_tui.platforms.names_and_ports import p2p_ports, releases
 from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path
 from bevel_tui.strict_yaml_parser import split_lines
@@ -131,7 +132,9 @@ def _read_network(reading: YamlImport, source: str) -> Network | None:
         raise BevelError(
             Code.NETWORK_YAML,
             f"{source} is not a Bevel network.yaml: it has no top-level `network` mapping",
-            remedy=f"It is already a preset: bevel-tui plan --preset {quoted(source)}" if preset else None,
+            remedy=f"It is already a preset: {next_command(f'plan --preset {quoted(source)}').spell()}"
+            if preset
+            else None,
         )
     kind = _read_platform(reading.network)
     if kind is None:

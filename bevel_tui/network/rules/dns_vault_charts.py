@@ -67,7 +67,7 @@ def check_external_dns_flags(network: Network) -> Iterator[PresetProblem]:
             "external-dns-provider",
             ("dns", "external_dns", "provider"),
             "external-dns removed the digitalocean provider in version 0.21; install external-dns yourself with a webhook provider and "
-            "omit dns.external_dns, or use mode manual (`bevel-tui dns -o digitalocean` prints the commands)",
+            "omit dns.external_dns, or use mode manual (`dns -o digitalocean` prints the commands)",
         )
     keyless = settings.provider == "rfc2136" and not _KEYLESS.isdisjoint(flags)
     if settings.credentials is None and settings.provider in _NEED_SECRET and not keyless:

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.registry import PLATFORMS, platform
+from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
 from bevel_tui.text.enumerations import join_names
 
@@ -31,7 +32,7 @@ def check_open_organizations(network: Network) -> Iterator[PresetProblem]:
                 "exposure-open",
                 path,
                 f"{organization.name} has the defaults of Bevel's charts, with which anyone who reaches the gateway may be "
-                "able to administer its nodes; run `bevel-tui close --preset FILE`",
+                f"able to administer its nodes; run `{bevel_tui_command(ANY_PRESET, 'close').spell()}`",
             )
 
 
@@ -78,7 +79,7 @@ def _check_rpc_owners(network: Network, path: YamlPath) -> Iterator[PresetProble
             text = f"{organization.name} is adopted, so its routes stay public; remove `rpc`, and use `source_ranges`"
             yield error("rpc-adopted", path, text)
         elif organization.managed and not organization.is_closed:
-            text = f"{organization.name} is open; run `bevel-tui close --preset FILE`, which also applies `rpc`"
+            text = f"{organization.name} is open; run `{bevel_tui_command(ANY_PRESET, 'close').spell()}`, which also applies `rpc`"
             yield error("rpc-open", path, text)
 
 

@@ -43,8 +43,10 @@ from bevel_tui.platforms.common.certificates.enrolment_records import (
 )
 from bevel_tui.platforms.common.certificates.revocation_lists import RevocationList
 from bevel_tui.platforms.common.certificates.vault_job import refer_to_secret
+from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.remedy import advise
 
 #: suffix of the Secret entries that are staged until the CA issues a certificate
 _NEXT = ".next"
@@ -82,7 +84,9 @@ async def revoke(
     unknown = ", ".join(f"{serial:x}" for serial in serials if serial not in revoked)
     if unknown:
         message = f"Serial number {unknown} is not among the certificates that `close` lists for {org.organization.name}'s CA."
-        raise BevelError(Code.USAGE, message, remedy=f"List the certificates: bevel-tui close {org.network.name}")
+        raise BevelError(
+            Code.USAGE, message, remedy=advise("List the certificates: ", bevel_tui_command(org.network.name, "close"))
+        )
 
 
 async def _revoke_in_ledger(

@@ -12,6 +12,7 @@ from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.steps.revocations import list_requested_revocations, select_subjects
 from bevel_tui.plan.observed.organization_certificates import renewal_error
 from bevel_tui.plan.observed.user_states import is_published, list_deviations, list_unfinished
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.effects import USER, USER_STAYS
 from bevel_tui.records.events import Notice
 
@@ -63,7 +64,9 @@ async def _revoke_in_organization(run: Run, org: OrganizationRenewal, consented:
         text = f"The channels of {name} now reject the revoked certificates of {subjects}."
         reenrolled = ", ".join(sorted(users & org.own.list_users(org.organization).keys()))
         if reenrolled:
-            text += f" Update your applications with the new keys for {reenrolled} (`bevel-tui connect`)."
+            text += (
+                f" Update your applications with the new keys for {reenrolled} (`{next_command('connect').spell()}`)."
+            )
         run.emit(Notice(cluster=org.access.name, text=f"{text} Take a new backup.", code="revoked"))
 
     users = consented | list_pending_users()

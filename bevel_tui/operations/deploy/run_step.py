@@ -21,10 +21,9 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, TaskHold
 from bevel_tui.plan.decide.absence.absent_steps import find_home
 from bevel_tui.plan.ownership import list_required_clusters
-from bevel_tui.records.commands import CommandAccess
-from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.commands import CommandAccess, next_command
+from bevel_tui.records.errors import BevelError, Code, StepDataError
 from bevel_tui.records.events import CLUSTER_ABSENT, Notice
-from bevel_tui.records.remedy import StepDataError
 from bevel_tui.records.steps import ReleaseStep, Step
 
 #: Errors caused by this machine, such as a full disk, too many open files or an unwritable temporary directory.
@@ -82,7 +81,7 @@ async def run_step(ctx: RunContext, step: Step, hold: TaskHold, budget: float | 
         if error.code in {Code.CHART_MISSING, Code.CHART_RENDER, Code.ACCESS_DENIED}:
             ctx.progress.codes.add(error.code)
         access = CommandAccess(_get_context(ctx, step))
-        remedy = error.advice.bind(access).text if isinstance(error, StepDataError) else error.remedy
+        remedy = error.advice.bind(access).spell() if isinstance(error, StepDataError) else error.remedy
         return Result.failed(" ".join((error.message, *error.details)), remedy, code=error.code)
     except ApiError as error:
         return _explain_api_error(ctx, step, error)
@@ -136,4 +135,4 @@ def _report_ready_handoffs(ctx: RunContext, step: Step) -> None:
     """Tell the user about handoffs that are now ready for other operators, unless the run has changed nothing."""
     for name in ctx.handoffs.notices.finished(step.id):
         if ctx.progress.changed:
-            ctx.emit(Notice(text=f"Ready for {name}: bevel-tui handoff export --for {name}"))
+            ctx.emit(Notice(text=f"Ready for {name}: {next_command(f'handoff export --for {name}').spell()}"))

@@ -23,6 +23,7 @@ from bevel_tui.operations.deploy.run.stall_diagnosis import StallDiagnosis
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.step_queries import add_needed_ids, map_needs, select_releases
 from bevel_tui.reachability.links.link_results import list_link_findings
+from bevel_tui.records.commands import CHECK
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import FindingRaised
 from bevel_tui.records.findings import Finding
@@ -83,7 +84,7 @@ class StallCauses:
             async with asyncio.timeout(_TIMEOUT_SECONDS):
                 findings = await ctx.cancel.unless_stopped(self._find_broken_paths(step))
         except (ApiError, BevelError, TimeoutError):
-            ctx.warn(step, f"The connections of release {step.release} could not be traced. Run `bevel-tui check`.")
+            ctx.warn(step, f"The connections of release {step.release} could not be traced. Run `{CHECK.spell()}`.")
             return result
         ctx.stalls.end_stall(step.id)
         if not findings:

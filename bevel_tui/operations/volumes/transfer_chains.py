@@ -39,6 +39,7 @@ from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.remedy import advise
 
 _NO_BLOCKS = ChainPosition()
 #: the factor by which the same files may need more space in another file system
@@ -158,7 +159,7 @@ async def _has_room_for_both(pod: VolumePod, target: StoredCopy, size: int, old_
     raise BevelError(
         Code.STEP_FAILED,
         f"The volume of {target.name} has room for {decimal(free + old_size)}, but the newer blocks need {decimal(size)}.",
-        remedy=f"Raise spec.resources.requests.storage, and deploy again: {command.render()}",
+        remedy=advise("Raise spec.resources.requests.storage, and deploy again: ", command),
     )
 
 
@@ -198,7 +199,7 @@ def _build_changed_error(copy: StoredCopy) -> BevelError:
     return BevelError(
         Code.STEP_FAILED,
         f"The volume of {copy.name} has changed since its newest block was read, so no restored node was started.",
-        remedy=f"Make sure that {copy.name} is stopped, and repeat its `bevel-tui {command}` command, which reads the "
+        remedy=f"Make sure that {copy.name} is stopped, and repeat its `{command}` command, which reads the "
         "volume again. Then deploy again.",
     )
 
@@ -210,5 +211,5 @@ def _build_layout_error(transfer: ChainTransfer, new_files: ChainFiles, old_file
         Code.STEP_FAILED,
         f"The blocks of {source} cannot be copied to {target}, because these nodes use different data directories.",
         remedy=f"Replace {', '.join(old_files.paths)} in the volume of {target} with {', '.join(new_files.paths)} from "
-        f"{source}, and delete {', '.join(old_files.derived_paths)}. Then repeat `bevel-tui restore`, and deploy again.",
+        f"{source}, and delete {', '.join(old_files.derived_paths)}. Then repeat the restore, and deploy again.",
     )

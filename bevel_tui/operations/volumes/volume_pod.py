@@ -31,6 +31,7 @@ from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import MutableObject, Object, PodSpec
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import SecretStep
 from bevel_tui.tasks import run_tasks
 from bevel_tui.text.shell import read_script
@@ -227,7 +228,7 @@ def _explain_failure(access: ConnectedCluster, namespace: str) -> Iterator[None]
         raise BevelError(
             Code.STEP_FAILED,
             f"The pod that copies the volumes in {namespace} in cluster {access.name} failed: {failure}",
-            remedy=f"For details, run: {command.render()}",
+            remedy=advise("For details, run: ", command),
         ) from None
     except StreamCut as cut:
         raise BevelError(

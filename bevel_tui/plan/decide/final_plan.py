@@ -46,9 +46,11 @@ from bevel_tui.plan.observed.recorded_state_loader import (
 )
 from bevel_tui.plan.unapplied_changes import list_unapplied_changes
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.commands import DEPLOY
 from bevel_tui.records.effects import GENESIS, SETTING_KEPT, Effect, Fact, format_value
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
+from bevel_tui.records.remedy import advise
 
 _NEW_LEDGER = "the ledger starts over from its genesis"
 _ALLOWED_LEDGER = "you have allowed a new ledger. Without --allow-destructive genesis, bevel-tui would keep the ledger and apply this change to it"
@@ -174,7 +176,7 @@ def _plan_new_network(proposal: DraftProposal) -> PlannedProposal:
         raise BevelError(
             Code.USAGE,
             f"Network {proposal.network.name} is not deployed in these clusters, so there is nothing to close.",
-            remedy="New networks are closed from the start: bevel-tui deploy --preset FILE",
+            remedy=advise("New networks are closed from the start: ", DEPLOY),
         )
     if command.goal.runs_preset:
         proposal = choose_small_sizes(proposal)

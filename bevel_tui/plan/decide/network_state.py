@@ -145,7 +145,7 @@ def _list_unfinished_uses(running: ObservedState, use: Effect, claims: Iterable[
     stopped = " ".join(f"statefulset/{node.name}" for node in map(Workload, sets) if node.replicas == 0)
     if stopped:
         scale = kubectl(use.namespace, f"scale --replicas=1 {stopped}")
-        command = scale.for_context(running.clusters[use.cluster].context).render()
+        command = scale.for_context(running.clusters[use.cluster].context).spell()
         yield replace(use, action="use-unfinished", subject=stopped, words={"command": command})
 
 

@@ -17,8 +17,10 @@ from bevel_tui.platforms.common.certificates.enrolment_records import (
 )
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject, Object, Workload
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.renewal import Renewal, State
 from bevel_tui.records.steps import ObjectRef
 
@@ -138,5 +140,8 @@ def find_preparing_container(org: OrganizationCertificates, running: ObservedSta
     raise BevelError(
         Code.STEP_FAILED,
         f"{org.organization.name} is stopped: namespace {org.namespace} has its keys, but none of its nodes.",
-        remedy=f"Issuing certificates requires its CA and nodes. Resume the network first: bevel-tui deploy {org.network.name}",
+        remedy=advise(
+            "Issuing certificates requires its CA and nodes. Resume the network first: ",
+            bevel_tui_command(org.network.name),
+        ),
     )

@@ -257,7 +257,7 @@ def _infer_adopted_state(network: Network, running: ObservedState) -> RecordedSt
             f"bevel-tui does not manage network {network.name} yet, and the preset has more nodes than the running "
             f"network.",
             details=tuple(missing),
-            remedy="First deploy the preset exactly as `bevel-tui adopt` generated it. Then add nodes.",
+            remedy="First deploy the preset exactly as `adopt` generated it. Then add nodes.",
         )
     return replace(RecordedState.of(founding), created=frozenset(organization.name for organization in existing))
 

@@ -23,6 +23,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, NETWORK, PART_OF, RESTORED, object_name
 from bevel_tui.records.network_record import FIRST_DEPLOYMENT, UNFINISHED, founding_name
 from bevel_tui.records.objects import KubeObject, Object, parse_time
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ObjectRef
 
 #: the exceptions raised by reading a record that was edited or written by a newer version
@@ -270,7 +271,7 @@ def describe_unreadable(name: str, error: Exception) -> BevelError:
         Code.STEP_FAILED,
         f"The recorded state of network {name} cannot be read: {error}",
         details=details,
-        remedy=f"A newer version of bevel-tui may have written this state. To inspect it, run: {command.render()}",
+        remedy=advise("A newer version of bevel-tui may have written this state. To inspect it, run: ", command),
     )
 
 

@@ -18,7 +18,9 @@ from bevel_tui.platforms.common.certificates.enrolment_records import (
 )
 from bevel_tui.platforms.common.certificates.revocation_lists import read_serials
 from bevel_tui.platforms.names_and_ports import releases
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ObjectRef
 
 
@@ -119,5 +121,8 @@ def refuse_own(org: OrganizationCertificates, identities: Collection[str], seria
         raise BevelError(
             Code.USAGE,
             f"{', '.join(own_names)} belongs to {org.organization.name} itself and cannot be revoked this way.",
-            remedy="Omit that --allow-destructive value. To revoke a user, remove it from the preset, or run: bevel-tui renew --new-key USER",
+            remedy=advise(
+                "Omit that --allow-destructive value. To revoke a user, remove it from the preset, or run: ",
+                next_command("renew --new-key USER"),
+            ),
         )

@@ -20,6 +20,7 @@ from bevel_tui.platforms.common.versions.supported_node_versions import Version,
 from bevel_tui.platforms.common.versions.version_facts import read_current, read_since
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, HIGHEST_GAS_LIMIT
 from bevel_tui.platforms.ethereum.consensus_limits import idle_period
+from bevel_tui.records.commands import STATUS
 from bevel_tui.records.effects import GENESIS, Effect, Fact, Kind, format_value, make_effect
 from bevel_tui.records.network import Network
 
@@ -129,7 +130,7 @@ def _find_rollout_obstacle(recorded_state: PermanentFacts, network: Network, new
     if new.evm_version == FORKS[0] and ledger.observed_at and ledger.head is None:
         return (
             "the change requires the latest block number, but no running node reported it. Deploy when "
-            "`bevel-tui status` shows new blocks; you need permission for pods/portforward"
+            f"`{STATUS.spell()}` shows new blocks; you need permission for pods/portforward"
         )
     return ""
 

@@ -18,7 +18,7 @@ from bevel_tui.platforms.ethereum.probes import call
 from bevel_tui.reachability.ledger_probes import TRANSACTION, NodeInterface
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.commands import build_json_request
+from bevel_tui.records.commands import DIAGNOSE, build_json_request
 from bevel_tui.tasks import gather_or_stop
 from bevel_tui.text.enumerations import join_names
 
@@ -91,7 +91,7 @@ def describe_refusal(report: Callable[..., CheckResult], node: str, error: str) 
         status="failed",
         summary=f"{node} did not accept a transaction: {error}",
         code="ledger-refused-transaction",
-        remedy="To find the cause, run bevel-tui diagnose.",
+        remedy=f"To find the cause, run {DIAGNOSE.spell()}.",
     )
 
 

@@ -23,9 +23,11 @@ from bevel_tui.platforms.common.certificates.enrolment_records import (
     is_self_signed,
     parse_certificate,
 )
+from bevel_tui.records.commands import DEPLOY, bevel_tui_command
 from bevel_tui.records.effects import USER
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject, Object
+from bevel_tui.records.remedy import advise
 
 #: the lifetime in seconds that a CA must have left when other certificates are renewed: one year for the new
 #: certificates, plus a six-month margin
@@ -96,7 +98,7 @@ def _decide_organization(
     org = read_organization(network, organization, running)
     if not org.known.all:
         message = f"Namespace {org.namespace} in cluster {organization.cluster} contains no certificates: {organization.name} is not deployed there."
-        raise BevelError(Code.USAGE, message, remedy="Deploy the network first: bevel-tui deploy --preset FILE")
+        raise BevelError(Code.USAGE, message, remedy=advise("Deploy the network first: ", DEPLOY))
     _read_annotations(org, running.namespace(organization.cluster, org.namespace).secrets, running.time)
     if not wanted.new_keys:
         _decide_due_certificates(org, wanted, _find_barred_users(org, running), running.time)
@@ -105,7 +107,7 @@ def _decide_organization(
 
 def _find_barred_users(org: OrganizationCertificates, running: ObservedState) -> dict[str, str]:
     """Return the users whose keys must not get a new certificate, mapped to the reason."""
-    deploy = f"bevel-tui deploy {org.network.name}"
+    deploy = bevel_tui_command(org.network.name).spell()
     reasons = {
         name: f"the user is not in the preset; to revoke it, run: {deploy} --allow-destructive {USER}{org.organization.name}/{name}"
         for name in find_users(org).keys() - org.own.list_users(org.organization).keys()

@@ -20,7 +20,7 @@ from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import plural
-from bevel_tui.views.findings.problems import from_finding, merge_equal
+from bevel_tui.views.findings.problems import from_finding, merge_equal, spell_advice
 
 #: the kinds of objects to count in a summary of consequences; the others are only intermediate links
 _COUNTED = {"Pod": "pod", "Host": "hostname"}
@@ -55,7 +55,7 @@ def _describe_nodes(group: Sequence[Finding]) -> Problem:
         problem = replace(problem, cause=f"{nodes} {'was' if len(group) == 1 else 'were'} scaled to 0.")
     if first.effect == "reads":
         return problem
-    return replace(problem, command="; ".join(dict.fromkeys(one.command for one in group if one.command)))
+    return replace(problem, command="; ".join(dict.fromkeys(spell_advice(one)[1] for one in group if one.command)))
 
 
 def _count_kinds(findings: Iterable[Finding]) -> Counter[str]:

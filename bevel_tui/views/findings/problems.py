@@ -11,6 +11,7 @@ from dataclasses import replace
 from itertools import accumulate, starmap
 from typing import TYPE_CHECKING, NamedTuple
 
+from bevel_tui.records.invocation import get_invocation
 from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.state_labels import Line, Span, draw_sign, glyph, strip_styles, style, word
 from bevel_tui.text.display.text_width import Canvas, command, draw_frame, wrap
@@ -27,23 +28,8 @@ EFFECTS = {"restarts": "The command restarts pods.", "destroys": "The command de
 #: how many affected places to list, and their maximum total width; the rest are only counted
 _NAMED_PLACES = 6
 _PLACES_WIDTH = 90
-
-
-class Labels(NamedTuple):
-    """The padded labels for the parts of a problem. `reading` labels a read-only command."""
-
-    change: str
-    places: str
-    remedy: str
-    command: str
-    reading: str
-    path: str
-    differences: str
-
-
-_ALIGNED = Labels("Changed  ", "Affects  ", "Fix      ", "Run      ", "Inspect  ", "Path     ", "Differs  ")
-#: scripts look for these labels in errors and in the output of `-o plain`
-PLAIN = Labels("change: ", "where:  ", "remedy: ", "  $ ", "inspect: ", "path:   ", "differs: ")
+_LABEL_WIDTH = 9
+_DIFFERS = "Differs  "
 
 
 class Paragraph(NamedTuple):
@@ -59,15 +45,25 @@ def from_error(error: BevelError) -> Problem:
     return Problem(error.message, error.remedy, code=str(error.code), details=error.details)
 
 
+def spell_advice(record: Finding | CheckResult) -> tuple[str, str]:
+    """Return a record's remedy and command, with the options of the running command."""
+    invocation = get_invocation()
+    if not invocation.subcommand:
+        return record.remedy or "", record.command or ""
+    remedy, shell_line = record.advice.complete(invocation).render()
+    return remedy, shell_line or ""
+
+
 def from_finding(finding: Finding, place: str | None = None) -> Problem:
     """Convert a finding to a problem. If `place` is given, it replaces the name of the Kubernetes object."""
     from bevel_tui.diagnosis.short_findings import list_new_evidence, split_cause
 
     place = _describe_location(finding) if place is None else place
     cause, *details = split_cause(finding)
+    remedy, shell_line = spell_advice(finding)
     return Problem(
         finding.facts.symptom or cause,
-        finding.remedy,
+        remedy,
         code=finding.code,
         severity=finding.severity,
         places=(place,) if place else (),
@@ -75,7 +71,7 @@ def from_finding(finding: Finding, place: str | None = None) -> Problem:
         change=finding.facts.change if finding.facts.problem else "",
         details=tuple(details),
         evidence=tuple(list_new_evidence(finding)),
-        command=finding.command or "",
+        command=shell_line,
         effect=finding.effect or "",
         is_final=finding.terminal,
         trace=finding.trace,
@@ -121,16 +117,17 @@ def from_check(check: CheckResult) -> Problem:
             trace=check.trace,
         )
     traced_cause = check.trace.cause if check.trace else ""
+    remedy, shell_line = spell_advice(check)
     is_named = about(check) == check.summary and not traced_cause
     return Problem(
         traced_cause or check.summary,
-        check.remedy or "",
+        remedy,
         code=check.code or "",
         severity="error" if check.status == "failed" else "warning",
         places=() if is_named or check.category == "clusters" else (check.target,),
         evidence=(check.summary, *check.evidence) if traced_cause else check.evidence,
         trace=check.trace,
-        command=check.command or "",
+        command=shell_line,
         effect="reads" if command and (command.program, command.effect) == ("kubectl", "reads") else "",
     )
 
@@ -160,7 +157,6 @@ def list_paragraphs(
     evidence: bool = True,
     heading: Span | None = None,
     indent: int = 2,
-    labels: Labels = _ALIGNED,
 ) -> list[Paragraph]:
     """Return the paragraphs of a problem in reading order.
 
@@ -168,7 +164,7 @@ def list_paragraphs(
     the symbol, and the code is omitted.
     """
     margin = " " * indent
-    hang = indent + len(labels.remedy)
+    hang = indent + _LABEL_WIDTH
     if heading is None:
         sign = draw_sign(problem.severity, unicode=unicode)
         code = (f"  [{problem.code}]" if problem.code else "", "dim")
@@ -176,18 +172,18 @@ def list_paragraphs(
     else:
         paragraphs = [Paragraph((heading, (problem.cause, "")), indent)]
     paragraphs += [Paragraph(((f"{margin}- ", "dim"), (detail, "")), indent + 2) for detail in problem.details]
-    paragraphs += _list_trace_paragraphs(problem, margin + labels.path, unicode=unicode)
-    for name, text in ((labels.change, problem.change), (labels.places, _describe_affected(problem))):
+    paragraphs += _list_trace_paragraphs(problem, margin + "Path     ", unicode=unicode)
+    for name, text in (("Changed  ", problem.change), ("Affects  ", _describe_affected(problem))):
         paragraphs += [Paragraph(((margin + name, "dim"), (text, "")), hang)] if text else []
-    paragraphs += list_difference_paragraphs(problem.differences, margin + labels.differences, is_brief=not evidence)
-    label = margin + labels.remedy
+    paragraphs += list_difference_paragraphs(problem.differences, margin + _DIFFERS, is_brief=not evidence)
+    label = margin + "Fix      "
     for line in problem.remedy.splitlines():
         paragraphs.append(Paragraph(((label, "dim"), (line.strip(), "")), hang))
         label = " " * hang
     if problem.effect in EFFECTS:
         paragraphs.append(Paragraph(((label, "dim"), (EFFECTS[problem.effect], "yellow")), hang))
     if has_separate_command(problem):
-        prompt = margin + (labels.reading if problem.effect == "reads" else labels.command)
+        prompt = margin + ("Inspect  " if problem.effect == "reads" else "Run      ")
         paragraphs.append(Paragraph(((prompt, "dim"), (problem.command, "cyan")), len(prompt), is_command=True))
     if evidence:
         paragraphs += [Paragraph(((f"{margin}| {fact}", "dim"),), indent + 2) for fact in _list_evidence(problem)]
@@ -195,7 +191,7 @@ def list_paragraphs(
 
 
 def list_difference_paragraphs(
-    differences: Sequence[NodeDifference], label: str = _ALIGNED.differences, *, is_brief: bool
+    differences: Sequence[NodeDifference], label: str = _DIFFERS, *, is_brief: bool
 ) -> list[Paragraph]:
     """Return the table of how nodes differ from their siblings."""
     if not differences:
@@ -277,5 +273,5 @@ def format_error(error: BevelError) -> str:
 
 def format_problem(problem: Problem, *, evidence: bool = False) -> str:
     """Format a problem as plain text without a symbol, for dialogs, notifications and files."""
-    paragraphs = list_paragraphs(problem, evidence=evidence, heading=("", ""), labels=PLAIN)
+    paragraphs = list_paragraphs(problem, evidence=evidence, heading=("", ""))
     return "\n".join(strip_styles(paragraph.spans) for paragraph in paragraphs)

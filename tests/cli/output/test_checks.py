@@ -132,7 +132,7 @@ def test_junit_is_what_build_servers_read():
     failure = root.find(".//failure[@type='tls-default-certificate']")
     assert failure is not None and failure.text is not None
     assert "\\x1bfake" in failure.text
-    assert "remedy: See which routes the gateway has." in failure.text
+    assert "Fix      See which routes the gateway has." in failure.text
 
 
 def test_watching_tells_only_what_changes():
@@ -177,4 +177,4 @@ def test_many_failures_fit_one_screen(cluster_count):
     checks.text(TextStream(wide), results, wide=True)
     assert len(stream.getvalue().splitlines()) < 24
     assert stream.getvalue().count("p0.c0.test does not resolve") == 1
-    assert wide.getvalue().count("remedy") == 12 * cluster_count
+    assert wide.getvalue().count("Fix      ") == 12 * cluster_count

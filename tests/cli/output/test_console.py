@@ -224,7 +224,7 @@ def test_check_table_and_json(sample_runs):
     text = out.getvalue()
     assert text.splitlines()[0] == "east  simulated"
     assert "dns-resolves   validator-0rpc.east.example.com does not resolve: no such name (12 ms)" in text
-    assert "remedy: Create: *.east.example.com. 300 IN A 203.0.113.10" in text
+    assert "Fix      Create: *.east.example.com. 300 IN A 203.0.113.10" in text
     assert text.splitlines()[-1] == "Checks: 2 ok, 1 warning, 1 failed, 1 skipped"
     parsed = json.loads(to_json(sample_runs.checks, network="supplychain", simulated=("east",)))
     assert parsed["counts"] == {"ok": 2, "warning": 1, "failed": 1, "skipped": 1}
@@ -237,14 +237,14 @@ def test_an_error_is_code_sentence_details_and_remedy():
     out = io.StringIO()
     show(BevelError(Code.PRESET_INVALID, "besu.yaml has 2 problems", details=("line 3: no", "line 9: no")), out)
     assert out.getvalue() == (
-        "error [preset-invalid]: besu.yaml has 2 problems\n"
+        "✗ besu.yaml has 2 problems  [preset-invalid]\n"
         "  - line 3: no\n"
         "  - line 9: no\n"
-        "  remedy: Correct the lines shown. `bevel-tui schema` prints all preset fields.\n"
+        "  Fix      Correct the lines shown. `bevel-tui schema` prints all preset fields.\n"
     )
     out = io.StringIO()
     show(BevelError(Code.USAGE, "no"), out, colour="always")
-    assert out.getvalue().startswith("\x1b[1;31merror")
+    assert out.getvalue().startswith("\x1b[1;31m✗")
 
 
 def test_results_go_to_stdout(terminal):

@@ -58,10 +58,9 @@ def test_every_subcommand_is_recognized():
     assert wrap_text("\n".join(commands), 12) == commands
 
 
-def test_a_long_command_stays_beside_its_label(monkeypatch):
-    monkeypatch.setattr(TextStream, "preset_option", "--preset networks/production.yaml")
+def test_a_long_command_stays_beside_its_label():
     out = io.StringIO()
-    remedy = "bevel-tui deploy --preset FILE\nOr: bevel-tui up --preset FILE"
+    remedy = "bevel-tui deploy --preset networks/production.yaml\nOr: bevel-tui up --preset networks/production.yaml"
     command = "some-tool with more arguments than fit on a line"
     TextStream(out, width=50).problem(Problem("It broke.", remedy, command=command))
     assert out.getvalue().splitlines()[1:] == [

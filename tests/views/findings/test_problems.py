@@ -47,4 +47,4 @@ def test_a_command_in_the_remedy_is_not_repeated():
 def test_an_error_keeps_its_released_layout():
     stream = io.StringIO()
     show(BevelError(Code.USAGE, "Wrong.", remedy="Mend it.", details=("one",)), stream)
-    assert stream.getvalue() == f"error [{Code.USAGE}]: Wrong.\n  - one\n  remedy: Mend it.\n"
+    assert stream.getvalue() == f"✗ Wrong.  [{Code.USAGE}]\n  - one\n  Fix      Mend it.\n"

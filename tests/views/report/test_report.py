@@ -170,7 +170,7 @@ def test_page_opens_result_and_problems_and_folds_the_rest() -> None:
     html = page.render(facts.of(RunView.of(events("some cause"))))
     seen = re.sub(r"<details>.*?</details>", "", html, flags=re.DOTALL)
     assert "Deployment failed" in seen
-    assert seen.count("remedy: ") == 2, "the finding and the check"
+    assert seen.count("Fix      ") == 2, "the finding and the check"
     assert "Evidence" in html and "Evidence" not in seen
     assert "Timeline" in html and "Timeline" not in seen
     assert 'name="viewport"' in html

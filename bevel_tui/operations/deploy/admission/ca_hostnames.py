@@ -15,6 +15,7 @@ from bevel_tui.plan.observed.organization_certificates import read_organization
 from bevel_tui.plan.observed.stored_records import find_applied_network
 from bevel_tui.platforms.common.certificates.enrolment_records import read_dns_names
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command
 from bevel_tui.records.problem import Problem
 
 
@@ -42,7 +43,7 @@ def check_ca_hostnames(proposal: DecidedProposal, cluster: str, releases: Sequen
             cause = f"an unfinished deployment created {organization.name}'s CA for {former_host}, so nodes cannot enrol at {host}"
             remedy = (
                 "The network has no genesis yet. Undo the change, or delete the unfinished network and its keys before you "
-                "deploy again: bevel-tui destroy --preset FILE --purge-data"
+                f"deploy again: {bevel_tui_command(ANY_PRESET, 'destroy --purge-data').spell()}"
             )
             return [make_problem("TLS-NAMES", cause, remedy).at_step(cluster, releases[0].step.id)]
     return []

@@ -205,14 +205,14 @@ class DryRun:
             remedy = explanation.remedy.text
             command = explanation.remedy.command
             if command and code == "POD-SCC":
-                remedy += f" To allow it, run: {command.bind(access).render()}"
+                remedy += f" To allow it, run: {command.bind(access).spell()}"
             elif command and code == "POD-SECURITY":
-                remedy += f" To set the label, run: {replace(command, namespace=None).bind(access).render()}"
+                remedy += f" To set the label, run: {replace(command, namespace=None).bind(access).spell()}"
             elif "failed calling webhook" in worst.message:
                 remedy = "Check that the webhook's pods are running."
         elif (limit_range := advise_limit_range(worst.message, namespace)) and limit_range.command:
             why = "a ResourceQuota requires resource requests or limits that are not set"
-            remedy = f"{limit_range.text} To create the LimitRange, run: {limit_range.command.bind(access).render()}"
+            remedy = f"{limit_range.text} To create the LimitRange, run: {limit_range.command.bind(access).spell()}"
         subjects = list(dict.fromkeys(denial.subject for denial in (worst, *denials)))
         more = f" and {len(subjects) - _MAX_LISTED_OBJECTS} more" if len(subjects) > _MAX_LISTED_OBJECTS else ""
         cause = f"{', '.join(subjects[:_MAX_LISTED_OBJECTS])}{more} cannot create pods in namespace {namespace}: {why}"

@@ -68,7 +68,7 @@ def check_shared_gateway(
         if gateway is not None:
             return _SharedGateway(running, cluster, KubeObject(gateway), needs, namespaces).list_problems()
         command = kubectl(None, "get gateways -A").for_context(running.clusters[cluster.name].context)
-        remedy = f"Set clusters[].existing_gateway to a Gateway listed by: {command.render()}"
+        remedy = f"Set clusters[].existing_gateway to a Gateway listed by: {command.spell()}"
         return [Problem(f"Gateway {existing.namespace}/{existing.name} does not exist", remedy, code=_CODE)]
     return []
 
@@ -286,7 +286,7 @@ class _SharedGateway:
         label = kubectl(None, f"label namespace {need.namespace} {assignments}")
         if self.running.namespace(self.cluster.name, need.namespace).manifest is None:
             label = kubectl(None, f"create namespace {need.namespace}").and_then(label)
-        command = label.for_context(self._context).render()
+        command = label.for_context(self._context).spell()
         return f"If the Gateway's owner agrees, label the namespace to match the listener's selector:\n{command}\n"
 
     def _advise_namespace(self, need: RouteNeed) -> str:
@@ -322,4 +322,4 @@ class _SharedGateway:
     def _format_patch_command(self, patch: Sequence[Object]) -> str:
         text = quoted(json.dumps(patch, separators=(",", ":")))
         words = f"patch gateways.gateway.networking.k8s.io {self.gateway.name} --type json --patch {text}"
-        return kubectl(self.gateway.namespace, words).for_context(self._context).render()
+        return kubectl(self.gateway.namespace, words).for_context(self._context).spell()

@@ -133,7 +133,7 @@ def format_create_command(context: str, trials: Iterable[NamespaceDryRun], messa
         for part, keys in required.items():
             item["metadata"][part] |= dict.fromkeys(keys, "VALUE")
     document = json.dumps({"apiVersion": "v1", "kind": "List", "items": items}, separators=(",", ":"))
-    return ShellCommand("echo", (quoted(document),), pipe=kubectl(None, "create -f -")).for_context(context).render()
+    return ShellCommand("echo", (quoted(document),), pipe=kubectl(None, "create -f -")).for_context(context).spell()
 
 
 def _list_keys(message: str, part: str) -> list[str]:

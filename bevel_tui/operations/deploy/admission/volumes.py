@@ -113,7 +113,7 @@ def _check_template(step: ReleaseStep, planned: PlannedClaim, installed: Object 
     if CLUSTER_CLASS in step.patches and old_class != new_class and not follows_claim:
         return (
             f"{name} cannot change its StorageClass from {old_class or 'the default'} to {new_class or 'the default'}",
-            "Revert `clusters[].storage` in the preset. To move volumes, use bevel-tui backup and restore --storage-class.",
+            "Revert `clusters[].storage` in the preset. To move volumes, use `backup` and `restore --storage-class`.",
         )
     current_size = get_size(planned.claim)
     if quantity(planned.size) < min(quantity(current_size), quantity(get_size(installed))):
@@ -140,6 +140,6 @@ def _check_expansion(running: ObservedState, cluster: str, planned: PlannedClaim
     remedy = f"Keep the current size in the preset ({_FIELDS})."
     if is_chart_class or "must support resize" in refusal:
         allow = kubectl(None, f"patch storageclass {name} -p {quoted(json.dumps(ALLOW_EXPANSION))}")
-        command = allow.for_context(running.clusters[cluster].context).render()
+        command = allow.for_context(running.clusters[cluster].context).spell()
         remedy += f" If the storage driver can expand volumes, the cluster's administrator can instead run: {command}"
     return f"claim {planned.ref.namespace}/{planned.ref.name} cannot grow to {planned.size}: {refusal}", remedy

@@ -13,19 +13,20 @@ from bevel_tui.network.rules.load_balancers import describe_tls_termination
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, skip_for
 from bevel_tui.reachability.gateway_addresses import EXISTING_GATEWAY_REMEDY
-from bevel_tui.records.commands import kubectl
+from bevel_tui.records.commands import DIAGNOSE, kubectl
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import AddressKnown
 from bevel_tui.records.gateways.gateway_service import convert_to_service
 from bevel_tui.records.gateways.node_ports import describe_forwarding, list_machines
 from bevel_tui.records.objects import KubeService, Object
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import AddressStep, DnsStep, Step
 from bevel_tui.text.shell import quoted
 
 #: Seconds to wait for missing ports after the Service has an address.
 PORT_TIMEOUT_SECONDS = 30.0
 _TYPES_WITHOUT_ADDRESS = ("ClusterIP", "NodePort", "ExternalName")
-_UNDO_CHANGE = "Undo the manual change to the Service. `bevel-tui diagnose` prints the command."
+_UNDO_CHANGE = advise("Undo the manual change to the Service. `", DIAGNOSE, "` prints the command.")
 
 
 async def perform(ctx: RunContext, step: AddressStep) -> Result:
@@ -42,7 +43,7 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
         await _record_addresses(ctx, step, service)
         return Result("unchanged")
     if step.node_ports and step.managed and service and service.type != "NodePort":
-        return Result.failed(f"{step.title} is of type {service.type} instead of NodePort.", _UNDO_CHANGE)
+        return Result.failed(f"{step.title} is of type {service.type} instead of NodePort.", _UNDO_CHANGE.spell())
     object_cache = ctx.tools.watcher.object_cache(step.cluster, client, step.service.namespace)
     kind = step.service.kind
     await object_cache.follow((kind, "Event"))
@@ -93,7 +94,9 @@ async def _refuse_service_type(ctx: RunContext, step: AddressStep, cached: KubeS
     if service.type != cached.type or balancer_addresses(service):
         return None
     cause = f"{step.title} is of type {service.type}, so no load balancer will give it an address."
-    return Result.failed(cause, _UNDO_CHANGE if step.needs else EXISTING_GATEWAY_REMEDY, code=Code.GATEWAY_ADDRESS)
+    return Result.failed(
+        cause, _UNDO_CHANGE.spell() if step.needs else EXISTING_GATEWAY_REMEDY, code=Code.GATEWAY_ADDRESS
+    )
 
 
 async def assign_local_address(access: ConnectedCluster, service: Object) -> None:
@@ -124,7 +127,7 @@ def _advise_ports(context: str, step: AddressStep, missing: tuple[int, ...]) -> 
     command = kubectl(step.service.namespace, f"patch service {step.service.name} --type json --patch {patch}")
     return (
         "Open the missing ports in any firewalls, and add them to the gateway's own configuration. Or add them to the Service: "
-        f"{command.for_context(context).render()}"
+        f"{command.for_context(context).spell()}"
     )
 
 

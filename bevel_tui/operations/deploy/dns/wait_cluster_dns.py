@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import DnsStep, ReleaseStep, Step
 from bevel_tui.text.enumerations import join_names
 
@@ -102,9 +103,9 @@ def _give_up(ctx: RunContext, step: ReleaseStep, missing: list[str], *, failed: 
     )
     words = f"run dns-test --rm -i --restart=Never --image={ctx.network.probe_image} -- getent hosts {missing[0]}"
     command = kubectl(step.namespace, words).for_context(access.context)
-    remedy = (
-        "Configure the cluster's DNS to resolve the domain, then run the same command again. To test name resolution, run: "
-        f"{command.render()}"
+    remedy = advise(
+        "Configure the cluster's DNS to resolve the domain, then run the same command again. To test name resolution, run: ",
+        command,
     )
     if failed:
         raise BevelError(Code.STEP_FAILED, text, remedy=remedy)

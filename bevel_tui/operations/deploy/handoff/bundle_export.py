@@ -33,6 +33,7 @@ from bevel_tui.plan.observed.questions import ReleaseValues
 from bevel_tui.plan.ownership import facts_of, list_own_clusters, list_required_clusters, owed_steps, owners_of
 from bevel_tui.plan.step_queries import get_gateway_of
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import (
     AddressStep,
@@ -144,7 +145,7 @@ def _suggest_other_bundle(plan: Plan) -> str:
 
     If an older version recorded an admission, a signer with a newer one waits for a handoff that this plan lacks.
     """
-    remedy = "`bevel-tui plan --as ORG` shows what material each organization is waiting for."
+    remedy = f"`{next_command('plan --as ORG').spell()}` shows what material each organization is waiting for."
     for step in plan.steps:
         if isinstance(step, HandoffStep) and step.crossing == "export" and step.accepts_any_bundle:
             return f"{remedy} If it is waiting for {step.source.name}, export with --for {step.receivers[0]} and send it that file."

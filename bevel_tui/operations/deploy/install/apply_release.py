@@ -29,6 +29,7 @@ from bevel_tui.plan.decide.steps.release_digests import LENGTH, release_digest
 from bevel_tui.plan.decide.steps.secret_variables import add_stamp, stamp_secret
 from bevel_tui.plan.observed.release_records import KEPT
 from bevel_tui.platforms.common.service_names import has_short_names
+from bevel_tui.records.commands import DIAGNOSE
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import LogLine, ReleaseApplied
 from bevel_tui.records.findings import Finding
@@ -265,6 +266,6 @@ def _describe_failure(ctx: RunContext, step: ReleaseStep, outcome: HelmOutcome, 
         remedy = "Another Helm operation is changing the release. Wait for the operation to finish, then run the same command again."
         return Result.failed(message, remedy)
     remedy = (
-        "Fix the error that Helm reports, then run the same command again. `bevel-tui diagnose` may show its cause."
+        f"Fix the error that Helm reports, then run the same command again. `{DIAGNOSE.spell()}` may show its cause."
     )
     return Result.failed(f"Helm: {message}", remedy)

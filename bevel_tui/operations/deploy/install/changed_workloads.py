@@ -168,7 +168,7 @@ async def _refuse_downgrade(client: ClusterClient, pair: _ObjectPair, *, is_manu
             Code.STEP_FAILED,
             f"{comparison} in the plan. The image was set manually. {reason}",
             remedy=f'Set platform.version: "{version}" in the preset, then run the same command again. If you know that the data is compatible with '
-            f"the older version, run: {set_image.for_context(client.context).render()}",
+            f"the older version, run: {set_image.for_context(client.context).spell()}",
         )
 
 

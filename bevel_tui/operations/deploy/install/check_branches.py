@@ -21,6 +21,7 @@ from bevel_tui.plan.observed.questions import ComparedBlocks, NewestBlocks
 from bevel_tui.plan.step_queries import add_dependent_ids, map_needs
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.errors import Code
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.text.enumerations import join_names
@@ -48,7 +49,7 @@ async def check_branches(ctx: RunContext, step: ReleaseStep, hold: TaskHold) -> 
         for divergence in find_divergences(select_hashes(holders)):
             return Result.failed(
                 f"The new node was not installed, because {divergence.describe(channel)}.",
-                f"Repair the fork first, then deploy again. To see the steps, run: bevel-tui diagnose {ctx.network.name}",
+                f"Repair the fork first, then deploy again. To see the steps, run: {bevel_tui_command(ctx.network.name, 'diagnose').spell()}",
                 code=Code.DESTRUCTIVE,
             )
     for timeouts in filter(None, map(describe_timeouts, hashes.values())):

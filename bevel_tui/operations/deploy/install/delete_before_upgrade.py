@@ -27,6 +27,7 @@ from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.release_revision import Record
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 #: The immutable fields in a Job's spec.
@@ -176,7 +177,10 @@ def refuse_immutable_changes(
         raise BevelError(
             Code.FIXED_FIELD,
             f"Immutable fields in StatefulSet {step.namespace}/{name} would change: {change}.",
-            remedy="Restore the previous values in the preset (usually clusters[].storage). "
-            "To apply the change anyway, without affecting pods or volumes, run "
-            f"{command.render()}, then run the same command again. Existing volumes keep their class.",
+            remedy=advise(
+                "Restore the previous values in the preset (usually clusters[].storage). "
+                "To apply the change anyway, without affecting pods or volumes, run ",
+                command,
+                ", then run the same command again. Existing volumes keep their class.",
+            ),
         )

@@ -26,6 +26,7 @@ from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import KubeEvent, Pod, Workload
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef
 
@@ -104,7 +105,7 @@ class EarlierFailures:
                 Code.STEP_FAILED,
                 f"Pod {namespace}/{name} uses an outdated template from StatefulSet {stateful_set} and never became ready. "
                 "Kubernetes will not replace it, and you do not have permission to delete it.",
-                remedy=f"Ask someone with this permission to run: {command.render()}",
+                remedy=advise("Ask someone with this permission to run: ", command),
             ) from None
         if is_deleted:
             self._report(

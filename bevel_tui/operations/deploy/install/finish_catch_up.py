@@ -28,6 +28,7 @@ from bevel_tui.platforms.common.definition.recovery import PrivateDataReader
 from bevel_tui.platforms.common.private_stores import PrivateBlock, PrivateWrite
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.commands import CHECK, STATUS
 from bevel_tui.records.events import Notice
 from bevel_tui.records.objects import KubeObject
 
@@ -115,7 +116,7 @@ class _CatchingUpPeer:
         heights = {node_id: own[channel].height or 0 for node_id, own in readings.items() if channel in own}
         if self.node.id not in heights:
             return (
-                f"Cannot read the newest block of {self.node}. Check that it runs (bevel-tui status) and that you have "
+                f"Cannot read the newest block of {self.node}. Check that it runs ({STATUS.spell()}) and that you have "
                 "permission for pods/portforward."
             )
         earlier = self.heights.get(channel)
@@ -140,7 +141,7 @@ class _CatchingUpPeer:
             text = f"{self.node} has the private data of all blocks that were checked."
             self.ctx.emit(Notice(cluster=self.node.cluster, text=text, code=COMPLETE))
         if any(fate == "pending" for fate, _ in reports) or any(verdict.awaits_response for verdict in verdicts):
-            raise _UnfinishedError(f"{self.node} keeps trying. Check that it can reach those peers (bevel-tui check).")
+            raise _UnfinishedError(f"{self.node} keeps trying. Check that it can reach those peers ({CHECK.spell()}).")
 
     async def _find_gaps(self, channel: str) -> list[GapVerdict]:
         """Ask the peer what it is missing, and the other holders whether they have it. Raises _UnfinishedError."""

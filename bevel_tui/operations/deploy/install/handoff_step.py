@@ -19,11 +19,12 @@ from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.ownership import senders
 from bevel_tui.plan.private_material_filter import Material, extract, recode_data
 from bevel_tui.plan.step_queries import find_producer, list_private_keys
-from bevel_tui.records.commands import kubectl
+from bevel_tui.records.commands import kubectl, next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import HandoffMoved
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeObject, MutableObject, Object
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef, ReleaseStep
 from bevel_tui.text.enumerations import join_names
 
@@ -37,7 +38,7 @@ async def perform(ctx: RunContext, step: HandoffStep) -> Result:
         return Result("unchanged")
     if step.crossing == "export":
         # The receiver is another operator, so there is nothing to copy. `handoff export` can now find the material.
-        return Result("unchanged", f"ready for {', '.join(step.receivers)}: bevel-tui handoff export")
+        return Result("unchanged", f"ready for {', '.join(step.receivers)}: {next_command('handoff export').spell()}")
     received = await _get_material(ctx, step)
     if isinstance(received, Result):
         return received
@@ -112,7 +113,7 @@ async def _get_material(ctx: RunContext, step: HandoffStep) -> tuple[Material, s
             Code.STEP_FAILED,
             f"{step.source.kind} {step.source.namespace}/{step.source.name} does not exist in cluster {step.cluster}, "
             f"although the release that creates it is ready.",
-            remedy=f"Check the Job that creates the object: {command.render()}",
+            remedy=advise("Check the Job that creates the object: ", command),
         )
     return extract(step, source, private), _describe_location(step.cluster, step.source)
 
@@ -161,7 +162,7 @@ async def _read_from_log(ctx: RunContext, step: HandoffStep, log: ContainerLog) 
             Code.STEP_FAILED,
             f"Container {log.container} of pod {namespace}/{pod} has not logged the value that {step.id} needs"
             + ("." if lines else ": its log is empty or was deleted."),
-            remedy=f"Read the log: {command.render()}. To have the value logged again, delete the pod.",
+            remedy=advise("Read the log: ", command, ". To have the value logged again, delete the pod."),
         )
     return extract(step, source), f"log of {step.cluster}/{namespace}/{pod}"
 

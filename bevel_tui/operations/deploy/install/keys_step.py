@@ -62,7 +62,7 @@ def _check_existing_keys(step: KeysStep, data: Mapping[str, str], context: str) 
         f"Secret {step.namespace}/{step.name} exists but has no value for {', '.join(missing_keys)}. Bevel's hook leaves "
         f"the Secret incomplete when it generates the keys itself.",
         f"If the node is installed, uninstall it. Then delete the Secret "
-        f"({command.render()}) and run the same command again.",
+        f"({command.spell()}) and run the same command again.",
     )
 
 

@@ -28,6 +28,7 @@ from bevel_tui.plan.observed.mounted_objects import MountedObject
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 
@@ -117,5 +118,5 @@ def _unreadable_error(access: ConnectedCluster, copy: MountedObject, reason: str
         Code.STEP_FAILED,
         f"{copy.ref.kind} {copy.ref.namespace}/{copy.ref.name} was deleted. Pod {copy.pod} still has its files, but they "
         f"cannot be read: {reason}",
-        remedy=f"Save each file before you restart the pod: (umask 077; {read.render()} > {key})",
+        remedy=advise("Save each file before you restart the pod: (umask 077; ", read, f" > {key})"),
     )

@@ -74,6 +74,6 @@ async def create_namespace(ctx: RunContext, step: NamespaceStep) -> Result:
         condition.message.rstrip(".") for condition in namespace.conditions if condition.is_true and condition.message
     ]
     why = f": {'; '.join(reasons)}" if reasons else ""
-    command = kubectl(None, f"get namespace {name} -o yaml").for_context(ctx.access(step).context).render()
+    command = kubectl(None, f"get namespace {name} -o yaml").for_context(ctx.access(step).context).spell()
     remedy = f"Wait until the namespace is deleted. If this takes too long, find out why: {command}"
     return Result.failed(f"Namespace {name} is being deleted{why}.", remedy)

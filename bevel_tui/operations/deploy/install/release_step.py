@@ -195,7 +195,7 @@ def _describe_refusal(ctx: RunContext, step: ReleaseStep, decision: Decision) ->
     return Result.failed(
         message,
         "After ten minutes, bevel-tui treats a pending operation as interrupted. "
-        f"Check the release status: {command.render()}",
+        f"Check the release status: {command.spell()}",
     )
 
 

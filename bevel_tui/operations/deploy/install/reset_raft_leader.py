@@ -83,6 +83,6 @@ async def _restart_node(ctx: RunContext, step: ReleaseStep, other_node: ReleaseS
         command = kubectl(node.namespace, f"logs {pod_names[0]}").for_context(node.access.context)
         return Result.failed(
             f"{node.name} has not participated in consensus since it restarted, so {names} cannot rejoin",
-            f"Find the cause, then deploy again: {command.render()}",
+            f"Find the cause, then deploy again: {command.spell()}",
         )
     return Result("cancelled", f"stopped while {node.name} was restarting") if ctx.cancel.stopping.is_set() else None

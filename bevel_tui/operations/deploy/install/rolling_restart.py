@@ -21,6 +21,7 @@ from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.step_queries import Needs, add_dependent_ids, add_needed_ids, put_needs_first
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
+from bevel_tui.records.commands import DIAGNOSE
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ReleaseStep
@@ -220,7 +221,7 @@ async def wait_for_turn(ctx: RunContext, step: ReleaseStep) -> Result | None:
         if not ctx.cancel.expired:
             raise
     if ctx.cancel.expired and reasons:
-        remedy = "Bring the missing nodes back, then run the same command again. `bevel-tui diagnose` finds the cause."
+        remedy = f"Bring the missing nodes back, then run the same command again. `{DIAGNOSE.spell()}` finds the cause."
         return Result("timed-out", problem=Problem(f"the run reached its time limit. {reasons[-1]}", remedy))
     return Result("timed-out" if ctx.cancel.expired else "cancelled", "stopped while waiting to restart the node")
 

@@ -11,6 +11,7 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.confirmations import name_confirmed_outcome
 from bevel_tui.plan.ownership import run_needs, senders
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.steps import HandoffStep, Step
 from bevel_tui.tasks import gather_or_stop, run_tasks
@@ -76,7 +77,7 @@ def _describe_wait(ctx: RunContext, step: Step) -> tuple[str, ...]:
         content = f"with {step.source.kind} {step.source.name}"
     else:
         content = f"confirming {step.id}"
-    sentences = [f"a bundle from {join_names(names, 'or')} ({content}): bevel-tui handoff import FILE"]
+    sentences = [f"a bundle from {join_names(names, 'or')} ({content}): {next_command('handoff import FILE').spell()}"]
     if isinstance(step, HandoffStep) and step.accepts_any_bundle:
         sentences[0] += " (its handoff bundle for another signer also works)"
     needed_steps = map(ctx.progress.steps.get, run_needs(ctx.plan.steps)[step.id])
@@ -84,7 +85,7 @@ def _describe_wait(ctx: RunContext, step: Step) -> tuple[str, ...]:
         name for s in needed_steps if isinstance(s, HandoffStep) and s.crossing == "export" for name in s.receivers
     }
     sentences += [
-        f"{name} needs your bundle first: bevel-tui handoff export --for {name}"
+        f"{name} needs your bundle first: {next_command(f'handoff export --for {name}').spell()}"
         for name in sorted(receivers_of_exports & {*names})
     ]
     return tuple(sentences)

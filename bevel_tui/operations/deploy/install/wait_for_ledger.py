@@ -24,7 +24,7 @@ from bevel_tui.plan.decide.start_rules.start_verdict import LedgerCopy
 from bevel_tui.plan.observed.node_roles import list_consensus_sets
 from bevel_tui.plan.observed.questions import NewestBlocks
 from bevel_tui.plan.step_queries import select_releases
-from bevel_tui.records.commands import kubectl
+from bevel_tui.records.commands import CHECK, STATUS, kubectl
 from bevel_tui.records.effects import GENESIS
 from bevel_tui.records.errors import Code
 from bevel_tui.records.objects import Object
@@ -165,7 +165,7 @@ def _check_silent_nodes(ctx: RunContext, wait: LedgerWait, silent: Sequence[Ledg
     if OLDER_VOLUME in ctx.proposal.command.allowed:
         return None
     remedy = (
-        "Check that these nodes run (bevel-tui status) and that you have permission for pods/portforward, then deploy "
+        f"Check that these nodes run ({STATUS.spell()}) and that you have permission for pods/portforward, then deploy "
         f"again. If their logs show that they have caught up, add: --allow-destructive {OLDER_VOLUME}"
     )
     if _list_opening(ctx, silent):
@@ -185,12 +185,12 @@ def _describe_stalled_sync(ctx: RunContext, wait: LedgerWait, lagging: Sequence[
     verdict = wait.verdict
     holder_ids = {copy.node.id for copy in verdict.copies if copy not in lagging and not copy.is_returning}
     restarts = [
-        kubectl(node.namespace, f"delete pod {ref.name}-0").for_context(ctx.access(node).context).render()
+        kubectl(node.namespace, f"delete pod {ref.name}-0").for_context(ctx.access(node).context).spell()
         for node in select_releases(ctx.plan.steps)
         if node.managed and node.id in holder_ids
         for ref in list_consensus_sets(node)
     ]
-    remedy = "Check whether the nodes can reach each other (bevel-tui check)."
+    remedy = f"Check whether the nodes can reach each other ({CHECK.spell()})."
     if verdict.is_raft:
         remedy += " Every surviving orderer must be running. If one cannot be repaired, scale it to 0, save its volume and delete its claim. Then deploy again."
     else:
@@ -234,7 +234,7 @@ async def _rerun_jobs(ctx: RunContext, step: ReleaseStep, names: Iterable[str]) 
                 break
             if state == "failed":
                 logs = kubectl(step.namespace, f"logs job/{name} --all-containers")
-                command = logs.for_context(ctx.access(step).context).render()
+                command = logs.for_context(ctx.access(step).context).spell()
                 return Result.failed(
                     f"Job {name} failed when it was rerun", f"Find the cause, then deploy again: {command}"
                 )

@@ -20,6 +20,7 @@ from bevel_tui.plan.decide.decision import LedgerWait
 from bevel_tui.plan.decide.recovery.second_ledger import OLDER_VOLUME
 from bevel_tui.plan.observed.questions import NewestBlocks
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.commands import CHECK
 from bevel_tui.records.errors import Code
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.text.enumerations import join_names
@@ -69,7 +70,7 @@ def _describe_timeout(wait: LedgerWait, block: int) -> Result:
     return Result.failed(
         f"No new block has reached {observers}, so a node that cannot be queried may have blocks after block {block}. "
         "Starting more validators now could start a second ledger.",
-        "Check whether the nodes can reach each other (bevel-tui check) and whether this machine's clock is right, then "
+        f"Check whether the nodes can reach each other ({CHECK.spell()}) and whether this machine's clock is right, then "
         f"deploy again. If the other operators confirm that they have no later blocks, add: --allow-destructive {OLDER_VOLUME}",
         code=Code.DESTRUCTIVE,
     )

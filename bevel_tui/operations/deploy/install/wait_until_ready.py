@@ -332,7 +332,7 @@ class ReleaseWait:
             name=ref.name,
             cause=f"Release {self.step.release} finished without creating {ref.kind} {ref.name}.",
             evidence=tuple(f"{missing_ref.kind} {missing_ref.name} is missing" for missing_ref in missing_products),
-            remedy=f"Check the logs of the release's Jobs: {command.render()}",
+            remedy=f"Check the logs of the release's Jobs: {command.spell()}",
             terminal=True,
         )
 

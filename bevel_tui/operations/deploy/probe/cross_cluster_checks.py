@@ -37,7 +37,9 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import CHECK
 from bevel_tui.records.events import CheckDone, FindingRaised
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import CheckStep, ReleaseStep, Step
 from bevel_tui.tasks import stop_tasks
 
@@ -45,7 +47,7 @@ from bevel_tui.tasks import stop_tasks
 SECONDS = 10.0
 #: A failed check older than this is repeated before it fails the run, because pods and transactions can take minutes.
 _STALE_AFTER_SECONDS = 15.0
-WITHOUT = "nothing changed, so no pods were started; to test from inside the clusters, run bevel-tui check"
+WITHOUT = advise("nothing changed, so no pods were started; to test from inside the clusters, run ", CHECK)
 
 
 def final_check_steps(steps: Iterable[Step]) -> tuple[CheckStep, ...]:
@@ -213,7 +215,7 @@ class _FinalCheck:
             if line is not None:
                 self._report(line)
         summary = summarize_results(list(self._results.values()))
-        return summary if self._is_from_inside or summary.outcome != "ok" else Result("unchanged", WITHOUT)
+        return summary if self._is_from_inside or summary.outcome != "ok" else Result("unchanged", WITHOUT.spell())
 
     def _start_early(self) -> None:
         if self._sends_transaction:

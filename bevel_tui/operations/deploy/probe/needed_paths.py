@@ -16,6 +16,7 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.plan.step_queries import add_needed_ids, map_needs, select_releases
 from bevel_tui.reachability.probe_pod import cluster_paths
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import CHECK
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.steps import CheckStep, Endpoint, ReleaseStep, Step
 from bevel_tui.records.trace import UNCONNECTED
@@ -116,6 +117,6 @@ def _make_finding(step: ReleaseStep, failure: CheckResult) -> Finding:
         name=f"{step.cluster} -> {failure.cluster}",
         cause=trace.cause if trace and trace.cause else f"{summary[0].upper()}{summary[1:].rstrip('.')}.",
         evidence=failure.evidence,
-        remedy="Run `bevel-tui check` for details.",
+        remedy=f"Run `{CHECK.spell()}` for details.",
         trace=trace,
     ).with_advice(failure.advice)

@@ -40,10 +40,12 @@ from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.removal_order import removal_needs, removal_order
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.step_ids import external_dns_id
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import AnyEvent, Notice
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import KubeObject, Pod
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ObjectRef, Step
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.text.shell import quoted
@@ -89,7 +91,10 @@ async def find_cleanup_target(name: str, context: str, kubeconfig: str | None) -
         raise BevelError(
             Code.USAGE,
             f"Context {quoted(context)} has no record of belonging to network {name}.",
-            remedy=f"If you have already cleaned it up, nothing is left to do. To list its networks: bevel-tui status --context {quoted(context)}",
+            remedy=advise(
+                "If you have already cleaned it up, nothing is left to do. To list its networks: ",
+                next_command(f"status --context {quoted(context)}"),
+            ),
         )
     network = with_all_managed(FoundNetwork(name, sites).parse())
     return CleanupTarget(sites[0], network)

@@ -153,7 +153,7 @@ class Removal:
         command = kubectl(claim.namespace, f"describe pvc {claim.name}").for_context(access.context)
         text = (
             f"Kubernetes has not confirmed the deletion of volume claim {claim.name}. To see which pod still uses it, run: "
-            f"{command.render()}"
+            f"{command.spell()}"
         )
         self.run.emit(Notice(level="warning", cluster=cluster, text=text, code="claim-stays"))
 

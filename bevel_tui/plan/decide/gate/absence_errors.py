@@ -24,4 +24,4 @@ def explain_absence(
     clusters = join_names(dict.fromkeys(f"cluster {one.cluster}" for one in needed))
     message = f"This run cannot be completed without {clusters}. Nothing was changed."
     details = (*dict.fromkeys(need.reason for need in needs), failure.message)
-    return BevelError(failure.code, message, details=details, remedy=failure.remedy)
+    return BevelError(failure.code, message, details=details, remedy=failure.advice)

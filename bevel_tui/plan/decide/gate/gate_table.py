@@ -7,10 +7,13 @@ from dataclasses import dataclass
 from enum import IntEnum
 from functools import cache
 from pathlib import Path
+from string import Formatter
 from typing import Any, Literal, get_args
 
+from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command, next_command
 from bevel_tui.records.effects import Action, Effect, Fact, StateAction
 from bevel_tui.records.errors import Code
+from bevel_tui.records.remedy import Remedy
 
 
 class Cost(IntEnum):
@@ -26,7 +29,11 @@ class GateRemedy:
     """A remedy that the user can apply to resolve a refusal."""
 
     cost: Cost
-    text: str
+    advice: Remedy
+
+    @property
+    def text(self) -> str:
+        return self.advice.spell()
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,7 +99,7 @@ def _parse_rule(row: Mapping[str, Any], table: Mapping[str, Any]) -> GateRule:
         fields["message"] = base["message"]
         fields["remedies"] = [*base["remedies"], *row["remedies"]]
     entries = (table["remedies"][entry] if isinstance(entry, str) else entry for entry in fields.get("remedies", ()))
-    fields["remedies"] = tuple(GateRemedy(Cost[entry["cost"].upper()], entry["text"]) for entry in entries)
+    fields["remedies"] = tuple(GateRemedy(Cost[entry["cost"].upper()], Remedy(entry["text"])) for entry in entries)
     fields["asks_consent"] = "consent" in row.get("remedies", ())
     conditions = dict(row.get("when", {}))
     fields["when"] = EffectCondition(Fact[conditions.pop("fact", "NONE")], **conditions)
@@ -129,7 +136,21 @@ class Refusal:
         `permissions` holds the ``--allow-destructive`` values needed for all refused preset changes together.
         """
         remedies = sorted(self.row.remedies, key=lambda remedy: remedy.cost)
-        return [GateRemedy(remedy.cost, self.fill(remedy.text, permissions)) for remedy in remedies]
+        return [GateRemedy(remedy.cost, self._fill_remedy(remedy.advice.text, permissions)) for remedy in remedies]
+
+    def _fill_remedy(self, template: str, permissions: Iterable[str]) -> Remedy:
+        remedy = Remedy()
+        for literal, name, words, _ in Formatter().parse(template):
+            remedy += literal
+            if name == "run":
+                remedy += next_command(self.fill(words or ""))
+            elif name == "run_preset":
+                remedy += bevel_tui_command(ANY_PRESET, self.fill(words or ""))
+            elif name == "run_for_all":
+                remedy += bevel_tui_command(self.effect.words["network"], words or "").without("--as", "-n")
+            elif name:
+                remedy += self.fill(f"{{{name}}}", permissions)
+        return remedy
 
     def fill(self, template: str, permissions: Iterable[str] = ()) -> str:
         """Fill in one of the rule's templates with the details of the effect."""

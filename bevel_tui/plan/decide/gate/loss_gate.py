@@ -15,6 +15,7 @@ from bevel_tui.kubernetes_objects.permit import Permit, Verb
 from bevel_tui.plan.decide.gate.gate_table import Refusal, load_rules
 from bevel_tui.records.effects import Action, ConsentNeededError, Effect
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.remedy import Remedy
 
 #: maximum number of reasons listed in a refusal
 _MAX_REASONS = 20
@@ -107,7 +108,7 @@ def _list_reasons(refused: Sequence[Refusal]) -> Iterator[str]:
             yield refusal.reason
 
 
-def _join_remedies(refused: Sequence[Refusal], permissions: Sequence[str]) -> str:
+def _join_remedies(refused: Sequence[Refusal], permissions: Sequence[str]) -> Remedy:
     """Join the remedies of all refusals, least destructive first.
 
     Each refusal caused by the network's state contributes its own remedies. Preset changes share the remedies of the
@@ -119,7 +120,10 @@ def _join_remedies(refused: Sequence[Refusal], permissions: Sequence[str]) -> st
         if refusal.row is changes[0].row:
             remedies += refusal.list_remedies(permissions)
     remedies.sort(key=lambda remedy: remedy.cost)
-    return "\n".join(dict.fromkeys(remedy.text for remedy in remedies))
+    joined = Remedy()
+    for advice in {remedy.text: remedy.advice for remedy in remedies}.values():
+        joined += "\n" + advice if joined else advice
+    return joined
 
 
 def enforce(refusals: Iterable[Refusal]) -> None:

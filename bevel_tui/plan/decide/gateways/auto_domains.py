@@ -22,7 +22,9 @@ from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
 from bevel_tui.plan.step_queries import add_needed_ids, has_several_gateways, map_needs
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.reachability.gateway_addresses import advise_usable_address, choose_addresses, describe_unusable
+from bevel_tui.records.commands import DEPLOY
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import AddressStep, DnsStep, Step
 from bevel_tui.text import address_names
 from bevel_tui.text.name_syntax import is_ip
@@ -138,7 +140,7 @@ def require_domains(network: Network, plan: Plan) -> None:
         raise BevelError(
             Code.GATEWAY_ADDRESS,
             f"Network {network.name} has no hostnames yet: the gateway in cluster {', '.join(undecided)} has no address.",
-            remedy="Deploy the network: bevel-tui deploy --preset FILE. The names are then derived from the gateways' addresses.",
+            remedy=advise("Deploy the network: ", DEPLOY, ". The names are then derived from the gateways' addresses."),
         )
 
 

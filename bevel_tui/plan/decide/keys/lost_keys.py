@@ -254,7 +254,7 @@ def _list_replaced_authority(
         return []
     cluster = proposal.running.clusters[organization.cluster]
     command = kubectl(lost.namespace, f"delete secret {secret}").for_context(cluster.context, cluster.kubeconfig)
-    lost = replace(lost, words={**lost.words, "secret": secret, "command": command.render()})
+    lost = replace(lost, words={**lost.words, "secret": secret, "command": command.spell()})
     return [_offer_to_continue(lost, "authority-replaced", secret)]
 
 

@@ -261,7 +261,7 @@ def _refuse_route_watchers(controllers: Sequence[ExternalDnsController], running
         if reads_routes and controller.first_option("policy", "sync") == "sync":
             observed = running.clusters[cluster]
             edit = kubectl(controller.namespace, f"edit deployment {controller.name}")
-            command = edit.for_context(observed.context, observed.kubeconfig).render()
+            command = edit.for_context(observed.context, observed.kubeconfig).spell()
             raise BevelError(
                 Code.DESTRUCTIVE,
                 f"external-dns {controller.full_name} would delete the DNS records of the routes that this command "

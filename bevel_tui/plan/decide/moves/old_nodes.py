@@ -133,4 +133,4 @@ def _list_remaining_pods(
 
 
 def _join_commands(site: NetworkSite, commands: list[ShellCommand]) -> str:
-    return " && ".join(command.for_context(site.context, site.kubeconfig).render() for command in commands)
+    return " && ".join(command.for_context(site.context, site.kubeconfig).spell() for command in commands)

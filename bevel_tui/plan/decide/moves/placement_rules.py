@@ -13,7 +13,7 @@ from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.placement import NetworkSite, SiteStanding, Standing
-from bevel_tui.records.commands import kubectl
+from bevel_tui.records.commands import bevel_tui_command, kubectl
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import HOME
@@ -27,7 +27,7 @@ class _Explanation(NamedTuple):
 
 
 _CLEAN_UP = "To empty only this cluster: {cleanup}"
-_ADOPT = "If it replaces {cluster}, deploy first: bevel-tui deploy {network} --context {assignment}{kubeconfig}"
+_ADOPT = "If it replaces {cluster}, deploy first: {deploy}"
 _EXPLANATIONS = {
     Standing.COPY: _Explanation(
         "Context {context} holds a copy of cluster {cluster} of network {network}.", f"{_CLEAN_UP}\n{_ADOPT}"
@@ -74,12 +74,13 @@ def describe_outsider(outsider: SiteStanding, sites: Iterable[NetworkSite] = ())
     """
     site = outsider.site
     delete_record = kubectl(HOME, f"delete configmap {founding_name(site.network)}")
+    assignment = quoted(f"{site.cluster}={site.context}")
     words = {
         "network": site.network,
         "context": quoted(site.context),
-        "assignment": quoted(f"{site.cluster}={site.context}"),
-        "kubeconfig": f" --kubeconfig {quoted(site.kubeconfig)}" if site.kubeconfig else "",
-        "delete_record": delete_record.for_context(site.context, site.kubeconfig).render(),
+        "assignment": assignment,
+        "deploy": bevel_tui_command(site.network, f"deploy --context {assignment}{_format_kubeconfig(site)}").spell(),
+        "delete_record": delete_record.for_context(site.context, site.kubeconfig).spell(),
         "cleanup": format_cleanup_command(site),
     }
     explanation = _CLEANED_UP if site.history.is_cleaned_up else _EXPLANATIONS[outsider.standing]
@@ -114,17 +115,21 @@ def format_backup_command(site: NetworkSite) -> str:
     organizations = site.stored_preset.organizations if site.stored_preset else ()
     # without --as, the backup would also restart the nodes in the other clusters
     selection = "".join(f" --as {org.name}" for org in organizations if org.managed and org.cluster == site.cluster)
-    return f"bevel-tui backup {_format_target(site)}{selection} --to PUBLIC-KEY --volumes copy"
+    words = f"backup {_format_target(site)}{selection} --to PUBLIC-KEY --volumes copy"
+    return bevel_tui_command(site.network, words).spell()
 
 
 def format_cleanup_command(site: NetworkSite) -> str:
     """Return the command that empties a retired or spare cluster."""
-    return f"bevel-tui cleanup {_format_target(site)}"
+    return bevel_tui_command(site.network, f"cleanup {_format_target(site)}").spell()
 
 
 def _format_target(site: NetworkSite) -> str:
-    kubeconfig = f" --kubeconfig {quoted(site.kubeconfig)}" if site.kubeconfig else ""
-    return f"{site.network} --context {quoted(site.context)}{kubeconfig}"
+    return f"--context {quoted(site.context)}{_format_kubeconfig(site)}"
+
+
+def _format_kubeconfig(site: NetworkSite) -> str:
+    return f" --kubeconfig {quoted(site.kubeconfig)}" if site.kubeconfig else ""
 
 
 def _describe_mismatch(outsider: SiteStanding, sites: Iterable[NetworkSite]) -> str:

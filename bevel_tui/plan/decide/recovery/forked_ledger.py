@@ -154,7 +154,7 @@ def _describe_addition(proposal: PlannedProposal, nodes: list[LedgerNode], fork:
         cluster=first.cluster,
         namespace=first.namespace,
         organization=first.organization,
-        words={"remedy": bevel_tui_command(proposal.network.name, "diagnose").bind(access).render()},
+        words={"remedy": bevel_tui_command(proposal.network.name, "diagnose").bind(access).spell()},
     )
 
 
@@ -169,4 +169,4 @@ def _describe_resumption(
     start = kubectl(diverged.namespace, f"scale statefulset {list_ledger_sets(step)[0].name} --replicas=1")
     wait = kubectl(diverged.namespace, f"rollout status statefulset {list_ledger_sets(step)[0].name}")
     command = start.and_then(wait).for_context(proposal.running.clusters[diverged.cluster].context)
-    return replace(effect, words={"remedy": f"{command.render()} && {effect.words['remedy']}"})
+    return replace(effect, words={"remedy": f"{command.spell()} && {effect.words['remedy']}"})

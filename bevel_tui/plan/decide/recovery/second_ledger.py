@@ -12,7 +12,7 @@ from bevel_tui.plan.observed.node_roles import list_ledger_sets
 from bevel_tui.plan.observed.stored_records import find_applied_network
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.commands import kubectl
+from bevel_tui.records.commands import STATUS, bevel_tui_command, kubectl
 from bevel_tui.records.effects import GENESIS, Effect, make_effect
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.text.enumerations import join_names
@@ -207,7 +207,7 @@ def _advise_on_holders(proposal: PlannedProposal, verdict: StartVerdict) -> str:
     silent = [holder for holder in own if holder.state == "running" and holder.block is None]
     if silent:
         advice.append(
-            f"Deploy again when `bevel-tui status` gets a response from {_join_nodes(silent)}. You need permission for pods/portforward."
+            f"Deploy again when `{STATUS.spell()}` gets a response from {_join_nodes(silent)}. You need permission for pods/portforward."
         )
     if own and is_sole_validator:
         advice.append(
@@ -225,11 +225,11 @@ def _advise_on_holders(proposal: PlannedProposal, verdict: StartVerdict) -> str:
                     f"{_format_deletion(proposal, steps[voter.node.id])}"
                 )
     if any(map(_is_unread_backup, verdict.copies)):
-        advice.append("Run `bevel-tui restore` again, which reads the heights of the restored volumes.")
+        advice.append("Run the restore again, which reads the heights of the restored volumes.")
     elif verdict.is_raft and any(
         voter.volume == "restored" and voter.is_outdated is None for voter in verdict.returning
     ):
-        advice.append("Run `bevel-tui restore` again, which reads the consenters in the restored volumes.")
+        advice.append("Run the restore again, which reads the consenters in the restored volumes.")
     if any(holder.block is not None for holder in foreign):
         advice.append(f"Ask the operators of {_join_nodes(foreign)} to stop those nodes and save their volumes.")
     elif foreign:
@@ -253,7 +253,7 @@ def _format_deletion(proposal: PlannedProposal, step: ReleaseStep) -> str:
     cluster = proposal.running.clusters[step.cluster]
     claims = " ".join(ref.name for ref in proposal.running.claims_of(step))
     command = kubectl(step.namespace, f"delete pvc {claims}").for_context(cluster.context, cluster.kubeconfig)
-    return f"\n  {command.render()}"
+    return f"\n  {command.spell()}"
 
 
 def _format_save_commands(proposal: PlannedProposal, step: ReleaseStep) -> str:
@@ -264,9 +264,10 @@ def _format_save_commands(proposal: PlannedProposal, step: ReleaseStep) -> str:
     names = [one.name for one in workloads if one.replicas and one.ref in list_ledger_sets(step)]
     stops = [kubectl(step.namespace, f"scale statefulset {name} --replicas=0") for name in names]
     kubeconfig = f" --kubeconfig {quoted(cluster.kubeconfig)}" if cluster.kubeconfig else ""
-    commands = [stop.for_context(cluster.context, cluster.kubeconfig).render() for stop in stops]
-    commands.append(
-        f"bevel-tui backup {proposal.network.name} --context {quoted(cluster.context)}{kubeconfig} --as {step.organization} "
+    commands = [stop.for_context(cluster.context, cluster.kubeconfig).spell() for stop in stops]
+    backup = (
+        f"backup --context {quoted(cluster.context)}{kubeconfig} --as {step.organization} "
         f"--release {step.release} --volumes copy --folder saved --to PUBLIC-KEY"
     )
+    commands.append(bevel_tui_command(proposal.network.name, backup).spell())
     return "".join(f"\n  {command}" for command in commands)

@@ -213,7 +213,7 @@ def _read_running_values(
     except ValueError as error:
         cluster = proposal.running.clusters[step.cluster]
         history = ShellCommand("helm", ("history", step.release), step.namespace)
-        command = history.for_context(cluster.context, cluster.kubeconfig).render()
+        command = history.for_context(cluster.context, cluster.kubeconfig).spell()
         raise BevelError(
             Code.STEP_FAILED,
             f"The values of release {step.namespace}/{step.release} cannot be read: {error}",

@@ -58,7 +58,7 @@ def _check_secret(running: ObservedState, step: ReleaseStep, name: str, key: str
     problem = f"has no key {key}" if secret else "does not exist"
     cause = f"Secret {namespace}/{name} {problem} in cluster {step.cluster}"
     return [
-        MissingCredentials(step.id, cause, key, command.bind(CommandAccess(access.context, access.kubeconfig)).render())
+        MissingCredentials(step.id, cause, key, command.bind(CommandAccess(access.context, access.kubeconfig)).spell())
     ]
 
 

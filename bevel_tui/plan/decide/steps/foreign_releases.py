@@ -22,6 +22,7 @@ from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each,
 from bevel_tui.plan.observed.release_records import release_of
 from bevel_tui.plan.step_queries import list_rendered, locate_release, select_releases
 from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import is_ours
@@ -209,8 +210,9 @@ def _advise_reuse(proposal: ReviewedProposal, step: ReleaseStep) -> str:
     if step.id == external_dns_id(step.cluster):
         return "To use that external-dns instance, remove dns.external_dns from the preset"
     if step.origin == "ledger" or step.organization is not None:
+        adopt = next_command(f"adopt --context {quoted(proposal.running.clusters[step.cluster].context)}")
         return (
-            f"To manage that network, generate a preset for it: bevel-tui adopt --context {quoted(proposal.running.clusters[step.cluster].context)}. "
+            f"To manage that network, generate a preset for it: {adopt.spell()}. "
             "To deploy a second network, use a different name for the organization"
         )
     names = [cluster.name for cluster in proposal.network.clusters]

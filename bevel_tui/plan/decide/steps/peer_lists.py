@@ -44,7 +44,7 @@ def warn_about_unknown_peers(proposal: DecidedProposal) -> DecidedProposal:
             continue
         cluster = proposal.running.clusters[step.cluster]
         edit = kubectl(step.namespace, f"edit configmap {drift.config_map}")
-        command = edit.for_context(cluster.context, cluster.kubeconfig).render()
+        command = edit.for_context(cluster.context, cluster.kubeconfig).spell()
         text = (
             f"the allowlist of {step.organization} admits nodes that are not in the preset: "
             f"{join_names(drift.unknown, most=4)}. To remove them: {command}"

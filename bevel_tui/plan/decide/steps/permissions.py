@@ -25,6 +25,7 @@ from bevel_tui.plan.observed.rbac import (
 )
 from bevel_tui.plan.removal_order import cluster_of, step_object
 from bevel_tui.plan.step_queries import list_rendered
+from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.labels import HOME
@@ -125,7 +126,7 @@ def check_deploy_permissions(proposal: DecidedProposal) -> DecidedProposal:
     for cluster, denied in _find_denied(proposal.running, changing).items():
         if denied:
             missing_permissions += [f"cluster {cluster}: {line}" for line in describe_needs(denied)]
-            commands.append(f"bevel-tui doctor --preset FILE --roles {cluster} > {cluster}-roles.yaml")
+            commands.append(bevel_tui_command(ANY_PRESET, f"doctor --roles {cluster} > {cluster}-roles.yaml").spell())
             alternatives |= dict.fromkeys(_list_alternatives(proposal.network, cluster, denied))
     if missing_permissions:
         remedy = f"Generate the roles and ask the cluster administrator to apply them: {' && '.join(commands)}"

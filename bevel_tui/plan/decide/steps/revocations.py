@@ -16,6 +16,7 @@ from bevel_tui.plan.observed.observed_state import pair_each
 from bevel_tui.plan.observed.organization_certificates import OrganizationCertificates, list_own_organizations
 from bevel_tui.plan.observed.user_states import RevocationRecord, is_published
 from bevel_tui.platforms.common.step_ids import release_id
+from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.effects import CERTIFICATE, IDENTITY, USER, USER_STAYS, Effect, make_effect
 from bevel_tui.records.errors import BevelError, Code
 
@@ -83,7 +84,8 @@ def _list_effects(
                 "user-revoked", f"{name}/{user}", f"{sentence}; this run revokes it", "risk", consent, result=result
             )
         elif user not in unfinished:
-            sentence += f". To revoke it, run: bevel-tui deploy {proposal.network.name} --allow-destructive {consent}"
+            revoke = bevel_tui_command(proposal.network.name, f"deploy --allow-destructive {consent}")
+            sentence += f". To revoke it, run: {revoke.spell()}"
             yield make_effect(USER_STAYS, f"{name}/{user}", sentence, "warning", consent)
     identities, serials = list_requested_revocations(proposal, org, record)
     user_states.refuse_own(org, identities, serials)

@@ -15,10 +15,12 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum.genesis_file import remove_private_fields
 from bevel_tui.platforms.ethereum.names import releases
+from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.contracts import ClientIdentity
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ObjectRef
 
 _INSTRUCTIONS = """\
@@ -56,7 +58,7 @@ async def read_partner_files(network: Network, access: ContractAccess, folder: s
         genesis = besu.genesis.document if besu.genesis else await _read_genesis(network, access, own[0])
     except (LookupError, ValueError, TypeError):
         message = "The genesis and the enodes are only available while the nodes are installed."
-        raise BevelError(Code.STEP_FAILED, message, remedy=f"Run: bevel-tui deploy {network.name}") from None
+        raise BevelError(Code.STEP_FAILED, message, remedy=advise("Run: ", bevel_tui_command(network.name))) from None
     instructions = _INSTRUCTIONS.format(
         version=besu.version,
         port=NODE_PORT if besu.node_allowlist else 30303,

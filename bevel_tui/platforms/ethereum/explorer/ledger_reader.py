@@ -31,16 +31,18 @@ from bevel_tui.reachability.protocols.http_exchange import ResponseTooLongError
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.reachability.protocols.websocket import receive_messages
+from bevel_tui.records.commands import CHECK
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import JsonView
+from bevel_tui.records.remedy import advise
 
 #: seconds between polls of a node without a WebSocket, and how many polls to make before trying to reconnect
 _POLL_SECONDS = 1.0
 _POLLS = 30
 #: blocks per request
 _BLOCKS_PER_REQUEST = 10
-_CHECK_REMEDY = "To test the nodes and their gateways, run `bevel-tui check`."
+_CHECK_REMEDY = advise("To test the nodes and their gateways, run `", CHECK, "`.")
 
 #: the exceptions that parsing a malformed response can raise
 _PARSE_ERRORS = (ValueError, KeyError, TypeError, AttributeError)
@@ -134,7 +136,7 @@ class _Cursor:
             if own and other and own["hash"] != other["hash"]:
                 self._forks[node.endpoint.id] = (
                     f"its chain differs from {self._reference.endpoint.release}'s at block {height.height}; "
-                    "run `bevel-tui check` before you restart a node"
+                    f"run `{CHECK.spell()}` before you restart a node"
                 )
 
     async def advance(self, node: NodeAccess, height: NodeHeight) -> AsyncGenerator[LedgerBlock]:
@@ -198,7 +200,7 @@ async def _read_at_nodes(chain: ChainReader, name: str) -> LedgerBlock | LedgerT
             failures.append(f"{node.endpoint.release}: {error.words}")
     if failures or not responding_nodes:
         reasons = [*failures, *problems, "the network has no nodes in these clusters"]
-        raise LedgerUnreadable(reasons[0], _CHECK_REMEDY)
+        raise LedgerUnreadable(reasons[0], _CHECK_REMEDY.spell())
     return None
 
 
@@ -214,7 +216,7 @@ async def _read_in_pod(
     responding = [height for height in heights.values() if height.height is not None]
     for height in responding or heights.values():
         if height.problem:
-            raise LedgerUnreadable(f"{height.node}: {height.problem}", _CHECK_REMEDY)
+            raise LedgerUnreadable(f"{height.node}: {height.problem}", _CHECK_REMEDY.spell())
     return None
 
 

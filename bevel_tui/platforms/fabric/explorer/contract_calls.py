@@ -25,10 +25,12 @@ from bevel_tui.platforms.fabric.names import (
 from bevel_tui.platforms.fabric.queries.peer_gateway import Committed, PeerGateway, open_gateway, query_definitions
 from bevel_tui.platforms.fabric.settings import Chaincode, Channel
 from bevel_tui.protobuf import encode
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.contracts import Contract, ContractCall, ContractEvent, ContractResult, ContractSource
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.ledger import DetailValue
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.remedy import advise
 from bevel_tui.text.printable import printable
 from bevel_tui.text.spelling_suggestions import suggest_word
 
@@ -208,7 +210,9 @@ async def _require_chaincode(network: Network, gateway: PeerGateway, proposal: C
         raise BevelError(
             Code.USAGE,
             f"Channel {proposal.channel} has no chaincode named {printable(proposal.chaincode)}{suggest_word(proposal.chaincode, names)}",
-            remedy="Check the name and the channel, or deploy the chaincode: bevel-tui contract deploy FOLDER",
+            remedy=advise(
+                "Check the name and the channel, or deploy the chaincode: ", next_command("contract deploy FOLDER")
+            ),
         )
 
 

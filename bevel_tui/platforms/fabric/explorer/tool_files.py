@@ -9,10 +9,12 @@ from bevel_tui.platforms.fabric.explorer.partner_files import list_partner_folde
 from bevel_tui.platforms.fabric.msp import MspPart
 from bevel_tui.platforms.fabric.queries.peer_gateway import ADMINISTRATOR, PEER_PORT, read_authority, read_signer
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
+from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.contracts import ClientIdentity
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.text.shell import quoted
 
@@ -77,7 +79,9 @@ async def _read_orderer_authority(view: FabricView, access: ContractAccess, orga
     certificate = KubeObject(await access.get_object(organization.cluster, ref)).data.get("cacert")
     if not certificate:
         message = f"Cluster {organization.cluster} has no ConfigMap {ref.namespace}/{name} with the orderers' CA."
-        raise BevelError(Code.USAGE, message, remedy=f"Deploy the network first: bevel-tui deploy {view.network.name}")
+        raise BevelError(
+            Code.USAGE, message, remedy=advise("Deploy the network first: ", bevel_tui_command(view.network.name))
+        )
     return f"{certificate.strip()}\n"
 
 

@@ -12,6 +12,7 @@ from bevel_tui.platforms.fabric.history import get_channel_history
 from bevel_tui.platforms.fabric.msp import MspPart
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, list_all_participants, list_partners
 from bevel_tui.platforms.fabric.settings import ExternalOrganization
+from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network
@@ -74,7 +75,7 @@ def describe_occasion(network: Network, occasion: Occasion) -> Iterator[Effect]:
             if fabric_roles(organization).orderers:
                 sentence = (
                     f"next, send {organization.name}'s new CA certificate to {partners}; "
-                    f"`bevel-tui connect {network.name} --force` writes it to {network.name}-connection/partners"
+                    f"`{bevel_tui_command(network.name, 'connect --force').spell()}` writes it to {network.name}-connection/partners"
                 )
                 yield make_effect("partners-affected", organization.name, sentence)
     else:

@@ -28,9 +28,11 @@ from bevel_tui.protobuf import read_bytes, read_number
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.grpc_call import GrpcConnection, GrpcError, Status, connect_grpc
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
+from bevel_tui.records.commands import CHECK, DEPLOY, DIAGNOSE, next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.remedy import Remedy, advise
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.text.printable import printable
@@ -50,16 +52,18 @@ _NOT_DISCOVERED = (
 )
 _DISCOVERY_SECONDS = 15
 #: remedies, keyed by a substring of the gateway's error or by a validation code
-_REMEDIES = {
+_REMEDIES: dict[str, str | Remedy] = {
     "to protect transient data": "The policy requires an organization that is not allowed to store this data. If it may see the data, "
     "list every endorser with --endorser. Otherwise, give the collection its own `endorsement` policy.",
-    "could not launch chaincode": "To find out why the chaincode server is not responding, run `bevel-tui diagnose`.",
+    "could not launch chaincode": advise(
+        "To find out why the chaincode server is not responding, run `", DIAGNOSE, "`."
+    ),
     "ProposalResponsePayloads do not match": "The peers computed different results. A chaincode must not depend on clocks, random numbers or map order.",
     "ENDORSEMENT_POLICY_FAILURE": "No ledger data was changed. Omit --endorser, or list organizations that satisfy the policy.",
     "READ_CONFLICT": "Another transaction changed the same keys first. Send the transaction again.",
     **dict.fromkeys(
         _NOT_DISCOVERED,
-        "Each endorsing organization needs a running peer. To see which is down, run `bevel-tui check`.",
+        advise("Each endorsing organization needs a running peer. To see which is down, run `", CHECK, "`."),
     ),
 }
 
@@ -106,7 +110,9 @@ class PeerGateway:
                 Code.TIMEOUT if error.status == Status.DEADLINE_EXCEEDED else Code.LEDGER_UNREACHABLE,
                 f"Transaction {transaction} was endorsed, but {self.peer} did not confirm that it was committed.",
                 details=_describe_rejection(error),
-                remedy=f"Before resending it, check whether it is on the ledger: bevel-tui ledger {transaction}",
+                remedy=advise(
+                    "Before resending it, check whether it is on the ledger: ", next_command(f"ledger {transaction}")
+                ),
             ) from None
         code = read_number(status, 1)
         block = read_number(status, 2)
@@ -166,7 +172,7 @@ def _describe_rejection(error: GrpcError) -> tuple[str, ...]:
     return tuple(printable(line, 2000) for line in messages.read_refusals(error.details) or [error.message])
 
 
-def _find_remedy(reason: str) -> str | None:
+def _find_remedy(reason: str) -> str | Remedy | None:
     return next((remedy for text, remedy in _REMEDIES.items() if text in reason), None)
 
 
@@ -205,7 +211,7 @@ async def _read_secret(access: ContractAccess, cluster: str, ref: ObjectRef, *ke
     data = KubeObject(await access.get_object(cluster, ref)).data
     if not all(data.get(key) for key in keys):
         message = f"Cluster {cluster} has no Secret {ref.namespace}/{ref.name} with {join_names(keys)}."
-        raise BevelError(Code.USAGE, message, remedy="Deploy the preset first: bevel-tui deploy --preset FILE")
+        raise BevelError(Code.USAGE, message, remedy=advise("Deploy the preset first: ", DEPLOY))
     return [base64.b64decode(data[key]) for key in keys]
 
 

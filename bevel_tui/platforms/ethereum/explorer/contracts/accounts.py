@@ -15,11 +15,12 @@ from typing import TYPE_CHECKING
 from bevel_tui.platforms.common import manifest_builders
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.records.commands import kubectl
+from bevel_tui.records.commands import kubectl, next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ObjectRef
 
 if TYPE_CHECKING:
@@ -58,12 +59,16 @@ async def ensure_account(network: Network, access: ContractAccess, organization:
     while (account := await find_account(network, access, organization)) is None:
         if address:
             delete = kubectl(namespace, f"delete configmap {SECRET}")
-            command = delete.for_context(network.cluster(cluster).context, network.cluster(cluster).kubeconfig).render()
+            command = delete.for_context(network.cluster(cluster).context, network.cluster(cluster).kubeconfig).spell()
             raise BevelError(
                 Code.DESTRUCTIVE,
                 f"Secret {namespace}/{SECRET} is missing. It held the key of account {address}, which may own contracts.",
-                remedy=f"Restore the backup of {organization.name} (bevel-tui restore FILE --key KEY-FILE). If no backup "
-                f"has the key, abandon the account, so that the next transaction creates a new one: {command}",
+                remedy=advise(
+                    f"Restore the backup of {organization.name} (",
+                    next_command("restore FILE --key KEY-FILE"),
+                    f"). If no backup "
+                    f"has the key, abandon the account, so that the next transaction creates a new one: {command}",
+                ),
             )
         secret = {
             "apiVersion": "v1",

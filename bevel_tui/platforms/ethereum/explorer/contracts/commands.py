@@ -33,6 +33,7 @@ from bevel_tui.platforms.ethereum.explorer.contracts.decide_contract import (
 )
 from bevel_tui.platforms.ethereum.explorer.contracts.node_session import NodeSession, list_nodes, open_session
 from bevel_tui.platforms.ethereum.explorer.ledger_methods import KnownContracts
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.contracts import (
     ClientIdentity,
     Contract,
@@ -46,6 +47,7 @@ from bevel_tui.records.contracts import (
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import JsonView
+from bevel_tui.records.remedy import advise
 from bevel_tui.text.shell import quoted
 from bevel_tui.text.spelling_suggestions import suggest_word
 
@@ -145,7 +147,8 @@ async def query(network: Network, access: ContractAccess, call: ContractCall) ->
     result = replace(_start_result(session, call.contract, call.function), result=returned)
     if not (result.note or _is_read_only(function)):
         result = replace(
-            result, note="A query does not change the ledger. To change it, use `bevel-tui contract invoke`."
+            result,
+            note="A query does not change the ledger. To change it, use `contract invoke`.",
         )
     return result
 
@@ -197,7 +200,9 @@ def _choose_organization(network: Network, access: ContractAccess, name: str) ->
         if name in ("", organization.name):
             return organization
     message = f"The cluster of {name} is unavailable." if name else "Your organizations' clusters are unavailable."
-    raise BevelError(Code.CLUSTER_UNREACHABLE, message, remedy="To find out why, run `bevel-tui doctor`.")
+    raise BevelError(
+        Code.CLUSTER_UNREACHABLE, message, remedy=advise("To find out why, run `", next_command("doctor"), "`.")
+    )
 
 
 async def _choose_account(session: NodeSession, organization: Organization, request: ContractRequest) -> LocalAccount:
@@ -223,7 +228,9 @@ async def _write_record(session: NodeSession, record: ContractRecord, source: Co
         except BevelError as error:
             failures.append(error)
     if len(failures) == len(organizations):
-        command = f"bevel-tui contract deploy {quoted(source.path)} --name {record.name} --address {record.address}"
+        command = next_command(
+            f"contract deploy {quoted(source.path)} --name {record.name} --address {record.address}"
+        ).spell()
         message = f"The contract is deployed at {record.address}, but its name was not recorded."
         raise BevelError(failures[0].code, message, details=(failures[0].message,), remedy=f"Record it with: {command}")
 
@@ -254,14 +261,22 @@ async def _prepare_call(
     record = records.get(normalize_name(call.contract))
     if record is None:
         message = f"Network {session.network.name} has no contract named {call.contract}{suggest_word(call.contract, records)}"
-        raise BevelError(Code.USAGE, message, remedy="To deploy a contract, run `bevel-tui contract deploy PATH`.")
+        raise BevelError(
+            Code.USAGE,
+            message,
+            remedy=advise("To deploy a contract, run `", next_command("contract deploy PATH"), "`."),
+        )
     function = _find_function(record, call)
     if not await _has_code(session, record.address):
         message = f"Node {session.node.endpoint.release} does not have the contract {record.name} at {record.address}."
         raise BevelError(
             Code.CONTRACT_REFUSED,
             message,
-            remedy="If `bevel-tui ledger` shows that the node is behind, wait for it to catch up. Otherwise, deploy the contract again.",
+            remedy=advise(
+                "If `",
+                next_command("ledger"),
+                "` shows that the node is behind, wait for it to catch up. Otherwise, deploy the contract again.",
+            ),
         )
     data = abi.hash_signature(function)[:4] + _encode_arguments(function, call)
     fields = {"to": to_checksum_address(record.address), "data": f"0x{data.hex()}", "value": hex(call.value)}

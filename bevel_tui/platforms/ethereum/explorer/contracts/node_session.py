@@ -16,9 +16,11 @@ from bevel_tui.platforms.ethereum.forwarded_nodes import forward_node
 from bevel_tui.platforms.ethereum.rpc_batches import Request, send_batch, with_block_timeout
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.reachability.protocols.streams import ProbeError
+from bevel_tui.records.commands import CHECK, next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import JsonView
+from bevel_tui.records.remedy import advise
 
 if TYPE_CHECKING:
     from eth_account.signers.local import LocalAccount
@@ -113,7 +115,7 @@ class NodeSession:
         if any(word in message.lower() for word in ("balance", "funds", "gas price")):
             return "Use an account with enough funds: --key-env NAME or --key-file FILE."
         if not is_contract:
-            return "To test the nodes, run `bevel-tui check`."
+            return f"To test the nodes, run `{CHECK.spell()}`."
         if self.network.platform.joins_chain:
             return "Nothing was sent. Ask the chain's operators which `--evm-version` to compile for, and whether your account is permitted."
         version = self.network.platform.evm_version if isinstance(self.network.platform, Besu) else "istanbul"
@@ -194,5 +196,7 @@ class NodeSession:
         raise BevelError(
             Code.TIMEOUT,
             f"Transaction {transaction} was sent, but node {self._name} has not reported it in a block.",
-            remedy=f"It may still be executed. Check before you resend it: bevel-tui ledger {transaction}",
+            remedy=advise(
+                "It may still be executed. Check before you resend it: ", next_command(f"ledger {transaction}")
+            ),
         )

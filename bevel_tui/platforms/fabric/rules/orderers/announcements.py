@@ -10,6 +10,7 @@ from bevel_tui.platforms.fabric.channel_members import owner_of
 from bevel_tui.platforms.fabric.history import ChannelHistory
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, list_partners
 from bevel_tui.platforms.fabric.rules.orderers.orderer_change import ConsenterChange
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.network import Network
 from bevel_tui.text.enumerations import join_names
@@ -24,8 +25,10 @@ def describe_changes(changes: Sequence[ConsenterChange], planned: ChannelHistory
     yield from _describe_signers(changes)
     yield from _advise_partners(changes, wanted)
     if any(change.newcomers for change in changes):
-        sentence = "afterwards, make a new backup, and update the clients' files with `bevel-tui connect --force`"
-        result = "make a new backup now, and update the clients' files with `bevel-tui connect --force`"
+        sentence = f"afterwards, make a new backup, and update the clients' files with `{next_command('connect --force').spell()}`"
+        result = (
+            f"make a new backup now, and update the clients' files with `{next_command('connect --force').spell()}`"
+        )
         yield make_effect("orderers-changed", "backup", sentence, result=result)
 
 
