@@ -148,7 +148,6 @@ async def _deploy_on_screen(
         preset=preset_file,
         clusters=partial(_open_clusters, options=options, kubeconfig=None) if options.sandbox else None,
         start_clusters=start_clusters,
-        flags=shared.format_current_options(),
         rehearsal=options.sandbox,
         manage=manage_deployed,
     )
@@ -216,7 +215,6 @@ def _write_result(
     steps = after(
         view.finished,
         preset_file,
-        flags=shared.format_current_options(),
         kubeconfig=kubeconfig,
         rehearsal=options.sandbox,
         records_missing=bool(view.list_missing_domains()),
@@ -228,9 +226,7 @@ def _write_result(
         short_summary.write(results(colour=options.color), view, view.finished, first_steps)
     else:
         write_summary(view, options.color, lines((*suggest_path_export(), *steps)), is_short=options.output != "plain")
-    commands = suggest_for_open_items(
-        network, preset_file, flags=shared.format_current_options(), kubeconfig=kubeconfig
-    )
+    commands = suggest_for_open_items(network, preset_file, kubeconfig=kubeconfig)
     print_open_items(results(colour=options.color), view, {} if options.sandbox else commands)
 
 

@@ -10,6 +10,7 @@ import click
 
 from bevel_tui.cli.common import options
 from bevel_tui.cli.common.path_options import expand_path_options
+from bevel_tui.cli.common.record_invocation import record_invocation
 from bevel_tui.cli.common.run_settings import require_valid_settings
 
 #: Help headings for the options that few people need, each with its options in order. All others come first.
@@ -139,6 +140,7 @@ class ClickCommand(SettingsOptionalCommand):
         require_valid_settings(ctx)
         if ctx.args and self._takes_network():
             ctx.params["preset"] = ctx.args[0]
+        record_invocation(ctx)
         if ctx.params.get("preset") is not None and self._has_network_options():
             options.look_up_network(ctx.params["preset"], prefers_deployed=bool(ctx.args))
         return super().invoke(ctx)

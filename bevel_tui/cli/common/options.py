@@ -13,9 +13,11 @@ from typing import TYPE_CHECKING, Any, TypeVar
 import click
 from click.shell_completion import CompletionItem
 
+from bevel_tui.cli.common.record_invocation import record_invocation
+from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command
 from bevel_tui.records.errors import Code
+from bevel_tui.records.invocation import get_invocation, set_invocation
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.cli.common.deployed_network import DeployedNetwork
@@ -321,6 +323,7 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
     from bevel_tui.cli.common.deployed_network import (
         KubeconfigUnusableError,
         NotDeployedError,
+        explain_failed_search,
         find_deployed_network,
         refuse_unknown_name,
     )
@@ -337,8 +340,8 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
             raise
         if _find_local_copy(name) is not None or is_preset:
             return
-        if isinstance(error, KubeconfigUnusableError) and prefers_deployed and ctx.info_name not in ("plan", "deploy"):
-            raise
+        if isinstance(error, KubeconfigUnusableError) and prefers_deployed:
+            raise explain_failed_search(name, error) from None
         if error.code != Code.CLUSTER_UNREACHABLE:
             refuse_unknown_name(name, get_context_options(), kubeconfig)
         elif prefers_deployed:
@@ -459,7 +462,6 @@ def load_network(preset: str | None, *, decide: bool = True, local: bool = False
     Commands that plan or deploy do this themselves. Raises BevelError.
     """
     from bevel_tui import api
-    from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.clusters.local_networks import is_local
     from bevel_tui.network import shipped
     from bevel_tui.network.ownership import organizations_in
@@ -472,13 +474,27 @@ def load_network(preset: str | None, *, decide: bool = True, local: bool = False
         network = _choose_organizations(deployed, {*own, *organizations_in(deployed.network, get_namespace_options())})
         if is_local(network):
             network = _choose_clusters(network, local=False)
-        TextStream.preset_option = network.name + format_current_options(kubeconfig)
+        _record_network(network, network.name)
         return network
     source = preset if preset in shipped.names() else _find_local_copy(preset) or preset
     network = api.load(source, own, get_context_options(), get_namespace_options(), _get_option_values(_DOMAINS))
     network = _choose_clusters(network, local=local)
-    TextStream.preset_option = f"--preset {quoted(preset)}{format_current_options(kubeconfig)}"
+    _record_network(network, preset)
     return _decide_domains(network, kubeconfig) if decide else network
+
+
+def _record_network(network: Network, preset: str) -> None:
+    """Let suggested commands select the same network, in the same clusters."""
+    from bevel_tui.clusters.local_networks import is_local
+
+    record_invocation(click.get_current_context())
+    invocation = get_invocation()
+    # Commands find the kubeconfig of local clusters themselves.
+    clusters = () if is_local(network) else network.clusters
+    files = tuple((cluster.context, cluster.kubeconfig) for cluster in clusters if cluster.kubeconfig)
+    is_name = invocation.is_name or get_found_network() is not None
+    if invocation.subcommand:
+        set_invocation(invocation._replace(preset=preset, is_name=is_name, cluster_kubeconfigs=files))
 
 
 def _decide_domains(network: Network, kubeconfig: str | None) -> Network:
@@ -537,7 +553,7 @@ def load_deployed(preset: str | None, *, decide: bool = True) -> Network:
     deployed = asyncio.run(read_deployed(network, kubeconfig=kubeconfig))
     if deployed is not None and has_edits(network, deployed):
         _write_note(f"{preset} differs from the deployed preset, which this command uses instead.")
-        _write_note("To see the difference: bevel-tui plan --preset FILE --diff")
+        _write_note(f"To see the difference: {bevel_tui_command(ANY_PRESET, 'plan --diff').spell()}")
     if decide and (deployed is None or deployed.has_undecided_domains):
         return _decide_domains(deployed or network, kubeconfig)
     return deployed or network
@@ -563,18 +579,6 @@ def _write_note(text: str) -> None:
     from bevel_tui.cli.output.text_stream import TextStream
 
     TextStream(sys.stderr).line(f"note: {text}")
-
-
-def format_current_options(kubeconfig: str | None = None, *, with_own: bool = True) -> str:
-    """Format `kubeconfig` and the current `--as`, `--context`, `-n` and `--domain` options for a suggested command."""
-    flags = [
-        ("--as", _get_option_values(_OWN) if with_own else ()),
-        ("--context", get_context_options()),
-        ("-n", get_namespace_options()),
-        ("--domain", _get_option_values(_DOMAINS)),
-        ("--kubeconfig", [kubeconfig] if kubeconfig else []),
-    ]
-    return "".join(f" {flag} {quoted(value)}" for flag, values in flags for value in values)
 
 
 def get_context_options() -> tuple[str, ...]:

@@ -10,6 +10,7 @@ from collections.abc import AsyncIterator
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from bevel_tui.records.commands import retry_command
 from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
@@ -59,5 +60,8 @@ def print_warning(text: str) -> None:
 def write_summary(view: RunView, color: str, next_steps: tuple[str, ...], *, is_short: bool = False) -> None:
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.cli.output.summary import write
+    from bevel_tui.views.deployment.next_steps import NextStep, lines
 
+    if not next_steps and view.finished is not None and view.finished.outcome == "interrupted":
+        next_steps = lines([NextStep("Continue where this run stopped", retry_command().spell())])
     write(results(colour=color), view, next_steps=next_steps, is_short=is_short)

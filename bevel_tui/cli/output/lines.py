@@ -14,11 +14,13 @@ from bevel_tui import api
 from bevel_tui.cli.output.renderer import Renderer
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records import events
+from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command
 from bevel_tui.text.display.state_labels import Span, few, plural, strip_styles, style, word
 from bevel_tui.text.display.time_formats import duration, time_of_day
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import about
 from bevel_tui.views.deployment.run_stalls import HOLD_NOTE, IGNORE_OPTION
+from bevel_tui.views.findings.problems import spell_advice
 from bevel_tui.views.hosts.host_rows import HERE, name_origin
 from bevel_tui.views.run_parts import StepView
 from bevel_tui.views.state import RunView
@@ -290,9 +292,8 @@ class LineRenderer(Renderer):
                 self._printer.write_unwrapped(" " * (24 + self._width), (line, "bold"))
             if self.view.needs_manual_records(event):
                 forms = ", ".join(form for form in api.dns_forms() if form != "table")
-                self._print_continuation(
-                    f"for other formats, run in another terminal: bevel-tui dns --preset FILE -o {{{forms}}}"
-                )
+                command = bevel_tui_command(ANY_PRESET, "dns").spell()
+                self._print_continuation(f"for other formats, run in another terminal: {command} -o {{{forms}}}")
         last_printed, last_answers = self._printed_servers.get(key, (float("-inf"), {}))
         if last_answers != event.servers and event.time - last_printed >= WAITING_LINE_INTERVAL:
             self._printed_servers[key] = (event.time, event.servers)
@@ -321,7 +322,7 @@ class LineRenderer(Renderer):
                 if result.trace.cause:
                     self._print_continuation(f"cause: {result.trace.cause}")
             if result.remedy:
-                self._print_remedy(result.remedy)
+                self._print_remedy(result.advice.spell())
             for fact in result.evidence:
                 self._print_continuation(f"detail: {fact}", "dim")
         elif result.id == "protocol" and result.status == "ok":
@@ -348,9 +349,10 @@ class LineRenderer(Renderer):
         namespace_prefix = f"{finding.namespace}/" if finding.namespace else ""
         text = f"{finding.kind} {namespace_prefix}{finding.name}: {finding.cause} [{finding.code}]"
         self._print_line(event.time, finding.cluster, self._format_state(finding.severity), text)
-        self._print_remedy(finding.remedy)
-        if finding.command:
-            self._print_continuation(f"  $ {finding.command}")
+        remedy, command = spell_advice(finding)
+        self._print_remedy(remedy)
+        if command:
+            self._print_continuation(f"  $ {command}")
         for fact in finding.evidence:
             self._print_continuation(f"detail: {fact}", "dim")
 

@@ -12,7 +12,6 @@ from bevel_tui.cli.output.checks import format_check_counts
 from bevel_tui.cli.output.ledger_line import print_ledger_line
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import EndpointSummary, RunFinished
-from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.state_labels import Span, few, plural, word
 from bevel_tui.text.display.time_formats import duration
 from bevel_tui.views.deployment.address_access import describe_access
@@ -136,7 +135,7 @@ def _print_failures(printer: TextStream, view: RunView, finished: RunFinished) -
 
 
 def _print_failed_steps(printer: TextStream, view: RunView, finished: RunFinished) -> None:
-    """Print each failed step with its ``cause:`` and ``remedy:``. Scripts rely on this `-o plain` format."""
+    """Print each failed step with its problems."""
     # If the run was refused, its own error has the details, such as the build output.
     failed = [] if refused(finished) else view.list_steps(*BAD)
     for step in failed:
@@ -144,21 +143,14 @@ def _print_failed_steps(printer: TextStream, view: RunView, finished: RunFinishe
         outcome = f"  {word(step.state)} after {duration(step.duration)}"
         printer.start_section(printer.sign(step.state), (name, "bold"), outcome)
         for problem in list_step_problems(step):
-            _print_cause(printer, problem)
+            printer.problem(replace(problem, places=()), indent=2)
     if finished.error and not failed and finished.outcome != "interrupted":  # no need to explain a Ctrl+C
         printer.line("")
-        _print_cause(printer, from_run(finished))
+        printer.problem(from_run(finished))
     if finished.exit_code:
         unfinished = view.list_steps("skipped", "cancelled")
         if unfinished:
             printer.start_section(f"  not started or not finished: {plural(len(unfinished), 'step')}")
-
-
-def _print_cause(printer: TextStream, problem: Problem) -> None:
-    cause = f"{problem.cause} [{problem.code}]" if problem.code else problem.cause
-    printer.problem(replace(problem, cause=cause, places=()), heading=("  cause:  ", ""), evidence=False)
-    for fact in problem.evidence:
-        printer.line((f"  detail: {fact}", "dim"), hang=10)
 
 
 def _print_endpoints(printer: TextStream, view: RunView, finished: RunFinished) -> None:

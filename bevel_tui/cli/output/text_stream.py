@@ -14,7 +14,7 @@ import sys
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, ClassVar, TextIO
+from typing import TYPE_CHECKING, TextIO
 
 import click
 
@@ -78,12 +78,9 @@ def print_text(text: str, *, err: bool = False, hang: int | None = None) -> None
 class TextStream:
     """A line-oriented output stream. `colour` enables ANSI styles, and `unicode` enables non-ASCII symbols.
 
-    On a terminal, long lines wrap between words, but commands and addresses stay whole for copying. In commands,
-    ``--preset FILE`` is replaced with this run's preset.
+    On a terminal, long lines wrap between words, but commands and addresses stay whole for copying.
     """
 
-    #: The current command's preset option and related options, or "" if it has no preset.
-    preset_option: ClassVar[str] = ""
     stream: TextIO
     colour: bool = False
     unicode: bool = field(init=False)
@@ -125,13 +122,10 @@ class TextStream:
         return f"{glyph(state, unicode=self.unicode)} {word(state):<{width}}", style(state)
 
     def problem(self, problem: Problem, *, evidence: bool = True, heading: Span | None = None, indent: int = 0) -> None:
-        """Write a problem. If `heading` is given, it replaces the symbol and code, and plain labels are used."""
-        from bevel_tui.views.findings.problems import PLAIN, list_paragraphs
+        """Write a problem. If `heading` is given, it replaces the symbol and code."""
+        from bevel_tui.views.findings.problems import list_paragraphs
 
-        if heading is None:
-            paragraphs = list_paragraphs(problem, unicode=self.unicode, evidence=evidence)
-        else:
-            paragraphs = list_paragraphs(problem, evidence=evidence, heading=heading, labels=PLAIN)
+        paragraphs = list_paragraphs(problem, unicode=self.unicode, evidence=evidence, heading=heading)
         self.paragraphs(paragraphs, indent)
 
     def paragraphs(self, paragraphs: Iterable[Paragraph], indent: int = 0) -> None:
@@ -159,10 +153,7 @@ class TextStream:
 
     def _prepare_span(self, span: Span | str) -> Span:
         text, kind = (span, "") if isinstance(span, str) else span
-        text = clean(text)
-        if self.preset_option:
-            text = text.replace("--preset FILE", self.preset_option)
-        return text, kind
+        return clean(text), kind
 
     def _write_spans(self, spans: Iterable[Span]) -> None:
         self.raw("".join(self._apply_style(*span) for span in spans))

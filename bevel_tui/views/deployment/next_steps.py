@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command, next_command
 from bevel_tui.records.errors import Code, ExitCode
 from bevel_tui.records.events import RunFinished
+from bevel_tui.records.invocation import SELECTION, Invocation, get_invocation
 from bevel_tui.records.open_items import OpenAction
 from bevel_tui.text.shell import quoted
 from bevel_tui.views.checks import is_closable
@@ -28,7 +31,6 @@ def after(
     finished: RunFinished | None,
     preset: str | None,
     *,
-    flags: str = "",
     kubeconfig: str | None = None,
     rehearsal: bool = False,
     records_missing: bool = False,
@@ -38,7 +40,6 @@ def after(
     """Return the commands to suggest after a deployment.
 
     - `preset`: the file or name that was deployed, or None if the answers were not saved.
-    - `flags`: additional options, already quoted and with a leading space.
     - `rehearsal`: the simulated clusters disappear when bevel-tui exits, so no command may depend on them.
     - `records_missing`: the run ended while it was waiting for DNS records.
     - `checks`: the run's check results.
@@ -50,11 +51,11 @@ def after(
     if finished is None or finished.exit_code == ExitCode.USAGE or finished.code == Code.LEASE_HELD:
         return ()  # the error's remedy already explains what to do
     if rehearsal:
-        return tuple(_after_rehearsal(preset, flags))
+        return tuple(_after_rehearsal(_select_network(preset, None, None, is_local=False)))
     if finished.code == Code.NOT_ADMITTED and refused(finished):
         return ()  # nothing was changed, so there is nothing to diagnose or continue
     local = find_local_network(network) if network is not None else None
-    options = _write_options(preset, flags, kubeconfig, network, is_local=local is not None)
+    options = _select_network(preset, kubeconfig, network, is_local=local is not None)
     if finished.exit_code == ExitCode.OK:
         steps = list(_after_deployment(options))
     elif finished.exit_code == ExitCode.UNREACHABLE:
@@ -67,16 +68,16 @@ def after(
 
 
 def suggest_for_open_items(
-    network: Network, preset: str | None, *, flags: str = "", kubeconfig: str | None = None
+    network: Network, preset: str | None, *, kubeconfig: str | None = None
 ) -> dict[OpenAction, NextStep]:
     """Return the command for each action of an open item. See `after` for the arguments."""
     from bevel_tui.clusters.local_networks import is_local
 
-    running = _write_options(preset, flags, kubeconfig, network, is_local=is_local(network)).running
-    if not running:
+    options = _select_network(preset, kubeconfig, network, is_local=is_local(network))
+    if not options.running:
         return {}
-    back_up = f"bevel-tui backup{running}"
-    dashboard = f"bevel-tui dashboard{running}"
+    back_up = options.for_running("backup")
+    dashboard = options.for_running("dashboard")
     return {
         "back-up": NextStep("Back up", f"{back_up} --new-key backup-key.txt"),
         "back-up-volumes": NextStep("Save its data", f"{back_up} --volumes copy --new-key volumes-key.txt"),
@@ -86,32 +87,39 @@ def suggest_for_open_items(
 
 
 class _Options(NamedTuple):
-    """Command-line fragments, each empty or with a leading space.
+    """How the next commands select the network. `running` is the shortest way to the deployed one, if there is any."""
 
-    `running` is the shortest way to select the deployed network.
-    """
-
-    preset: str
-    kubeconfig: str
+    invocation: Invocation
+    has_file: bool
     running: str
 
+    def for_running(self, words: str) -> str:
+        return bevel_tui_command(self.running, words).complete(self.invocation).render()
 
-def _write_options(
-    preset: str | None, flags: str, kubeconfig: str | None, network: Network | None, *, is_local: bool
-) -> _Options:
-    preset_option = f" --preset {quoted(preset)}{flags}" if preset is not None else ""
-    kubeconfig_option = f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else ""
-    name = preset_option
-    if network is not None and not flags and (is_local or not any(cluster.kubeconfig for cluster in network.clusters)):
-        name = f" {network.name}"
-    return _Options(preset_option, kubeconfig_option, name + kubeconfig_option if name else "")
+    def for_preset(self, words: str, *, is_retry: bool = False) -> str:
+        command = bevel_tui_command("" if self.invocation.preset else self.running, words)
+        return replace(command, is_retry=is_retry).complete(self.invocation).render()
+
+
+def _select_network(preset: str | None, kubeconfig: str | None, network: Network | None, *, is_local: bool) -> _Options:
+    invocation = get_invocation()
+    is_from_command = preset == invocation.preset or (preset is None and invocation.is_name)
+    if not is_from_command:  # a screen has started the run
+        invocation = Invocation(preset=preset or "")
+    if kubeconfig and not invocation.has_option("--kubeconfig"):
+        invocation = invocation._replace(options=(*invocation.options, ("--kubeconfig", kubeconfig)))
+    running = ANY_PRESET if invocation.preset else ""
+    is_narrowed = invocation.has_option(*SELECTION)
+    if network and not is_narrowed and (is_local or not any(cluster.kubeconfig for cluster in network.clusters)):
+        running = network.name
+    return _Options(invocation, preset is not None, running)
 
 
 def _list_urgent_steps(checks: Sequence[CheckResult], options: _Options) -> Iterator[NextStep]:
     if options.running and is_closable(checks):
-        yield NextStep("Replace the insecure defaults", f"bevel-tui close{options.running}")
+        yield NextStep("Replace the insecure defaults", options.for_running("close"))
     if options.running and any(check.code in ("tls-expires-soon", "tls-expired") for check in checks):
-        yield NextStep("Renew the certificates", f"bevel-tui renew{options.running}")
+        yield NextStep("Renew the certificates", options.for_running("renew"))
 
 
 def _add_local_steps(
@@ -125,58 +133,52 @@ def _add_local_steps(
     use_kubectl = f"export KUBECONFIG={quoted(locate_kubeconfig(local_name))}"
     steps.append(NextStep("Use kubectl with the local clusters", use_kubectl))
     if options.running:
-        purge = f"bevel-tui destroy{options.running} --purge-data"
+        purge = options.for_running("destroy --purge-data")
         steps.append(NextStep("Delete the local clusters and the ledger", purge))
     return steps
 
 
-def _after_rehearsal(preset: str | None, flags: str) -> Iterator[NextStep]:
+def _after_rehearsal(options: _Options) -> Iterator[NextStep]:
     yield NextStep("Read the report", "bevel-tui report")
-    if preset is not None:
-        name = f"--preset {quoted(preset)}"
-        yield NextStep("See every step of the plan", f"bevel-tui plan {name}{flags}")
-        yield NextStep("Rehearse again", f"bevel-tui deploy {name}{flags} --sandbox")
+    if options.has_file:
+        yield NextStep("See every step of the plan", options.for_preset("plan"))
+        yield NextStep("Rehearse again", options.for_preset("deploy --sandbox"))
         purpose = "Start long-running simulated clusters to use with kubectl and helm"
-        yield NextStep(purpose, f"bevel-tui sandbox up {name}")
+        yield NextStep(purpose, f"bevel-tui sandbox up --preset {quoted(options.invocation.preset)}")
 
 
 def _after_failure(finished: RunFinished, options: _Options, *, records_missing: bool) -> Iterator[NextStep]:
-    preset, kubeconfig, running = options
     if finished.exit_code == ExitCode.CLUSTER:
-        yield NextStep("Check the kubeconfig and its credential plugins", f"bevel-tui doctor{kubeconfig}")
-        if preset:
-            yield NextStep("Rehearse on simulated clusters", f"bevel-tui deploy{preset} --sandbox")
+        doctor = next_command("doctor").without("--preset").complete(options.invocation)
+        yield NextStep("Check the kubeconfig and its credential plugins", doctor.render())
+        if options.has_file:
+            yield NextStep("Rehearse on simulated clusters", options.for_preset("deploy --sandbox"))
         return
-    if records_missing and preset:
-        show_records = f"bevel-tui dns{preset}{kubeconfig}"
-        yield NextStep("Show the DNS records to create, in your provider's format", show_records)
+    if records_missing and options.running:
+        yield NextStep("Show the DNS records to create, in your provider's format", options.for_preset("dns"))
     elif finished.outcome != "interrupted":  # the user knows why an interrupted run ended
-        yield NextStep("See the causes, and whether the ledger works", f"bevel-tui diagnose{preset}{kubeconfig}")
-    if preset:
-        purpose = "Continue where this run stopped"
-        if finished.was_deployed and finished.outcome == "failed":
-            purpose = "Fix the cause or undo the change in the preset, then continue"
-        yield NextStep(purpose, f"bevel-tui deploy{preset}{kubeconfig}")
-    elif running and not refused(finished):  # the answers are stored in the clusters
-        yield NextStep("Continue where this run stopped", f"bevel-tui deploy{running}")
+        yield NextStep("See the causes, and whether the ledger works", options.for_preset("diagnose"))
+    purpose = "Continue where this run stopped"
+    if options.has_file and finished.was_deployed and finished.outcome == "failed":
+        purpose = "Fix the cause or undo the change in the preset, then continue"
+    is_stored = options.running and not refused(finished)  # the clusters have the wizard's answers
+    if options.invocation.preset or is_stored:
+        yield NextStep(purpose, options.for_preset("deploy", is_retry=True))
 
 
 def _after_failed_checks(options: _Options) -> Iterator[NextStep]:
-    preset, kubeconfig, running = options
-    if running:
-        yield NextStep("Recheck whether the network is reachable", f"bevel-tui check{running}")
-        target = preset + kubeconfig if preset else running
-        yield NextStep("Fix the cause, then finish the deployment", f"bevel-tui deploy{target}")
+    if options.running:
+        yield NextStep("Recheck whether the network is reachable", options.for_running("check"))
+        yield NextStep("Fix the cause, then finish the deployment", options.for_preset("deploy", is_retry=True))
     yield NextStep("Read the report", "bevel-tui report")
 
 
 def _after_deployment(options: _Options) -> Iterator[NextStep]:
-    preset, kubeconfig, running = options
-    yield NextStep("Watch the network", f"bevel-tui dashboard{running or kubeconfig}")
-    if running:
-        yield NextStep("Recheck whether the network is reachable", f"bevel-tui check{running}")
-    if preset:
-        compare = f"bevel-tui plan{preset}{kubeconfig} --diff"
+    yield NextStep("Watch the network", options.for_running("dashboard"))
+    if options.running:
+        yield NextStep("Recheck whether the network is reachable", options.for_running("check"))
+    if options.has_file:
+        compare = options.for_preset("plan --diff")
         yield NextStep("After you change the preset, see what a deployment would change", compare)
     yield NextStep("Read the report", "bevel-tui report")
 
