@@ -13,6 +13,8 @@ from bevel_tui.reachability.ledger_agreement import list_protocol_results
 from bevel_tui.reachability.ledger_facts import read_facts
 from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command, next_command
+from bevel_tui.records.remedy import Remedy, advise
 from bevel_tui.records.snapshot import LedgerMetrics
 
 _CHANNELS = "ledger-channels"
@@ -27,14 +29,16 @@ _NODE_BEHIND = (
     "Check whether the node has peers (ledger-peers, ledger-mesh), and whether its log reports blocks that it cannot import. "
     "A node that has just started catches up automatically."
 )
-_FORK = (
-    "This node may have the only copy of its blocks, so back up its volume before you restart or reconnect it (bevel-tui "
-    "backup --volumes copy). To find the first block that differs and the steps to repair the fork, run: bevel-tui "
-    "diagnose --preset FILE"
+_FORK = advise(
+    "This node may have the only copy of its blocks, so back up its volume before you restart or reconnect it (",
+    next_command("backup --volumes copy"),
+    "). To find the first block that differs and the steps to repair the fork, run: ",
+    bevel_tui_command(ANY_PRESET, "diagnose"),
 )
-_MISSING_PEERS = (
+_MISSING_PEERS = advise(
     "Peers that have just started find each other within a minute. If the peer's log reports that a certificate "
-    "contains no IP SANs, the peers are advertising their pod IPs. To fix this, run: bevel-tui close --preset FILE"
+    "contains no IP SANs, the peers are advertising their pod IPs. To fix this, run: ",
+    bevel_tui_command(ANY_PRESET, "close"),
 )
 _CONSENTERS = (
     "Check which orderers are running. Then check their logs to see whether they can reach each other at the addresses in "
@@ -125,7 +129,9 @@ def _report_voters(channel: ChannelHealth, code: str) -> CheckResult:
     return _report_at(channel.voters[0], code, summary, evidence, _CONSENTERS)
 
 
-def _report_at(node: LedgerMetrics, code: str, summary: str, evidence: Iterable[str], remedy: str) -> CheckResult:
+def _report_at(
+    node: LedgerMetrics, code: str, summary: str, evidence: Iterable[str], remedy: str | Remedy
+) -> CheckResult:
     return CheckResult(
         id=_CHANNELS if node.channel else _BLOCKS,
         cluster=node.cluster,
@@ -134,8 +140,7 @@ def _report_at(node: LedgerMetrics, code: str, summary: str, evidence: Iterable[
         summary=summary,
         code=code,
         evidence=tuple(evidence),
-        remedy=remedy,
-    )
+    ).with_advice(remedy)
 
 
 def _confirm_channels(channels: Sequence[ChannelHealth], cluster: str) -> CheckResult:

@@ -270,7 +270,7 @@ class BevelApp(OrderedKeys):
         deployed = session.deployed
         if deployment is not None and deployed is not None:
             network, options = deployed
-            preset_option = f"--preset {quoted(deployment.preset)}{deployment.flags}" if deployment.preset else ""
+            preset_option = f"--preset {quoted(deployment.preset)}" if deployment.preset else ""
             simulated = bool(session.view.simulated)
             screen = LedgerScreen(
                 network,

@@ -21,12 +21,13 @@ from bevel_tui.diagnosis.health.summary import describe_next_failure
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.network.fatal_losses import FatalLoss, describe_losses
 from bevel_tui.platforms.common.versions.version_facts import describe_advisories, list_advisories
+from bevel_tui.records.commands import CHECK, DEPLOY, CommandAccess, bevel_tui_command
 from bevel_tui.records.findings import Diagnosis
+from bevel_tui.records.invocation import get_invocation
 from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.text.display.state_labels import few, plural
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.text.shell import quoted
 from bevel_tui.views.findings.finding_groups import describe_harmless_changes
 from bevel_tui.views.findings.problems import list_difference_paragraphs
 from bevel_tui.views.network_state import (
@@ -66,7 +67,7 @@ def text(
         if states[network.name].has_nodes:
             print_organizations(printer, overview, network.name, wide=wide)
     if not overview.networks:
-        printer.line("No network was found. To deploy one: bevel-tui deploy --preset FILE")
+        printer.line(f"No network was found. To deploy one: {DEPLOY.spell()}")
         _print_causes(printer, explain_networks(snapshot, diagnosis))
     if not states or any(state.has_nodes for state in states.values()):
         print_clusters(printer, overview, wide=wide)
@@ -89,7 +90,9 @@ def _print_updates(printer: TextStream, snapshot: Snapshot) -> None:
         printer.line(advisories)
     for network, corrections in _list_corrections(snapshot).items():
         names = [f"{name} (security)" if is_security else name for name, is_security in corrections.items()]
-        printer.line(f"Corrections available: {few(names, 4)}. To apply them: bevel-tui deploy {network} --corrections")
+        printer.line(
+            f"Corrections available: {few(names, 4)}. To apply them: {bevel_tui_command(network, 'deploy --corrections').spell()}"
+        )
 
 
 def _print_network(
@@ -177,8 +180,9 @@ def _print_next_steps(printer: TextStream, network: str, state: NetworkState, ku
 
 def _print_action(printer: TextStream, network: str, action: NextAction, kubeconfig: str | None, *options: str) -> None:
     """Print a suggested command that selects the network the same way the user did."""
-    name = printer.preset_option or network + (f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else "")
-    printer.line(f"{action.purpose}: ", (" ".join(("bevel-tui", action.verb, name, *options)), "cyan"))
+    command = bevel_tui_command("" if get_invocation().preset else network, " ".join((action.verb, *options)))
+    command = command.bind(CommandAccess("", shared_kubeconfig=kubeconfig))
+    printer.line(f"{action.purpose}: ", (command.spell(), "cyan"))
 
 
 def print_diagnosis(
@@ -226,7 +230,7 @@ def _describe_coverage(snapshot: Snapshot) -> str:
     names = [f"{cluster.cluster}{' (simulated)' if cluster.simulated else ''}" for cluster in snapshot.clusters]
     untested = "addresses and ledgers (no network was found)"
     if snapshot.networks:
-        untested = "connections from inside the clusters (to test them, run bevel-tui check)"
+        untested = f"connections from inside the clusters (to test them, run {CHECK.spell()})"
     return (
         f"Checked {join_names(names)}. Not checked: {untested}; application settings and cloud accounts; "
         "third-party custom resources."

@@ -36,6 +36,7 @@ from bevel_tui.plan.observed.observed_state import Forbidden
 from bevel_tui.plan.observed.questions import NewestBlocks
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.actions import Action, ActionDone
+from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.problem import Problem, ProblemError
@@ -124,7 +125,9 @@ async def _refuse_second_ledger(proposal: Proposal, clusters: Mapping[str, Conne
     }
     if await apply_rule(partial(needs_deployment, node.id), proposal, clusters, readers):
         cause = f"{node} has an empty or older volume, so starting it now could start a second ledger."
-        raise ProblemError(Problem(cause, f"Let a deployment start it: bevel-tui deploy {proposal.network.name}"))
+        raise ProblemError(
+            Problem(cause, f"Let a deployment start it: {bevel_tui_command(proposal.network.name).spell()}")
+        )
 
 
 async def _restart_pod(access: ConnectedCluster, action: Action, proposal: RepairProposal) -> ActionDone:

@@ -56,6 +56,7 @@ from bevel_tui.plan.network_facts import build_network_facts, rename_clusters
 from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.stored_records import NETWORK_KEY, StoredHistory, list_stopped_presets
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import MutableObject, get_mutable
@@ -795,7 +796,7 @@ def no_network_found_error(watching: Watching) -> BevelError:
         f"No network was found in any kubeconfig context{restriction}.",
         remedy=remedy
         or "Specify a preset (--preset) or contexts (--context). Only networks deployed with bevel-tui are found automatically. "
-        "For a network deployed with Bevel's playbooks, Flux or Helm, run: bevel-tui adopt -o my-network.yaml",
+        f"For a network deployed with Bevel's playbooks, Flux or Helm, run: {next_command('adopt -o my-network.yaml').spell()}",
         details=lines,
     )
 

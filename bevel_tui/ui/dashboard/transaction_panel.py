@@ -11,6 +11,7 @@ from collections.abc import Iterable, Sequence
 from bevel_tui.api import contracts
 from bevel_tui.explorer import explorer_rows
 from bevel_tui.network.model import Network
+from bevel_tui.records.commands import next_command
 from bevel_tui.records.contracts import Contract, ContractCall, ContractResult
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.ledger import NodeHeight
@@ -74,12 +75,14 @@ class TransactionPanel(Lines):
 
     def _build_command(self, words: Sequence[str], *, is_query: bool) -> str:
         if not words[0]:
-            return f"bevel-tui check --transaction{self._options}"
+            return next_command(f"check --transaction{self._options}").spell()
         options = self._options + (f" --channel {quoted(self._channel)}" if self._channel else "")
-        command = f"bevel-tui contract {'query' if is_query else 'invoke'}"
+        command = f"contract {'query' if is_query else 'invoke'}"
         call = " ".join(map(quoted, words))
         has_dash = any(word.startswith("-") for word in words)
-        return f"{command}{options} -- {call}" if has_dash else f"{command} {call}{options}"
+        if has_dash:
+            return f"{next_command(command + options).spell()} -- {call}"
+        return next_command(f"{command} {call}{options}").spell()
 
     def draw(self, heights: Iterable[NodeHeight]) -> None:
         """Show the status of the last call. `heights` is used to show which clusters have received its block."""

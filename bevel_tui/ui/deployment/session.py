@@ -54,7 +54,7 @@ StartClusters = Callable[["Network", Callable[[AnyEvent], None]], Awaitable["Net
 class Deployment:
     """Describes what to deploy and how.
 
-    - `preset` is the file or preset name for the equivalent command, and `flags` are that command's other options.
+    - `preset` is the file or preset name for the equivalent command.
     - `clusters` substitutes other clusters for the ones in the network, which is how the CLI plugs in the sandbox. They
       stay up until the session is closed.
     - `rehearsal` means that the clusters are simulated and stop when this process exits.
@@ -68,7 +68,6 @@ class Deployment:
     preset: str | None = None
     clusters: Clusters | None = None
     start_clusters: StartClusters | None = None
-    flags: str = ""
     rehearsal: bool = False
     check: bool = False
     destroy: bool = False
@@ -240,7 +239,6 @@ class Session:
         return after(
             self.view.finished,
             deployment.preset,
-            flags=deployment.flags,
             kubeconfig=None if deployment.rehearsal else deployment.options.kubeconfig,
             rehearsal=deployment.rehearsal,
             records_missing=bool(self.view.list_missing_domains()),
