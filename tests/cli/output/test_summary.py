@@ -83,4 +83,4 @@ def test_run_interrupted_before_its_first_step_reports_no_change() -> None:
     stream = io.StringIO()
     write(TextStream(stream), view)
     assert "Interrupted. Network trade (besu) was not changed.\n" in stream.getvalue()
-    assert "✗ Interrupted" not in stream.getvalue()
+    assert "Stopped." not in stream.getvalue()
