@@ -128,6 +128,10 @@ def contract_deploy(**given: Any) -> None:
 
     The arguments are passed to the contract's constructor, or to the chaincode's first call. For chaincode, bevel-tui
     adds it to the preset and then deploys the preset. If the contract is unchanged, the command does nothing.
+
+    \b
+    Examples:
+      bevel-tui contract deploy ./assets --preset my-network.yaml
     """
     from bevel_tui.clusters.local_networks import find_local_network
     from bevel_tui.records.contracts import ContractSource
@@ -161,7 +165,12 @@ def contract_deploy(**given: Any) -> None:
 @command.command("invoke")
 @_call
 def contract_invoke(**given: Any) -> None:
-    """Call a function in a transaction, wait for the commit, and print the block and the result."""
+    """Call a function in a transaction, wait for the commit, and print the block and the result.
+
+    \b
+    Examples:
+      bevel-tui contract invoke assets CreateAsset a1 blue 5
+    """
     call = _read_call(given)
     network = options.load_deployed(given["preset"])
     _print_result(asyncio.run(contracts.invoke_contract(network, call, kubeconfig=given["kubeconfig"])), given)
@@ -170,7 +179,12 @@ def contract_invoke(**given: Any) -> None:
 @command.command("query")
 @_call
 def contract_query(**given: Any) -> None:
-    """Call a function without sending a transaction, and print only its result. The ledger is not changed."""
+    """Call a function without sending a transaction, and print only its result. The ledger is not changed.
+
+    \b
+    Examples:
+      bevel-tui contract query assets ReadAsset a1
+    """
     call = _read_call(given)
     network = options.load_deployed(given["preset"])
     result = asyncio.run(contracts.query_contract(network, call, kubeconfig=given["kubeconfig"]))

@@ -54,7 +54,12 @@ _bundle = click.argument("bundle", type=click.Path(path_type=Path))
 )
 @options.kubeconfig
 def export_bundle(preset: str | None, receivers: tuple[str, ...], output: Path | None, kubeconfig: str | None) -> None:
-    """Write a bundle for other operators, with all public data that is available so far. The command does not change the clusters."""
+    """Write a bundle for other operators, with all public data that is available so far. The command does not change the clusters.
+
+    \b
+    Examples:
+      bevel-tui handoff export --preset my-network.yaml --for carrier
+    """
     from bevel_tui.clusters.state.bundle_file import save_bundle
 
     network = options.load_network(preset)
@@ -91,7 +96,12 @@ def import_bundle(
     allow_destructive: tuple[str, ...],
     kubeconfig: str | None,
 ) -> None:
-    """Check a bundle against your plan and store it in your clusters. Any run that is waiting for the bundle then continues."""
+    """Check a bundle against your plan and store it in your clusters. Any run that is waiting for the bundle then continues.
+
+    \b
+    Examples:
+      bevel-tui handoff import from-carrier.handoff.yaml --preset my-network.yaml
+    """
     network = options.load_network(preset)
     opened_bundle = api.open_bundle(bundle)
     if digest is not None and not hmac.compare_digest(opened_bundle.digest.encode(), digest.strip().lower().encode()):
@@ -117,7 +127,12 @@ def import_bundle(
 @options.preset
 @_bundle
 def show_bundle(preset: str | None, bundle: Path) -> None:
-    """Show the contents of a bundle. With --preset, also show whether your plan needs the bundle. The command changes nothing."""
+    """Show the contents of a bundle. With --preset, also show whether your plan needs the bundle. The command changes nothing.
+
+    \b
+    Examples:
+      bevel-tui handoff show from-carrier.handoff.yaml
+    """
     opened_bundle = api.open_bundle(bundle, options.load_network(preset) if preset is not None else None)
     _write_lines(*_describe_bundle(opened_bundle, values=True))
     if preset is not None:

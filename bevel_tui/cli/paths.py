@@ -14,7 +14,12 @@ from bevel_tui.cli.output.text_stream import print_text
 @click.command(cls=help_format.ClickCommand)
 @options.output("text", "json")
 def command(output: str) -> None:
-    """Show the folders for settings, runs and caches, and list the available settings."""
+    """Show the folders for settings, runs and caches, and list the available settings.
+
+    \b
+    Examples:
+      bevel-tui paths -o json
+    """
     from bevel_tui import locations
     from bevel_tui.settings import Settings
 

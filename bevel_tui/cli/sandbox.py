@@ -71,7 +71,13 @@ def up(
     imitations: tuple[str, ...],
     certificate_age: float,
 ) -> None:
-    """Keep simulated clusters running until you press Ctrl+C. The command prints the path to their kubeconfig."""
+    """Keep simulated clusters running until you press Ctrl+C. The command prints the path to their kubeconfig.
+
+    \b
+    Examples:
+      bevel-tui sandbox up --preset besu-haproxy
+      bevel-tui sandbox up --clusters 3 --speed 20
+    """
     if clusters is not None and preset is not None:
         raise click.UsageError("--clusters and --preset cannot be used together.")
     from bevel_tui.sandbox.faults.inject import parse_fault
@@ -124,7 +130,12 @@ def up(
 
 @command.command("faults")
 def list_faults() -> None:
-    """List the faults that a sandbox can simulate, each with its diagnosis."""
+    """List the faults that a sandbox can simulate, each with its diagnosis.
+
+    \b
+    Examples:
+      bevel-tui sandbox faults
+    """
     from bevel_tui.sandbox.faults.catalogue import FAULTS
 
     width = max(len(fault.name) for fault in FAULTS)
@@ -134,7 +145,12 @@ def list_faults() -> None:
 
 @command.command("imitations")
 def print_imitations() -> None:
-    """List the kinds of clusters that a sandbox can imitate."""
+    """List the kinds of clusters that a sandbox can imitate.
+
+    \b
+    Examples:
+      bevel-tui sandbox imitations
+    """
     from bevel_tui.sandbox.imitations.catalogue import list_imitations
 
     imitations = list_imitations()
