@@ -42,7 +42,7 @@ def options(command: click.Command, ctx: click.Context) -> Iterator[tuple[str, s
     """What is written, and what it means, of each option."""
     for parameter in command.get_params(ctx):
         record = parameter.get_help_record(ctx)
-        if record is not None and "--help" not in parameter.opts:
+        if record is not None and not {"-h", "--help"}.intersection(parameter.opts):
             yield record[0], " ".join(record[1].split())
 
 
@@ -55,6 +55,7 @@ def about(command: click.Command) -> list[str]:
 def markdown() -> str:
     """docs/reference/commands.md."""
     lines = ["# Commands", "", "Generated from the command definitions by `tools/commands.py`.", ""]
+    lines += ["`-h` shows a command's examples and common options on one screen, and `--help` shows everything.", ""]
     counts = Counter(row for _, command, ctx in commands() for row in options(command, ctx))
     common = [row for row, count in counts.items() if count >= COMMON]
     lines += ["## Common options", "", *_make_table(common)]

@@ -6,16 +6,24 @@ import difflib
 
 import click
 
+from bevel_tui.cli.common import help_format
 from bevel_tui.cli.common.command_names import SHOWS_ALL
 from bevel_tui.records.errors import EXIT, REMEDY, BevelError, Code
 from bevel_tui.text.enumerations import join_names
 
 
-@click.command(hidden=True)
+@click.command(cls=help_format.GroupedCommand, hidden=True)
 @click.argument("path", metavar="[all | COMMAND | CODE]...", nargs=-1)
 @click.pass_context
 def command(ctx: click.Context, /, path: tuple[str, ...]) -> None:
-    """Show help for a command, or explain a code such as POD-CRASH, dns-address or lease-held."""
+    """Show help for a command, or explain a code such as POD-CRASH, dns-address or lease-held.
+
+    \b
+    Examples:
+      bevel-tui help all
+      bevel-tui help deploy
+      bevel-tui help POD-CRASH
+    """
     from bevel_tui.cli.output.pager import paged, write_markdown
 
     context = ctx.find_root()

@@ -24,7 +24,7 @@ GROUPS = {
         "--ignore-links",
     ),
     "Charts": ("--charts", "--gateway-charts"),
-    "Other options": ("--snapshot", "--no-checks", "--vault", "--speed", "--color", "--debug", "--help"),
+    "Other options": ("--snapshot", "--no-checks", "--vault", "--speed", "--color", "--debug", "-h", "--help"),
 }
 _MAIN_OPTIONS = "Options"
 
@@ -62,13 +62,31 @@ _DEBUG = click.Option(
 )
 
 
+def _show_short_help(ctx: click.Context, _parameter: click.Parameter, is_on: bool) -> None:
+    if is_on and not ctx.resilient_parsing:
+        from bevel_tui.cli.common.short_help import format_short_help
+
+        click.echo(format_short_help(ctx, _group_parameters(ctx.command.params)[_MAIN_OPTIONS]))
+        ctx.exit()
+
+
+_SHORT_HELP = click.Option(
+    ["-h", "short_help"],
+    is_flag=True,
+    is_eager=True,
+    expose_value=False,
+    callback=_show_short_help,
+    help="Show only the examples and the common options.",
+)
+
+
 class GroupedCommand(click.Command):
-    """A command that groups its options in `--help` and accepts `--debug`."""
+    """A command that groups its options in `--help` and accepts `--debug` and `-h`."""
 
     def get_params(self, ctx: click.Context) -> list[click.Parameter]:
-        """Return the command's own parameters, followed by `--debug` and `--help`."""
+        """Return the command's own parameters, followed by `--debug`, `-h` and `--help`."""
         parameters = super().get_params(ctx)
-        return [*parameters[: len(self.params)], _DEBUG, *parameters[len(self.params) :]]
+        return [*parameters[: len(self.params)], _DEBUG, _SHORT_HELP, *parameters[len(self.params) :]]
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         """Parse the arguments, with ``~`` expanded in the options that take a path."""
