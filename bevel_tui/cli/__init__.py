@@ -101,7 +101,7 @@ class _Commands(help_format.ClickGroup):
 @click.group(
     cls=_Commands,
     invoke_without_command=True,
-    context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 100},
+    context_settings={"max_content_width": 100},
 )
 @shared.preset
 @shared.deployment
