@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Sequence
 
 from bevel_tui.reachability.ledger_probes import PRIVATE_TRANSACTION, TRANSACTION
-from bevel_tui.records.checks import CheckResult, split_target
+from bevel_tui.records.checks import STATED_FACT, CheckResult, split_target
 from bevel_tui.records.steps import Endpoint
 
 WORKS = "ledger-works"
@@ -90,6 +90,7 @@ def _describe_problems(
         "summary": summary,
         "code": _NOT_EVERYWHERE,
         "evidence": tuple(map(_quote, problems)),
+        "facts": {STATED_FACT: first.code or first.id},
     }
 
 

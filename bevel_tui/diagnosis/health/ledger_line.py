@@ -13,7 +13,7 @@ from bevel_tui.diagnosis.health.lost_clusters import list_failing_clusters
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.request_errors import CHECK_CHAINCODE
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
-from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.checks import STATED_FACT, CheckResult
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 _CODE = "ledger-not-everywhere"
@@ -31,6 +31,7 @@ def list_ledger_lines(snapshot: Snapshot) -> list[CheckResult]:
     - ``untested``: the parts of a client's path that could not be tested, and why.
     - ``sync``: ``untested`` if no check has compared the nodes. Their own responses may still show their heights.
     - ``impaired``: set if the answer is unknown but a fault is certain.
+    - ``stated-code``: the code of the check whose problem the summary states.
     """
     return [_build_line(snapshot, network) for network in snapshot.networks]
 
@@ -50,6 +51,8 @@ def _build_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
         facts["untested"] = "; ".join(health.untested)
     if health.answer == "unknown" and _has_certain_fault(snapshot, network, health):
         facts["impaired"] = "yes"
+    if not _has_check_clause(health, total):
+        facts.pop(STATED_FACT, None)
     summary = "; ".join(filter(None, (_build_summary(health, total), health.note)))
     line = total.model_copy(update={"summary": summary, "facts": facts})
     if health.needs_repair:
@@ -76,12 +79,20 @@ def _find_total(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
     return CheckResult(id=WORKS, cluster=cluster, target=network.name, status="ok", summary="")
 
 
-def _build_summary(health: Health, total: CheckResult) -> str:
-    if health.answer == "yes" and not health.reason and total.status != "ok":
-        return f"{health.sentence}, but {total.summary}"
+def _is_working_despite_checks(health: Health, total: CheckResult) -> bool:
+    return health.answer == "yes" and not health.reason and total.status != "ok"
+
+
+def _has_check_clause(health: Health, total: CheckResult) -> bool:
     is_explained = health.reason and health.nodes  # some platforms have only checks, and no node information
-    if is_explained or health.is_joined or not total.summary:
+    return _is_working_despite_checks(health, total) or not (is_explained or health.is_joined or not total.summary)
+
+
+def _build_summary(health: Health, total: CheckResult) -> str:
+    if not _has_check_clause(health, total):
         return health.sentence
+    if _is_working_despite_checks(health, total):
+        return f"{health.sentence}, but {total.summary}"
     has_heights = any(figures.height is not None for state in health.nodes for figures in state.figures)
     if total.facts.get("sync") == "untested" and not has_heights:
         return f"{health.sentence}; {total.summary}; bevel-tui cannot test whether the nodes are in sync"
