@@ -7,13 +7,14 @@ as widening access, unless it is known to restrict access or to be unrelated.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from itertools import product
 
 from bevel_tui.plan.decide.effects.audiences import ANY_POD, name_audience, name_peers, split_by_namespace
 from bevel_tui.records.effects import Announced
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
+from bevel_tui.records.gateways.routes import Backend, Route, read_routes
 from bevel_tui.records.objects import JsonView, KubeObject, KubeService, Object
 from bevel_tui.text.address_ranges import is_within
 
@@ -65,8 +66,13 @@ def _describe_allowed_traffic(direction: str, audience: str, kind: Announced) ->
     return AccessChange("access-widens", kind, sentence)
 
 
-def compare_access(kind: str, before: Object | None, after: Object | None) -> Iterator[AccessChange]:
-    """Yield the access changes caused by changing one object. None means that the object does not exist."""
+def compare_access(
+    kind: str, before: Object | None, after: Object | None, guarded: Collection[Backend] = ()
+) -> Iterator[AccessChange]:
+    """Yield the access changes caused by changing one object. None means that the object does not exist.
+
+    The `guarded` backends reject clients without a token.
+    """
     if kind == "NetworkPolicy":
         yield from _compare_policies(before, after)
     elif kind not in ACCESS_KINDS or after is None:
@@ -79,8 +85,29 @@ def compare_access(kind: str, before: Object | None, after: Object | None) -> It
         yield from _compare_services(KubeService(before), KubeService(after), name_audience(kind, after))
     else:
         yield from _compare_annotations(KubeObject(before), KubeObject(after), name_audience(kind, after))
-        if not _is_restriction(before.get("spec"), after.get("spec")):
+        if not _is_restriction(before.get("spec"), after.get("spec")) and not _is_newly_guarded(
+            kind, before, after, guarded
+        ):
             yield _warn(name_audience(kind, after), "the routing rules change", "the routing rules changed")
+
+
+def _is_newly_guarded(kind: str, before: Object, after: Object, guarded: Collection[Backend]) -> bool:
+    """Return whether a route keeps its gateway, hosts and paths, and starts sending all requests to `guarded` backends."""
+    if kind not in ROUTE_KINDS:
+        return False
+    old_routes = [route for route in read_routes(kind, [before]) if route.backend not in guarded]
+    new_routes = list(read_routes(kind, [after]))
+    for new in new_routes:
+        if new.backend not in guarded or not any(_has_same_entrance(old, new) for old in old_routes):
+            return False
+    return bool(new_routes)
+
+
+def _has_same_entrance(old: Route, new: Route) -> bool:
+    """Return whether two routes match the same requests. A token needs TLS, so it may add that on another listener."""
+    has_same_path = (old.path, old.is_exact_path) == (new.path, new.is_exact_path)
+    keeps_tls = old.certificate is None or new.certificate is not None
+    return (old.gateway, old.host) == (new.gateway, new.host) and has_same_path and keeps_tls
 
 
 def _is_exposed(service: KubeService) -> bool:
@@ -260,6 +287,16 @@ def opens_only_ports(before: Object, after: Object) -> bool:
                 return False
             has_gains = True
     return has_gains
+
+
+def opens_only_listed_ports(before: Object, after: Object, numbers: Collection[int | str]) -> bool:
+    """Return whether a NetworkPolicy only lets its current clients reach more TCP ports, all of them in `numbers`."""
+    ports = [{"port": number} for number in numbers]
+    if not ports or not opens_only_ports(before, after):
+        return False
+    old = KubeObject(before).spec
+    tolerated = {"spec": {**old, "ingress": [*old.get("ingress", ()), {"ports": ports}]}}
+    return not any(_compare_policies(tolerated, after))
 
 
 def _describe_new_policy(spec: JsonView) -> Iterator[AccessChange]:

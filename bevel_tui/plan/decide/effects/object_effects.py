@@ -6,17 +6,18 @@ fields, never on timestamps or on the order of responses.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.kubernetes_objects.changed_objects import name_object, record_changes
 from bevel_tui.network.node_effects import NodeChange, format_nodes
-from bevel_tui.plan.decide.effects.access_rules import compare_access, opens_only_ports
+from bevel_tui.plan.decide.effects.access_rules import compare_access, opens_only_listed_ports, opens_only_ports
 from bevel_tui.plan.decide.effects.audiences import GATEWAY_CLIENTS, name_audience
 from bevel_tui.plan.decide.effects.object_change import ObjectChange, list_lost_fields, replaces_pods
 from bevel_tui.plan.decide.steps.manual_changes import describe_lost
 from bevel_tui.records.effects import Announced, Effect, make_effect
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
+from bevel_tui.records.gateways.routes import Backend
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ChangedObject
 from bevel_tui.text.enumerations import join_names
@@ -75,15 +76,20 @@ _DELETION_LOST = _Outcome(
 )
 
 
-def list_object_effects(changes: Sequence[ObjectChange], nodes: Sequence[NodeChange] = ()) -> list[Effect]:
-    """Return all effects of the changes except restarts. Objects with the same outcome are grouped into one effect."""
+def list_object_effects(
+    changes: Sequence[ObjectChange], nodes: Sequence[NodeChange] = (), guarded: Collection[Backend] = ()
+) -> list[Effect]:
+    """Return all effects of the changes except restarts. Objects with the same outcome are grouped into one effect.
+
+    The `guarded` backends reject clients without a token.
+    """
     deleted_namespaces = {(each.cluster, each.ref.name) for each in changes if each.ref.kind == "Namespace"}
     listed = [each for each in changes if (each.cluster, each.ref.namespace) not in deleted_namespaces]
     added = {node.step: node for node in nodes if node.action == "add"}
     routes = [each for each in listed if each.step_id in added and _is_new_route(each)]
-    policies = [each for each in listed if _opens_ports_of(each, added.values())]
+    policies = [each for each in listed if _opens_ports_of(each, added.values(), guarded)]
     others = [each for each in listed if each not in routes and each not in policies]
-    effects = _group_outcomes((change, outcome) for change in others for outcome in _classify(change))
+    effects = _group_outcomes((change, outcome) for change in others for outcome in _classify(change, guarded))
     effects += _group_outcomes((change, _NEW_PORTS) for change in policies)
     if routes:
         effects.append(_describe_node_routes(routes, {added[each.step_id] for each in routes}))
@@ -94,13 +100,16 @@ def list_object_effects(changes: Sequence[ObjectChange], nodes: Sequence[NodeCha
     return effects
 
 
-def _opens_ports_of(change: ObjectChange, new_nodes: Iterable[NodeChange]) -> bool:
-    """Return whether a policy in the namespace of a new node opens more ports, but admits nobody new."""
+def _opens_ports_of(change: ObjectChange, new_nodes: Iterable[NodeChange], guarded: Collection[Backend]) -> bool:
+    """Return whether a policy opens the ports of a new node or of a `guarded` backend, but admits nobody new."""
     if change.ref.kind != "NetworkPolicy" or change.gap or change.before is None or change.after is None:
         return False
     namespace = [change.cluster, change.ref.namespace]
     has_new_node = any(place.split("/")[:2] == namespace for node in new_nodes for place in node.workloads)
-    return has_new_node and opens_only_ports(change.before, change.after)
+    if has_new_node:
+        return opens_only_ports(change.before, change.after)
+    ports = {backend.port for backend in guarded if backend.namespace == change.ref.namespace}
+    return opens_only_listed_ports(change.before, change.after, ports)
 
 
 def _is_new_route(change: ObjectChange) -> bool:
@@ -136,7 +145,7 @@ def find_lost_change(change: ObjectChange) -> ChangedObject | None:
     return record_changes(ChangedObject(ref.kind, ref.namespace or "", ref.name, "", 0, ()), lost) if lost else None
 
 
-def _classify(change: ObjectChange) -> Iterator[_Outcome]:
+def _classify(change: ObjectChange, guarded: Collection[Backend]) -> Iterator[_Outcome]:
     if change.gap:
         yield _GAPS[change.gap]
     if change.ref.kind in _DATA_KINDS and change.before is not None:
@@ -145,7 +154,7 @@ def _classify(change: ObjectChange) -> Iterator[_Outcome]:
         yield _DELETION_LOST
     if change.is_first_policy:
         return
-    for access in compare_access(change.ref.kind, change.before, change.after):
+    for access in compare_access(change.ref.kind, change.before, change.after, guarded):
         if change.is_deleted_manually:
             yield _SERVICE_RESTORED if change.ref.kind == "Service" else _describe_recreation(change)
         else:

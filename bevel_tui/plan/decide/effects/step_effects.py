@@ -30,6 +30,7 @@ from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, locate_in_cluster, make_effect
 from bevel_tui.records.events import Notice
+from bevel_tui.records.gateways.routes import Backend
 from bevel_tui.records.snapshot import ChangedObject
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
@@ -105,6 +106,7 @@ def list_step_effects(
     absent = [step.id for step in forgetful.returning] if forgetful else []
     node_workloads = {workload for node in nodes for workload in node.workloads}
     gateway_ids = {step.id for step in select_releases(proposal.plan.steps) if _is_gateway(proposal, step)}
+    guarded = {Backend.planned(endpoint.service) for endpoint in proposal.plan.endpoints if endpoint.token}
     return [
         *list_node_effects(
             nodes,
@@ -115,7 +117,7 @@ def list_step_effects(
         *list_pauses(recorded_state.deployed if recorded_state else proposal.network, restarting, absent),
         *_list_timer_resets(proposal, nodes),
         *list_restart_effects((change for change in changes if change.place not in node_workloads), gateway_ids),
-        *list_object_effects(changes, nodes),
+        *list_object_effects(changes, nodes, guarded),
         *_list_corrections(proposal),
     ]
 

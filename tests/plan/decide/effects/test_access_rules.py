@@ -3,7 +3,9 @@
 import pytest
 
 from bevel_tui.kubernetes_objects.prediction import predict_object
-from bevel_tui.plan.decide.effects.access_rules import compare_access
+from bevel_tui.plan.decide.effects.access_rules import compare_access, opens_only_listed_ports
+from bevel_tui.platforms.common import manifest_builders
+from bevel_tui.records.gateways.routes import Backend
 
 #: the code and kind of each way in which a change is announced
 WIDER_WARNING = ("access-widens", "warning")
@@ -279,3 +281,38 @@ def test_network_policy_change_warns_only_if_it_widens_access(before, after, is_
 )
 def test_a_new_policy_adds_to_what_other_policies_allow(new, expected):
     assert classify("NetworkPolicy", None, new) == expected
+
+
+@pytest.mark.parametrize(
+    ("old_port", "new_rules", "warns"),
+    [
+        pytest.param(8545, [("a.test", "node", 8549)], False, id="token required"),
+        pytest.param(8549, [("a.test", "node", 8545)], True, id="token dropped"),
+        pytest.param(8545, [("a.test", "node", 8548)], True, id="another port"),
+        pytest.param(8545, [("b.test", "node", 8549)], True, id="another host"),
+        pytest.param(8545, [("a.test", "node", 8549), ("a.test", "other", 80)], True, id="one backend is open"),
+    ],
+)
+def test_moving_a_route_behind_the_token_does_not_widen_access(old_port, new_rules, warns):
+    before, after = (
+        manifest_builders.ingress("rpc", "org", rules, passthrough=False, ingress_class="haproxy")
+        for rules in ([("a.test", "node", old_port)], new_rules)
+    )
+    changes = compare_access("Ingress", before, after, {Backend("org", "node", 8549)})
+    assert [change.code for change in changes] == ["access-widens"] * warns
+
+
+@pytest.mark.parametrize(
+    ("cidr", "numbers", "expected"),
+    [
+        pytest.param("10.0.0.0/8", [8549], True, id="the token's port"),
+        pytest.param("10.0.0.0/8", [8549, 8548], False, id="another port too"),
+        pytest.param("0.0.0.0/0", [8549], False, id="new clients"),
+    ],
+)
+def test_a_policy_may_open_the_token_port_to_its_current_clients(cidr, numbers, expected):
+    def admit(source, ports):
+        rule = {"from": [{"ipBlock": {"cidr": source}}], "ports": [{"port": port, "protocol": "TCP"} for port in ports]}
+        return {"spec": {"ingress": [rule]}}
+
+    assert opens_only_listed_ports(admit("10.0.0.0/8", [8545]), admit(cidr, numbers), {8549}) is expected
