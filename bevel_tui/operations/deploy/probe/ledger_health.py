@@ -42,7 +42,7 @@ from bevel_tui.records.network_record import HOME, inventory_name
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.snapshot import Access, ClusterSnapshot, NetworkFacts, ProcessQueryResult, ReleaseState, Snapshot
 from bevel_tui.tasks import gather_all, gather_or_stop
-from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names, sort_names
 
 _API_VERSIONS = {"Pod": "v1", "StatefulSet": "apps/v1", "Deployment": "apps/v1", "Job": "batch/v1"}
 #: Seconds between attempts.
@@ -113,7 +113,7 @@ def _is_too_early_to_tell(health: Health) -> bool:
 
 def _name_silent_clusters(line: CheckResult, proposal: Proposal) -> CheckResult:
     """Add the clusters that don't respond to a line that reports a problem, because the snapshot omits them."""
-    silent = sorted(proposal.attendance.silent_clusters)
+    silent = sort_names(proposal.attendance.silent_clusters, [cluster.name for cluster in proposal.network.clusters])
     if not silent or line.status not in _SEVERITY:
         return line
     subject = f"cluster {silent[0]} is" if len(silent) == 1 else f"clusters {join_names(silent)} are"

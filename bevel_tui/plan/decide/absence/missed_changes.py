@@ -22,7 +22,7 @@ from bevel_tui.plan.pending_restrictions import describe_open_access, is_restric
 from bevel_tui.records.effects import CHANGES_PENDING, RESTRICTION_PENDING, Effect, make_effect
 from bevel_tui.records.events import CLUSTER_ABSENT, Notice
 from bevel_tui.records.steps import HandoffStep, ReleaseStep, SecretStep, SecretValue, Step
-from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.enumerations import join_names, sort_names
 
 
 def find_last_states(proposal: DraftProposal, recorded_state: Facts) -> dict[str, Facts]:
@@ -92,7 +92,7 @@ def announce_absences(proposal: PlannedProposal) -> PlannedProposal:
     """Say which clusters the run skips, who stays open, and what stays pending for whom."""
     attendance = proposal.attendance
     notices = []
-    for name in sorted(attendance.skipped_clusters):
+    for name in sort_names(attendance.skipped_clusters, [cluster.name for cluster in proposal.network.clusters]):
         reason = "it does not respond" if name in attendance.silent_clusters else "its organizations are not selected"
         text = f"This run skips cluster {name}, because {reason}."
         notices.append(Notice(cluster=name, text=text, code=CLUSTER_ABSENT))
