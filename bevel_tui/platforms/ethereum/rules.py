@@ -9,7 +9,7 @@ from bevel_tui.platforms.common import organizations, shared_names
 from bevel_tui.platforms.common.versions.supported_node_versions import report_obstacle
 from bevel_tui.platforms.ethereum import names, node_versions
 from bevel_tui.platforms.ethereum.besu_settings import Besu
-from bevel_tui.platforms.ethereum.consensus_limits import count_validators
+from bevel_tui.platforms.ethereum.consensus_limits import count_validators, quorum
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.gateways.facts import GATEWAYS
@@ -46,6 +46,8 @@ def check_validators(network: Network) -> Iterator[PresetProblem]:
                 "validators-few", path, f"{reason}Bevel requires at least {BFT_VALIDATORS} in a GoQuorum network"
             )
         else:
+            if quorum(total, platform.consensus) < total:
+                reason = f"with {total} validators, the network tolerates one that stops, but not one that misbehaves; "
             yield warning(
                 "validators-few",
                 path,
