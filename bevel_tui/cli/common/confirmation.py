@@ -6,6 +6,7 @@ import os
 import sys
 from typing import TYPE_CHECKING
 
+from bevel_tui.cli.common.options import get_left_alone
 from bevel_tui.cli.output.text_stream import fit_to_terminal, print_text
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.text.enumerations import join_names
@@ -58,5 +59,6 @@ def _ask(question: str) -> bool:
 
 
 def describe_contexts(network: Network) -> str:
-    """Format the clusters that this operator modifies, with their contexts."""
-    return join_names(name if name == context else f"{name} (context {context})" for name, context in targets(network))
+    """Format the clusters that the current command modifies, with their contexts."""
+    clusters = targets(network, get_left_alone())
+    return join_names(name if name == context else f"{name} (context {context})" for name, context in clusters)
