@@ -106,6 +106,7 @@ async def _run_deployment(preset: str, options: DeployArguments, given_options: 
             network,
             run_options,
             notes=plan.notes,
+            is_wide=options.output == "wide",
             remedy="Add --yes to deploy without a prompt, or --sandbox to rehearse on simulated clusters.",
         )
     if options.output == "screen":
@@ -223,7 +224,9 @@ def _write_result(
     )
     if options.output != "plain" and short_summary.is_short(view) and view.finished is not None:
         first_steps = (*suggest_path_export(), *steps[: 2 if is_local(network) else 1])
-        short_summary.write(results(colour=options.color), view, view.finished, first_steps)
+        short_summary.write(
+            results(colour=options.color), view, view.finished, first_steps, is_wide=options.output == "wide"
+        )
     else:
         write_summary(view, options.color, lines((*suggest_path_export(), *steps)), is_short=options.output != "plain")
     commands = suggest_for_open_items(network, preset_file, kubeconfig=kubeconfig)

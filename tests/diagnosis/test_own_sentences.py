@@ -32,7 +32,6 @@ FOREIGN = {"reachability/protocols/streams.py"}
 KUBERNETES_VIEWS = ("event", "condition", "waiting", "terminated")
 #: modules that compare a sentence with another text, only so that they do not print the same twice; no wording matters there
 AVOID_REPEATS = {
-    "cli/output/short_summary.py",
     "operations/deploy/dns/dns_step.py",
     "operations/deploy/run/stall_watch.py",
     "views/checks.py",

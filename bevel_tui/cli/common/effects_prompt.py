@@ -11,21 +11,28 @@ from typing import TYPE_CHECKING
 from bevel_tui import api
 from bevel_tui.cli.common.confirmation import can_prompt, confirm
 from bevel_tui.cli.output.text_stream import TextStream
-from bevel_tui.records.errors import Code, ExitCode
+from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.model import Network
     from bevel_tui.operations.deploy.plan_diff import Preview
+    from bevel_tui.records.effects import ShownEffects
     from bevel_tui.views.state import RunView
 
 
 async def confirm_effects(
-    question: str, network: Network, options: RunOptions, *, notes: Sequence[str] = (), remedy: str | None = None
+    question: str,
+    network: Network,
+    options: RunOptions,
+    *,
+    notes: Sequence[str] = (),
+    remedy: str | None = None,
+    is_wide: bool = False,
 ) -> RunOptions:
     """Show a deployment's effects, ask for confirmation, and return options that limit the run to those effects.
 
-    There is no prompt if the network is up to date.
+    There is no prompt if the network is up to date. Only `is_wide` repeats the deployed preset's harmless warnings.
     Raises BevelError if the deployment would be refused, in addition to the errors of `confirm` and `api.preview`.
     """
     from bevel_tui.cli.output.changes import print_changes
@@ -39,7 +46,8 @@ async def confirm_effects(
         if preview.changes or preview.unready_nodes or preview.effects or options.close:
             print_changes(printer, network.name, preview)
             printer.line("")
-        notes = (*notes, *preview.notes)
+        known = set() if is_wide else list_known_quirks(preview.shown)
+        notes = [note for note in (*notes, *preview.notes) if note not in known]
         options = replace(options, shown=preview.shown)
         if not (preview.changes or preview.unready_nodes or options.close):
             for note in dict.fromkeys(preview.notes):
@@ -48,6 +56,21 @@ async def confirm_effects(
             return options
     confirm(question, yes=False, details=tuple(dict.fromkeys(notes)), remedy=remedy)
     return options
+
+
+def list_known_quirks(shown: ShownEffects | None) -> set[str]:
+    """Return the harmless validation warnings that the deployed preset already has."""
+    from bevel_tui.network import rules
+    from bevel_tui.network.load import parse_stored
+    from bevel_tui.views.deployment.run_relevance import PRESET_QUIRKS
+
+    if shown is None or not shown.stored_preset:
+        return set()
+    try:
+        deployed = parse_stored(shown.stored_preset, source="the deployed preset")
+    except BevelError:
+        return set()
+    return {problem.message for problem in rules.problems(deployed) if problem.code in PRESET_QUIRKS}
 
 
 def print_preview(network: Network, options: RunOptions, *, as_json: bool, wide: bool = True) -> Preview:

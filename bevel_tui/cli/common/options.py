@@ -298,8 +298,9 @@ deployment = options(
     click.option("--ignore-links", is_flag=True, help="Install new nodes even if a link between clusters is blocked."),
     yes,
     output(
-        *("text", "plain", "jsonl", "screen"),
-        text="plain: one line per event; jsonl: one JSON object per event; screen: the full-screen interface.",
+        *("text", "wide", "plain", "jsonl", "screen"),
+        text="wide: also show unchanged addresses and unrelated warnings; "
+        "plain: one line per event; jsonl: one JSON object per event; screen: the full-screen interface.",
     ),
     color,
     speed,

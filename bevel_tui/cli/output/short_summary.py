@@ -1,8 +1,7 @@
-"""Summarize a successful deployment or removal: the result, warnings, changes, checks, addresses and next command.
+"""Summarize a successful deployment or removal in a few aligned lines: what changed, and what needs attention.
 
-The summary fits an 80x24 terminal, so that the result stays visible. Lists that don't fit are truncated, starting with
-the least important one. Data loss, warnings about the run's effects and the first few addresses are shown even if they
-don't fit. `-o plain` and the report show everything.
+To fit an 80x24 terminal, long lists of addresses and effects are truncated, but warnings never are. `-o wide`
+truncates nothing, and adds what the run did not affect (see `views.deployment.run_relevance`).
 """
 
 from __future__ import annotations
@@ -17,13 +16,15 @@ from bevel_tui.cli.output.changes import make_canvas
 from bevel_tui.cli.output.checks import format_check_counts
 from bevel_tui.cli.output.summary import describe_verdict
 from bevel_tui.cli.output.text_stream import TextStream
-from bevel_tui.records.events import RunFinished
-from bevel_tui.text.display.state_labels import Line, glyph, plural
+from bevel_tui.records.checks import STATED_FACT
+from bevel_tui.records.events import EndpointSummary, RunFinished
+from bevel_tui.text.display.state_labels import Line, Span, glyph, plural
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment import next_steps
 from bevel_tui.views.deployment.address_access import describe_access
 from bevel_tui.views.deployment.next_steps import NextStep
 from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
+from bevel_tui.views.deployment.run_relevance import has_new_address, is_first_deployment, is_unrelated
 from bevel_tui.views.deployment.run_results import collect_results
 from bevel_tui.views.hosts.link_details import summarize_grid
 from bevel_tui.views.hosts.link_grid import build_run_grid
@@ -34,7 +35,7 @@ _ROWS = 18
 #: Rows to leave for each open item, which the caller prints below the summary.
 _OPEN_ITEM_ROWS = 2
 _WIDTH = 80
-_LABEL = 10
+LABEL_WIDTH = 11
 #: Addresses are only omitted if the network has more organizations than this.
 _ADDRESSES = 8
 _ACTIONS = {
@@ -62,7 +63,7 @@ class _Section:
         return [*self.entries, *more]
 
     def count_rows(self) -> int:
-        return len(self.head) + sum(math.ceil(len(line) / (_WIDTH - _LABEL - 6)) for line in self.list_lines())
+        return len(self.head) + sum(math.ceil(len(line) / (_WIDTH - LABEL_WIDTH - 5)) for line in self.list_lines())
 
 
 def is_short(view: RunView) -> bool:
@@ -73,33 +74,42 @@ def is_short(view: RunView) -> bool:
 
 
 def write(
-    printer: TextStream, view: RunView, finished: RunFinished, steps: Sequence[NextStep] = (), *, saved: str = ""
+    printer: TextStream,
+    view: RunView,
+    finished: RunFinished,
+    steps: Sequence[NextStep] = (),
+    *,
+    saved: str = "",
+    is_wide: bool = False,
 ) -> None:
     """Print the short summary of a run that satisfies `is_short`. `saved` is the preset file that the wizard wrote."""
-    results = collect_results(view)
-    severe = [*results.losses, *results.risks]
-    warnings = _Section("Warnings", [*severe, *_list_check_warnings(view), *results.warnings], kept=len(severe) + 1)
-    listed = draw_run_changes(view, make_canvas(printer), most=SHORT_LIST)
+    shows_unchanged = is_wide or is_first_deployment(finished)
+    effects = collect_results(view).changes
+    listed = draw_run_changes(view, make_canvas(printer), most=None if is_wide else SHORT_LIST)
     if listed:
-        changes = _Section("Effects", results.changes, head=listed)
+        changes = _Section("Effects", effects, head=listed)
     else:
-        changes = _Section("Changed", [_describe_changed_steps(view) or "nothing", *results.changes])
-    is_unchanged = finished.was_deployed and not _describe_changed_steps(view)
-    addresses = _Section("Addresses", [] if is_unchanged else _list_addresses(view), kept=_ADDRESSES)
+        changes = _Section("Changed", [_describe_changed_steps(view) or "nothing", *effects])
+    endpoints = _choose_endpoints(view, shows_unchanged=shows_unchanged)
+    addresses = _Section("Addresses", _list_addresses(view, endpoints), kept=_ADDRESSES)
     access = describe_access(endpoint for endpoint in view.endpoints if endpoint.is_main)
+    settled = [item.text for item in finished.open_items if item.state == "ok"]
     sections = [
-        warnings,
+        _Section("Warnings", _list_warnings(view, is_wide=is_wide)),
         _Section("Sandbox", _describe_simulation(view)),
         changes,
         _Section("Ledger", _describe_ledger(view, printer)),
-        _Section("Hosts", _describe_names(view, printer)),
-        _Section("Checks", [format_check_counts(view.checks)] if view.checks else []),
+        _Section("Hosts", _describe_names(view, printer, shows_success=shows_unchanged)),
+        _Section("Checks", [format_check_counts(view.checks)] if view.checks and is_wide else []),
         addresses,
-        _Section("Access", [access] if access and not is_unchanged else []),
+        _Section("Access", [access] if access and (shows_unchanged or _describe_changed_steps(view)) else []),
+        _Section("Settled", settled if is_wide else []),
         _Section("Preset", [saved] if saved else []),
         _Section("Next", [step.command for step in steps]),
     ]
-    _shorten(sections, _ROWS - _OPEN_ITEM_ROWS * len(finished.open_items), addresses, changes, warnings)
+    if not is_wide:
+        open_count = len(finished.open_items) - len(settled)
+        _shorten(sections, _ROWS - _OPEN_ITEM_ROWS * open_count, addresses, changes)
     printer.line(*describe_verdict(printer, view, finished))
     _print_sections(printer, sections)
 
@@ -119,12 +129,17 @@ def write_removal_details(printer: TextStream, view: RunView, steps: Sequence[Ne
     _print_sections(printer, sections)
 
 
+def draw_label(label: str) -> Span:
+    """Return the first column of a line in the summary."""
+    return label.ljust(LABEL_WIDTH), "bold"
+
+
 def _print_sections(printer: TextStream, sections: Sequence[_Section]) -> None:
     for section in sections:
         for spans in section.head:
             printer.write_unwrapped(*spans)
         for number, line in enumerate(section.list_lines()):
-            printer.line((f"{'' if number else section.label:<{_LABEL}} ", "bold"), line, hang=_LABEL + 3)
+            printer.line(draw_label("" if number else section.label), line, hang=LABEL_WIDTH + 2)
 
 
 def _shorten(sections: Sequence[_Section], rows: int, *dispensable: _Section) -> None:
@@ -139,9 +154,9 @@ def _describe_ledger(view: RunView, printer: TextStream) -> list[str]:
     return [f"{glyph(choose_ledger_state(line), unicode=printer.unicode)} {line.summary}"] if line else []
 
 
-def _describe_names(view: RunView, printer: TextStream) -> list[str]:
+def _describe_names(view: RunView, printer: TextStream, *, shows_success: bool) -> list[str]:
     state, sentence = summarize_grid(build_run_grid(view))
-    if state in ("failed", "skipped"):  # failures are listed as problems
+    if state in ("failed", "skipped") or (state == "ok" and not shows_success):  # failures are listed as problems
         return []
     return [f"{glyph(state, unicode=printer.unicode)} {sentence[:1].lower()}{sentence[1:]}"]
 
@@ -167,28 +182,40 @@ def _describe_changed_steps(view: RunView) -> str:
     return _describe_release_actions(view) or ("objects only, no releases" if has_changed else "")
 
 
-def _list_check_warnings(view: RunView) -> list[str]:
+def _list_warnings(view: RunView, *, is_wide: bool) -> list[str]:
+    results = collect_results(view)
+    checks = _list_check_warnings(view)
+    related = [text for code, text in checks.items() if is_wide or not is_unrelated(view, code)]
+    warnings = [*results.losses, *results.risks, *related, *results.warnings]
+    if len(related) < len(checks):
+        warnings.append(f"{len(checks) - len(related)} unrelated to this run: bevel-tui report")
+    return warnings
+
+
+def _list_check_warnings(view: RunView) -> dict[str, str]:
     """Return one entry per kind of warning, with the code that `bevel-tui help CODE` explains.
 
-    The Ledger line has its own section, so the warnings that it states are omitted.
+    The Ledger line has its own section, so the warning that it states is omitted.
     """
     line = ledger(view.checks)
-    stated_codes = {check.code for check in view.checks if line and check.code and check.summary in line.summary}
-    checks = {
-        check.code or check.id: (
-            f"{name_target(check.target, view.endpoints)}: {check.summary} [{check.code or check.id}]"
-        )
-        for check in reversed(view.checks)
-        if check.status == "warning" and check.code not in stated_codes
-    }
-    return list(reversed(checks.values()))
+    stated_codes = (line.code or line.id, line.facts.get(STATED_FACT)) if line else ()
+    entries: dict[str, str] = {}
+    for check in view.checks:
+        code = check.code or check.id
+        if check.status == "warning" and code not in stated_codes:
+            entries.setdefault(code, f"{name_target(check.target, view.endpoints)}: {check.summary} [{code}]")
+    return entries
 
 
-def _list_addresses(view: RunView) -> list[str]:
-    order = {name: number for number, name in enumerate(view.clusters)}
+def _choose_endpoints(view: RunView, *, shows_unchanged: bool) -> list[EndpointSummary]:
     absent = view.list_absent_clusters()
-    present = [endpoint for endpoint in view.endpoints if endpoint.cluster not in absent]
-    lines = list_main_addresses(sorted(present, key=lambda endpoint: order.get(endpoint.cluster, len(order))))
+    main = [endpoint for endpoint in view.endpoints if endpoint.is_main and endpoint.cluster not in absent]
+    return [endpoint for endpoint in main if shows_unchanged or has_new_address(view, endpoint)]
+
+
+def _list_addresses(view: RunView, endpoints: Sequence[EndpointSummary]) -> list[str]:
+    order = {name: number for number, name in enumerate(view.clusters)}
+    lines = list_main_addresses(sorted(endpoints, key=lambda endpoint: order.get(endpoint.cluster, len(order))))
     if lines and any(step.kind == "cluster" for step in view.steps.values()):
         lines.insert(0, "these names resolve only inside the clusters; `contract` uses local ports")
     return lines

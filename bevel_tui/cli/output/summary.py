@@ -20,7 +20,7 @@ from bevel_tui.views.deployment.next_steps import NextStep, lines
 from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
 from bevel_tui.views.deployment.run_problems import list_run_problems, list_step_problems
 from bevel_tui.views.deployment.run_progress import count_steps, summarize_result
-from bevel_tui.views.deployment.run_results import REPORT_NOT_SAVED, collect_results
+from bevel_tui.views.deployment.run_results import REPORT_NOT_SAVED, collect_results, list_open_access
 from bevel_tui.views.deployment.run_stalls import IGNORE_OPTION
 from bevel_tui.views.findings.problems import from_run
 from bevel_tui.views.hosts.host_table import list_check_problems
@@ -40,7 +40,7 @@ def write(printer: TextStream, view: RunView, *, next_steps: Sequence[str] = (),
         return
     printer.line(*describe_verdict(printer, view, finished))
     for warning in _list_warnings(view, finished):
-        printer.line("  ", printer.sign("warning"), warning)
+        printer.line("  ", printer.sign("warning"), warning, hang=4)
     for line in draw_run_changes(view, make_canvas(printer), most=SHORT_LIST if is_short else None, is_alone=True):
         printer.write_unwrapped(*line)
     print_body = _print_failures if is_short else _print_everything
@@ -54,7 +54,7 @@ def write(printer: TextStream, view: RunView, *, next_steps: Sequence[str] = (),
 
 def _list_warnings(view: RunView, finished: RunFinished) -> list[str]:
     if finished.outcome not in ("ok", "unreachable"):
-        return [notice.text for notice in view.notices if notice.code == REPORT_NOT_SAVED]
+        return [*list_open_access(view), *(notice.text for notice in view.notices if notice.code == REPORT_NOT_SAVED)]
     results = collect_results(view)
     return [*results.losses, *results.risks, *results.warnings]
 

@@ -19,7 +19,7 @@ from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
 from bevel_tui.views.deployment.run_problems import TALL, list_step_problems
-from bevel_tui.views.deployment.run_results import collect_results
+from bevel_tui.views.deployment.run_results import collect_results, list_open_access
 from bevel_tui.views.findings.problems import draw_problem
 from bevel_tui.views.hosts.link_details import summarize_grid
 from bevel_tui.views.hosts.link_grid import build_run_grid
@@ -60,6 +60,8 @@ def _list_remarks(view: RunView, finished: RunFinished) -> Iterator[str]:
         yield from (*results.losses, *results.risks, *results.warnings, *results.changes, *results.notes)
     elif view.command == "destroy":
         yield from (notice.text for notice in view.notices if notice.step is None)
+    elif finished.outcome not in ("ok", "unreachable"):
+        yield from list_open_access(view)
 
 
 def _list_verified(view: RunView, canvas: Canvas) -> list[Line]:

@@ -1,4 +1,4 @@
-"""Sort the notices of a run that has completed its changes into losses, warnings, changes and notes."""
+"""Sort the notices of a finished run into losses, warnings, changes and notes."""
 
 from __future__ import annotations
 
@@ -6,7 +6,10 @@ from dataclasses import dataclass, field
 
 from bevel_tui.network.private_gaps import AT_STAKE, CODES, has_full_account
 from bevel_tui.records.change_rows import RESTATED_EFFECTS
+from bevel_tui.records.effects import RESTRICTION_PENDING
 from bevel_tui.records.events import LAST_COPY_DELETED, REMOVAL_LISTED, Notice
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.views.run_parts import DONE
 from bevel_tui.views.state import RunView
 
 #: `Notice.code`: the screen could not save the report. This notice follows the run, so it is not in the journal
@@ -37,6 +40,24 @@ def collect_results(view: RunView) -> RunResults:
         if _is_lasting(view, notice) and not is_listed and sentence not in group:
             group.append(sentence)
     return results
+
+
+def list_open_access(view: RunView) -> list[str]:
+    """Say who stays open after an incomplete run: the absent organizations, and whatever a restriction did not reach."""
+    sentences = [notice.text for notice in view.notices if notice.code == RESTRICTION_PENDING]
+    is_edit = view.finished is not None and view.finished.was_deployed  # otherwise, the effect restricts nothing
+    codes = {notice.code for notice in view.notices}
+    absent = view.list_absent_clusters()
+    present = [step for step in view.steps.values() if step.existed and step.cluster not in absent]
+    unfinished = [step for step in present if step.release and step.state not in DONE]
+    organizations = dict.fromkeys(step.organization for step in unfinished if step.organization)
+    if is_edit and "rpc-clients" in codes and organizations:
+        sentences.append(f"JSON-RPC may stay open at {join_names(organizations)} until a deployment finishes")
+    narrowed = [place for notice in view.notices if notice.code == "gateways-narrow" for place in notice.objects]
+    namespaces = {tuple(place.split("/")[:2]) for place in narrowed}
+    for cluster in dict.fromkeys(step.cluster for step in unfinished if (step.cluster, step.namespace) in namespaces):
+        sentences.append(f"the gateway in {cluster} may admit its previous clients until a deployment finishes")
+    return list(dict.fromkeys(sentences))
 
 
 def _is_lasting(view: RunView, notice: Notice) -> bool:
