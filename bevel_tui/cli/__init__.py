@@ -221,7 +221,7 @@ def _show_problem(cause: str, remedy: str, code: str = "") -> None:
 def _show_usage_error(error: click.ClickException) -> None:
     ctx = error.ctx if isinstance(error, click.UsageError) else None
     message = error.format_message()
-    if type(error).__name__ == "NoArgsIsHelpError":  # its message is the help; click 8.1 has no such class
+    if isinstance(error, click.exceptions.NoArgsIsHelpError):  # its message is the help
         click.echo(message, err=True)
         return
     command = ctx.command_path if ctx else "bevel-tui"

@@ -210,7 +210,8 @@ def _keep_options(command: ShellCommand, invocation: Invocation) -> ShellCommand
     if command.verb == "doctor" and invocation.is_name:  # it needs a preset, and does not look up networks
         is_selecting = False
     if not is_selecting:
-        flags.difference_update(SELECTION)
+        if not command.is_retry:  # without them, a retry would act on more than the user has selected
+            flags.difference_update(SELECTION)
     elif _needs_preset(command, invocation):
         command = _select_preset(command, invocation)
     elif command.network and not command.preset_option:
@@ -227,8 +228,11 @@ def _needs_preset(command: ShellCommand, invocation: Invocation) -> bool:
     """Return whether a command has no network yet, or has a name that bevel-tui would not find."""
     if command.preset_option or "--preset" in command.arguments:
         return False
-    is_hidden = bool(invocation.cluster_kubeconfigs) or invocation.has_option("--sandbox")
-    return command.network in ("", ANY_PRESET) or is_hidden
+    if command.network in ("", ANY_PRESET) or invocation.has_option("--sandbox"):
+        return True
+    if command.verb == "deploy" and invocation.subcommand not in ("deploy", "plan") and invocation.has_option("--as"):
+        return False  # with a file, --as would also give up the operator's other organizations
+    return bool(invocation.cluster_kubeconfigs) and invocation.network in ("", command.network)
 
 
 def _select_preset(command: ShellCommand, invocation: Invocation) -> ShellCommand:

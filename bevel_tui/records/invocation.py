@@ -64,6 +64,8 @@ class Invocation(NamedTuple):
     is_name: bool = False
     #: the contexts for which the preset names a kubeconfig, each with that file
     cluster_kubeconfigs: tuple[tuple[str, str], ...] = ()
+    #: the name of the selected network, once it has been loaded
+    network: str = ""
 
     def has_option(self, *flags: str) -> bool:
         """Return whether any of these options was given."""

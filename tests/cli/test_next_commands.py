@@ -118,3 +118,14 @@ def test_a_wrong_argument_has_the_form_of_other_errors(bevel):
         "✗ Unexpected extra argument (b.yaml). Specify one file or network.  [usage]",
         "  Fix      See `python -m bevel_tui deploy --help`.",
     ]
+
+
+def test_a_retry_keeps_the_selection_before_the_network_is_found():
+    invocation = Invocation("destroy", options=(("--as", "beta"), ("--context", "staging"), ("--purge-data", "")))
+    command = retry_command("destroy").complete(invocation)
+    assert command.render() == "bevel-tui destroy --as beta --context staging --purge-data"
+
+
+def test_the_users_file_does_not_stand_for_another_network():
+    invocation = Invocation("deploy", preset="a.yaml", cluster_kubeconfigs=(("east", "e"),), network="mine")
+    assert bevel_tui_command("other", "destroy").complete(invocation).render() == "bevel-tui destroy other"

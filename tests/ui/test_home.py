@@ -30,7 +30,7 @@ from bevel_tui.views.network_state import NetworkState
 from tests.sample_events import SampleRuns
 from tests.ui.dashboard.sample_snapshots import healthy
 from tests.ui.replayed_sessions import ReplayedSession
-from tests.ui.snapshot import read_screen, run_app, settle
+from tests.ui.snapshot import read_screen, run_app, settle, wait_for_text
 from tests.ui.wizard import DeployRequests, open_wizard, ready_context
 
 
@@ -98,7 +98,7 @@ async def test_a_resumed_step_shows_the_proposals_of_a_late_survey(monkeypatch, 
     earlier = start_answers()
     earlier.draft.pick(["oslo", "rome"])
     earlier.draft.set(("clusters", 0, "domain"), "not valid")
-    earlier.store_draft("gateway")
+    earlier.store_draft("domains")
     may_respond = asyncio.Event()
 
     async def survey(*_):
@@ -109,8 +109,7 @@ async def test_a_resumed_step_shows_the_proposals_of_a_late_survey(monkeypatch, 
     monkeypatch.setattr(api, "look", survey)
     async with run_app(app, (80, 24)) as pilot:
         await pilot.press("enter")
-        while "Domain of rome" not in read_screen(app):
-            await pilot.pause()
+        await wait_for_text(pilot, "Domain of rome")
         may_respond.set()
         await press(pilot, "f12")
         assert "rome.example.test" in read_screen(app)

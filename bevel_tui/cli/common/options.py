@@ -495,7 +495,9 @@ def _record_network(network: Network, preset: str) -> None:
     files = tuple((cluster.context, cluster.kubeconfig) for cluster in clusters if cluster.kubeconfig)
     is_name = invocation.is_name or get_found_network() is not None
     if invocation.subcommand:
-        set_invocation(invocation._replace(preset=preset, is_name=is_name, cluster_kubeconfigs=files))
+        set_invocation(
+            invocation._replace(preset=preset, is_name=is_name, cluster_kubeconfigs=files, network=network.name)
+        )
 
 
 def _decide_domains(network: Network, kubeconfig: str | None) -> Network:

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from bevel_tui.records.commands import retry_command
+from bevel_tui.records.invocation import RETRY_OPTIONS, get_invocation
 from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
@@ -62,6 +63,7 @@ def write_summary(view: RunView, color: str, next_steps: tuple[str, ...], *, is_
     from bevel_tui.cli.output.summary import write
     from bevel_tui.views.deployment.next_steps import NextStep, lines
 
-    if not next_steps and view.finished is not None and view.finished.outcome == "interrupted":
+    is_interrupted = view.finished is not None and view.finished.outcome == "interrupted"
+    if is_interrupted and not next_steps and get_invocation().subcommand in RETRY_OPTIONS:
         next_steps = lines([NextStep("Continue where this run stopped", retry_command().spell())])
     write(results(colour=color), view, next_steps=next_steps, is_short=is_short)

@@ -109,7 +109,7 @@ def _give_up(ctx: RunContext, step: ReleaseStep, missing: list[str], *, failed: 
     )
     if failed:
         raise BevelError(Code.STEP_FAILED, text, remedy=remedy)
-    ctx.warn(step, f"{text} {remedy}")
+    ctx.warn(step, f"{text} {remedy.spell()}")
 
 
 def list_awaited_names(ctx: RunContext, cluster: str) -> set[str]:
