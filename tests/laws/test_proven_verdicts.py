@@ -180,3 +180,23 @@ def test_the_reason_names_every_broken_or_unseen_node():
         ):
             reason = judge(observe("besu", **options)).reason
             assert str(first) in reason and str(second) in reason
+
+
+def observe_unresponsive_voters(ledger, **options):
+    voters = judge(observe(ledger)).quorums[0].service.quorum.list_nodes()
+    return observe(ledger, hung=[str(node) for node in voters if node.cluster != "east"], **options)
+
+
+@pytest.mark.parametrize("ledger", ["besu", "fabric"])
+def test_voters_that_are_too_busy_to_respond_are_no_outage(ledger):
+    snapshot = observe_unresponsive_voters(ledger)
+    first = judge(snapshot)
+    advanced = judge(set_figures(snapshot, height=24), first)
+    assert (first.answer, advanced.answer) == ("unknown", "yes")
+    assert first.needs_repair and advanced.needs_repair
+
+
+def test_unresponsive_voters_are_an_outage_once_the_others_miss_them():
+    assert judge(observe_unresponsive_voters("besu", age=300)).answer == "no"
+    assert judge(observe_unresponsive_voters("besu", peers=0)).answer == "no"
+    assert judge(set_figures(observe_unresponsive_voters("fabric"), is_leader=False)).answer == "no"

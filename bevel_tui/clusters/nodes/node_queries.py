@@ -525,6 +525,9 @@ class _NodeQuerier:
         if program.port != self.metrics.port:
             return answer
         answer = replace(answer, trials=report.trials, activity=report.activity, configurations=report.configurations)
+        if reply.state == "silent" and (state.node.id in self.figures or report.activity is not None):
+            # It has responded to another request in this round, so it does not hang.
+            return replace(answer, state="unasked", detail="the node is slow to respond")
         if reply.state != "answers":
             return answer
         requests = self.requests[_identify_start(state)] if reply.page else ()
@@ -576,10 +579,12 @@ class _NodeQuerier:
             return
         age = min(one.block_age or 0.0 for state in witnesses for one in self.figures[state.node.id])
         heard = {state.node for state in self.all_states} - list_silent_nodes(snapshot, self.all_states)
+        heard = {node for node in heard if node.id not in self.hung}
         shape = read_shape(self.network.document)
         quorums = [service.quorum for service in (shape.services if shape else ()) if service.kind == "consensus"]
         age = correct_block_age(snapshot, age)
-        is_unproven = age <= self.metrics.block_period and not all(quorum.is_met(heard) for quorum in quorums)
+        period = self.metrics.longest_pause if self.hung else self.metrics.block_period  # busy voters miss rounds
+        is_unproven = age <= period and not all(quorum.is_met(heard) for quorum in quorums)
         if is_unproven or age < -LATENESS:
             seconds = min(self.metrics.block_period, LATENESS) + _POLL_INTERVAL
             await self._poll(witnesses[0], seconds, lambda one: one.since)

@@ -42,6 +42,7 @@ class ConsensusJudge:
         self._block_time = max(times, default=None)
         heights = [report.figures.height or 0 for report in list_reports(self._evidence.nodes, service.channel)]
         self._height = max(heights, default=None if self._evidence.metrics else self._evidence.first_height)
+        self._slow = self._list_slow_voters()
         self._silent = self._list_needed_silent_voters()
 
     def count_quorum(self) -> QuorumCount:
@@ -57,7 +58,7 @@ class ConsensusJudge:
         possible = max(sides, key=quorum.count_met, default=set())
         working = self._members.list_working(self._service) & possible
         if not quorum.is_met(self._possible) and verdict.answer == "yes":
-            possible |= self._list_unready()
+            possible |= self._list_unready() | self._slow
         return QuorumCount(
             self._service,
             verdict.answer,
@@ -80,8 +81,9 @@ class ConsensusJudge:
             is_followed = bool(self._height) and self._is_ordering()
             return YES if is_followed else Availability("unknown", "no node has reported a recent block")
         if not quorum.is_met(self._possible):
-            # A pod that is not ready may still be voting, so a leader or a recent block outweighs its readiness.
-            if quorum.is_met(self._possible | self._list_unready()) and self._evidence.metrics and self._is_ordering():
+            # A pod that is not ready, or too busy to respond, may still be voting.
+            may_vote = self._possible | self._list_unready() | self._slow
+            if quorum.is_met(may_vote) and self._evidence.metrics and self._is_ordering():
                 return YES
             return self._members.report_shortage(self._service, f"{self._service.name} has no quorum")
         suspected = self._members.list_suspected(self._service)
@@ -148,6 +150,16 @@ class ConsensusJudge:
         reason = f"pending transactions have waited {_format_age(longest)} for a block"
         return Availability("no" if is_halted else "unknown", reason)
 
+    def _list_slow_voters(self) -> set[LedgerNode]:
+        """Return the voters that did not respond in time, unless the responding nodes have lost them too.
+
+        In Raft, only the leader's count is current.
+        """
+        witnesses = [report for report in self._reports if self._evidence.block_period or report.figures.is_leader]
+        if count_seen(witnesses) <= len(self._reports):
+            return set()
+        return {voter.node for voter in self._voters if voter.node.role in voter.unresponsive_processes}
+
     def _list_needed_silent_voters(self) -> list[NodeState]:
         """Return the voters that have fallen silent, if there is no quorum without them.
 
@@ -158,7 +170,7 @@ class ConsensusJudge:
         silent = []
         for voter in self._voters:
             is_missed = is_apart and voter.state == "unseen" and not voter.figures and bool(voter.node.organization)
-            if is_missed or voter.node in self._evidence.silent:
+            if is_missed or voter.node in self._slow or voter.node in self._evidence.silent:
                 silent.append(voter)
         remaining = (self._possible | self._list_unready()) - {voter.node for voter in silent}
         return [] if self._service.quorum.is_met(remaining) else silent
