@@ -74,15 +74,26 @@ def test_only_executable_transactions_make_a_block_overdue():
             assert judge_slow_chain(age, pool).sentence == "accepts transactions"
 
 
+def miss_block(snapshot):
+    check = CheckResult(id="ledger-grows", cluster="east", target="", status="failed", code="ledger-halted", summary="")
+    return replace(snapshot, checks=(check,))
+
+
+def test_an_idle_chain_whose_clocks_stay_ahead_is_not_down():
+    assert judge_slow_chain(-900, ()).answer == "unknown"
+    assert judge_slow_chain(-900, (replace(EXECUTABLE, since=NOW + 901),)).answer == "unknown"
+    assert judge_slow_chain(-900, (replace(EXECUTABLE, since=NOW - 30),)).answer == "no"
+
+
 def test_a_future_block_is_an_outage_whatever_this_machines_clock_says():
     for age, skew in product((-(10**12), -3600, -41, -5, 1), (-7200, -41, 0, 41, 7200)):
-        health = judge(set_access(observe("besu", age - skew), OWNERS, skew=skew))
+        health = judge(set_access(miss_block(observe("besu", age - skew)), OWNERS, skew=skew))
         assert health.answer == ("no" if age < -10 else "yes"), (age, skew)
         assert health.verdict.find_consensus().has_future_block == (age < -10)
 
 
 def test_a_future_block_is_dated_by_the_ledgers_clock():
-    assert judge(set_access(observe("besu", -3641), OWNERS, skew=3600)).reason == (
+    assert judge(set_access(miss_block(observe("besu", -3641)), OWNERS, skew=3600)).reason == (
         "the latest block is dated 2027-01-15 09:00:41 UTC, which is in the future, so writes can only resume in 41 s"
     )
 
@@ -92,7 +103,9 @@ def test_one_wrong_api_server_clock_is_no_outage():
         assert judge(set_access(observe("besu", hidden=hidden), ["east"], skew=skew)).answer == "yes", (hidden, skew)
 
 
-@pytest.mark.parametrize(("skew", "answers"), [(0.0, ["no", "unknown", "no"]), (None, ["unknown", "yes", "unknown"])])
+@pytest.mark.parametrize(
+    ("skew", "answers"), [(0.0, ["unknown", "unknown", "no"]), (None, ["unknown", "yes", "unknown"])]
+)
 def test_a_chain_is_not_down_while_future_blocks_keep_arriving(skew, answers):
     snapshot = set_access(observe("besu", -900), OWNERS, skew=skew)
     first = judge(snapshot)

@@ -55,6 +55,7 @@ def gather_evidence(
         clock=find_ledger_clock(snapshot),
         first_height=max((activity.blocks[-1].number for activity in activities if activity.blocks), default=None),
         waits=tuple(list_block_waits(snapshot, health.nodes)),
+        has_halted_check=_has_halted_check(snapshot),
         silent=list_silent_nodes(snapshot, health.nodes),
         failed_checks=frozenset(state.node for state in failing),
         testimony=chain.testimony,
@@ -117,6 +118,11 @@ def _describe_unreached(health: Health, unreached: frozenset[Partners]) -> dict[
         own = [pair for pair in unreached if pair[0] == sender]
         reasons[sender] = describe_dns_failures(health) or describe_failed_relays(health, own)
     return reasons
+
+
+def _has_halted_check(snapshot: Snapshot) -> bool:
+    has_grown = any((check.id, check.status) == ("ledger-grows", "ok") for check in snapshot.checks)
+    return not has_grown and any((check.code, check.status) == ("ledger-halted", "failed") for check in snapshot.checks)
 
 
 def _read_probes(snapshot: Snapshot) -> dict[Direction, bool]:

@@ -41,8 +41,8 @@ _AWAIT_BLOCK_TIME = (
     "resumes by itself at the block's time, and a restart does not help."
 )
 _SLEW_CLOCKS = (
-    "Correct the clocks of the validators' machines gradually. If they are set back in one step, the chain stops until "
-    "they reach the block's time."
+    "If the clocks of the validators' machines are still ahead, correct them gradually. If they are set back in one "
+    "step, the chain stops until they reach the block's time."
 )
 _REMEDIES = {
     "price": (

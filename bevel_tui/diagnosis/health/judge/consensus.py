@@ -101,7 +101,8 @@ class ConsensusJudge:
         """Judge a chain whose newest block is in the future, or return None if it is not.
 
         A block must be later than its parent, and validators reject one that is ahead of their clocks
-        [besu: TimestampMoreRecentThanParent.java, TimestampBoundedByFutureParameter.java].
+        [besu: TimestampMoreRecentThanParent.java, TimestampBoundedByFutureParameter.java]. The chain therefore keeps
+        working while their clocks stay ahead, and only a missed block shows that they were set back.
         """
         evidence = self._evidence
         if self._block_age is None or not evidence.is_in_future(self._block_age):
@@ -112,9 +113,16 @@ class ConsensusJudge:
             return None if self._has_advanced() else Availability("unknown", reason)
         block_time = self._block_time or evidence.now - self._block_age
         symptom = f"the latest block is dated {format_block_time(block_time + evidence.clock.offset)}"
-        if self._has_advanced() or evidence.joins_chain:
+        if evidence.joins_chain or not self._has_missed_block():
             return Availability("unknown", f"{symptom}, which is {lead} ahead of the clusters' clocks")
         return Availability("no", f"{symptom}, which is in the future, so writes can only resume in {lead}")
+
+    def _has_missed_block(self) -> bool:
+        """Return whether a watch, a check or a transaction has waited in vain for the next block."""
+        evidence = self._evidence
+        if self._find_block_arrival() is not None:
+            return not self._has_advanced()
+        return evidence.has_halted_check or any(evidence.is_wait_overdue(wait.seconds) for wait in evidence.waits)
 
     def _has_advanced(self) -> bool:
         """Return whether a block was seen to arrive recently, which does not depend on the block's own time."""

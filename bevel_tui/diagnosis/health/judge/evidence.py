@@ -51,6 +51,7 @@ class Evidence:
     - `clock`: the clock by which the ages of blocks were measured, or None if there is only this machine's.
     - `first_height`: the highest block when the nodes were first asked. Their metrics may have been read again since.
     - `waits`: the executable transactions in the pools.
+    - `has_halted_check`: a check has waited for a new block, and no node has received one.
     - `silent`: the nodes of clusters that have stopped responding, unless they have responded by another path.
     - `failed_checks`: the nodes without metrics whose endpoints have failed a check.
     - `testimony`: what the ledger shows about single nodes, for example that a validator misses its turns.
@@ -76,6 +77,7 @@ class Evidence:
     clock: LedgerClock | None = None
     first_height: int | None = None
     waits: Sequence[BlockWait] = ()
+    has_halted_check: bool = False
     silent: frozenset[LedgerNode] = frozenset()
     failed_checks: frozenset[LedgerNode] = frozenset()
     testimony: Mapping[LedgerNode, Participation] = field(default_factory=dict)
