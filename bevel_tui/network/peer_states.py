@@ -3,7 +3,8 @@
 Each peer validates a block by itself, and stores a code for each transaction and a commit hash in the block's metadata.
 That hash covers the codes, the public and hashed writes, and the previous commit hash, but no private values. It starts
 at block 1, or comes from the snapshot that the peer joined from, which may have none [fabric:
-core/ledger/kvledger/kv_ledger.go]. Different hashes therefore only count if they are known to have a common start.
+core/ledger/kvledger/kv_ledger.go]. Different hashes therefore only prove a peer wrong if they are known to have a common
+start. If the search for that start was cut short, they still count as a difference.
 The codes can always be compared, but say nothing about other blocks.
 """
 
@@ -37,7 +38,14 @@ class StateDifference:
     #: whether the state before that block is known to be the same
     is_first: bool
     #: whether the `others` agree with each other, and are a majority of the channel's peers
-    is_wrong: bool
+    is_outvoted: bool
+    #: False if only the commit hashes differ, and their common start was not found
+    is_proven: bool
+
+    @property
+    def is_wrong(self) -> bool:
+        """Whether the peer must be rebuilt."""
+        return self.is_outvoted and self.is_proven
 
     def describe(self, channel: str) -> str:
         """Return a clause that names the peers and the block."""
@@ -60,24 +68,25 @@ def find_state_differences(readings: ChannelReadings, peer_count: int) -> list[S
         if number is not None:
             conflicts[one, other] = number
 
-    def build(node: LedgerNode, others: Sequence[LedgerNode], *, is_wrong: bool) -> StateDifference:
+    def build(node: LedgerNode, others: Sequence[LedgerNode], *, is_outvoted: bool) -> StateDifference:
         others = sorted(others, key=lambda other: conflicts[node, other])
         number = conflicts[node, others[0]]
         is_first = number == 1 or _compare_hashes(readings[node], readings[others[0]]).get(number - 1, False)
-        return StateDifference(node, tuple(others), number, is_first, is_wrong)
+        is_proven = any(_list_proven_conflicts(readings[node], readings[other]) for other in others)
+        return StateDifference(node, tuple(others), number, is_first, is_outvoted, is_proven)
 
     differences = []
     undecided = []
     for node in peers:
         opponents = _select_agreeing([other for other in peers if (node, other) in conflicts], conflicts)
         if len(opponents) >= count_majority(max(peer_count, len(peers))):
-            differences.append(build(node, opponents, is_wrong=True))
+            differences.append(build(node, opponents, is_outvoted=True))
         else:
             undecided.append(node)
     for node in undecided:
         opponents = [other for other in undecided if (node, other) in conflicts]
         if opponents:
-            differences.append(build(node, opponents, is_wrong=False))
+            differences.append(build(node, opponents, is_outvoted=False))
     return differences
 
 
@@ -150,11 +159,18 @@ def _select_agreeing(peers: Sequence[LedgerNode], conflicts: _Conflicts) -> list
 
 
 def _find_conflict(one: LedgerMetrics, other: LedgerMetrics) -> int | None:
+    numbers = _list_proven_conflicts(one, other)
+    if not numbers and (one.is_search_incomplete or other.is_search_incomplete):
+        numbers = _list_mismatches(_compare_hashes(one, other))
+    return min(numbers, default=None)
+
+
+def _list_proven_conflicts(one: LedgerMetrics, other: LedgerMetrics) -> list[int]:
     numbers = _list_mismatches(_compare_codes(one, other))
     hashes = _compare_hashes(one, other)
     if 1 in hashes or any(hashes.values()):
         numbers += _list_mismatches(hashes)
-    return min(numbers, default=None)
+    return numbers
 
 
 def _list_mismatches(matches: Mapping[int, bool]) -> list[int]:

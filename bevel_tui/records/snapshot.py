@@ -400,6 +400,8 @@ class LedgerMetrics:
     #: why the node's newest shared block could not be read, and whether the reason is that it took too long
     uncompared: str = ""
     has_timed_out: bool = False
+    #: whether an earlier block, which would have shown where a difference begins, was lost or took too long
+    is_search_incomplete: bool = False
 
 
 #: the stages at which a node processes a client's transaction

@@ -3,14 +3,17 @@
 import re
 from dataclasses import replace
 from datetime import UTC, datetime
+from types import SimpleNamespace
 
 import pytest
 
-from bevel_tui.clusters.nodes.block_hashes import list_shared_blocks
+from bevel_tui.clusters.nodes.block_hashes import HashQuerier, NodePod, list_shared_blocks
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.network.ledger_forks import find_divergences, list_next_queries
 from bevel_tui.network.peer_states import find_state_differences, list_state_queries, summarize_states
+from bevel_tui.platforms.common.definition.recovery import BlockDigest
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.reachability.channel_health import evaluate_channels
 from bevel_tui.records.snapshot import LedgerMetrics, RequestCounts
@@ -284,3 +287,23 @@ def test_search_finds_the_first_block_with_another_state(first, oldest):
     differences = {(one.number, one.is_first) for one in find_state_differences(readings, 2)}
     assert differences == ({(first, True)} if first <= 10_000 else set())
     assert len(asked) <= (36 if differences else 1)
+
+
+@pytest.mark.parametrize("earlier_blocks", ["late", "lost", "absent"])
+async def test_different_commit_hashes_are_reported_if_the_search_is_cut_short(earlier_blocks):
+    async def read_hashes(session, blocks):
+        if blocks == [("allchannel", 8)]:
+            return {blocks[0]: BlockDigest("88", commit_hash=session.node.organization, validation_codes=(0,))}
+        if earlier_blocks == "lost":
+            raise ConnectionResetError
+        return dict.fromkeys(blocks) if earlier_blocks == "late" else {}
+
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY)
+    shape = read_shape(snapshot.networks[0].document)
+    reader = SimpleNamespace(read_hashes=read_hashes, count_unconfirmed=lambda network: 0)
+    pods = [NodePod(node, node.cluster, "pod") for node in shape.nodes if node.role != "chaincode"]
+    querier = HashQuerier(shape.network, reader, {"east": None, "west": None})
+    readings = await querier.compare_blocks(pods, snapshot.ledgers)
+    roots = diagnose(replace(snapshot, ledgers=tuple(readings["allchannel"].values()))).roots
+    expected = [] if earlier_blocks == "absent" else [("LEDGER-STATE", "west", "diagnose")]
+    assert [(root.code, root.cluster, root.advice.command.subcommand) for root in roots] == expected

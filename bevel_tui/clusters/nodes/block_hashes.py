@@ -173,7 +173,10 @@ class HashQuerier:
                 elif (state.node, channel, number) in required:
                     has_timed_out = (channel, number) in digests
                     reason = f"no block arrived within {self.network.probe.timeout:g} s" if has_timed_out else failure
+                    reason = reason or "the requested block was not delivered"
                     reading = replace(reading, uncompared=reason, has_timed_out=has_timed_out)
+                elif (channel, number) in digests or failure:
+                    reading = replace(reading, is_search_incomplete=True)
                 readings[channel][state.node] = reading
 
         sent: set[_BlockQuery] = set()
@@ -193,13 +196,13 @@ class HashQuerier:
     async def _read_digests(
         self, state: NodeState | NodePod, blocks: Sequence[tuple[str, int]]
     ) -> tuple[BlockDigests, str]:
-        """Return the digests, and the reason for any that are omitted."""
+        """Return the digests, with None for a timeout, and the error if the query has failed."""
         known = self.known.get((state.node.organization, state.node.release), {})
         if all(number in known for _, number in blocks):
             return {(channel, number): BlockDigest(known[number].removeprefix("0x")) for channel, number in blocks}, ""
         try:
             async with self._open_session(state) as session:
-                return await self.reader.read_hashes(session, blocks), "the requested block was not delivered"
+                return await self.reader.read_hashes(session, blocks), ""
         except _FAILURES as error:
             if self.resources and isinstance(error, ProbeError | ConnectionError):
                 # The round's connection was opened when this machine was busiest, and a node soon drops a slow client.

@@ -15,6 +15,8 @@ from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, Snapshot
 
 #: the `BrokenLink.step` of a peer that is only suspected because of its counters
 COUNTED_STEP = "counters"
+#: likewise if the search for the first block with another commit hash was cut short
+SEARCH_STEP = "search"
 _REPLICA_ROLES = frozenset({"peer", "member", *VOTER_ROLES})
 #: A peer that has run this many proposals is in use, so an idle channel does not explain its lack of transactions.
 _MIN_PROPOSALS = 20
@@ -52,6 +54,7 @@ def find_state_links(snapshot: Snapshot, network: NetworkFacts, states: Sequence
                 (channel,),
                 error=_describe_evidence(difference, readings, shape.metrics),
                 is_unconfirmed=not difference.is_wrong,
+                step="" if difference.is_proven else SEARCH_STEP,
             )
         yield from _find_suspects(channel, members)
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bevel_tui.diagnosis.finding import find_access
-from bevel_tui.diagnosis.health.compared_states import COUNTED_STEP
+from bevel_tui.diagnosis.health.compared_states import COUNTED_STEP, SEARCH_STEP
 from bevel_tui.diagnosis.health.forks import list_divergences
 from bevel_tui.diagnosis.health.model import BrokenLink, Health
 from bevel_tui.diagnosis.object_fields import list_claim_names
@@ -29,6 +29,10 @@ _NO_MAJORITY = (
     "all clients and back up all volumes (bevel-tui backup --volumes copy), because each branch may have the only copy of "
     "confirmed transactions. Then scale the nodes on the other branches to 0, delete their claims, and deploy. See "
     "docs/reference/forks.md."
+)
+_REPEAT_SEARCH = (
+    "The earlier blocks that would confirm this did not arrive in time, so don't rebuild a peer yet. If that happens "
+    "again, increase probe.timeout in the preset. To repeat the comparison, run:"
 )
 _NO_STATE_MAJORITY = (
     "No state is known to have a majority of the channel's peers, so find out which peer is wrong before you delete "
@@ -51,6 +55,8 @@ def advise_on_state(snapshot: Snapshot, network: NetworkFacts, health: Health, b
 
     A new state database is not enough, because the peer would fill it according to the wrong codes in its own blocks.
     """
+    if broken.step == SEARCH_STEP:
+        return Remedy(_REPEAT_SEARCH, bevel_tui_command(network.name, "diagnose"))
     if broken.is_unconfirmed:
         return Remedy(_NO_STATE_EVIDENCE if broken.step == COUNTED_STEP else _NO_STATE_MAJORITY)
     states = [link.state for link in health.list_similar_links(broken)]
