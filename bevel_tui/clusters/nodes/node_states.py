@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence, Set
 from dataclasses import replace
 from functools import cached_property
 
@@ -18,6 +18,7 @@ from bevel_tui.clusters.nodes.node_control import read_pods
 from bevel_tui.clusters.nodes.node_pods import NodePods, has_started
 from bevel_tui.clusters.nodes.node_queries import NO_ANSWERS, read_figures, sample_nodes
 from bevel_tui.clusters.nodes.node_roles import count_led_channels
+from bevel_tui.clusters.nodes.outvoted_peers import OutvotedPeers, PeerOutcomes
 from bevel_tui.diagnosis.health.evaluate import judge_snapshot
 from bevel_tui.diagnosis.health.judge.consensus import ELECTION_SECONDS
 from bevel_tui.diagnosis.health.model import VOTER_ROLES, Health, NodeCode, Participation, QuorumCount, Verdict
@@ -60,9 +61,7 @@ class NodeReader:
         self._checks = platform(network.platform.type).checks()
         self._metrics = self._checks.node_metrics(network)
         self._answers = NO_ANSWERS
-        #: the channels in which each peer has the wrong state
-        self._wrong_channels: dict[LedgerNode, tuple[str, ...]] = {}
-        self._compared_ids: set[str] = set()
+        self._outvoted = OutvotedPeers(self._compare_peers)
         #: for each halted channel, its height and the event loop time at which it was first seen at that height
         self._halts: dict[str, tuple[int | None, float]] = {}
         #: whether a chain has advanced while its blocks seemed overdue, as they do if this machine's clock is ahead
@@ -149,24 +148,16 @@ class NodeReader:
         ):
             if is_starting:
                 testimony[state.node] = Participation("unknown", "starting", f"{state.node} is starting")
-        for node, channels in (await self._find_wrong_channels(ready)).items():
+        peers = {state.node for state in ready if state.node.role == "peer" and state.figures}
+        for node, channels in (await self._outvoted.find_channels(peers)).items():
             testimony.setdefault(node, Participation("no", "state", f"{node} has the wrong state", channels))
         return judge_snapshot(snapshot, facts, shape, previous, testimony)
 
-    async def _find_wrong_channels(self, ready: Sequence[NodeState]) -> Mapping[LedgerNode, tuple[str, ...]]:
-        """Compare each peer's state once per run. That is enough, because no restart repairs a wrong state."""
-        peer_ids = {state.node.id for state in ready if state.node.role == "peer" and state.figures}
-        if peer_ids - self._compared_ids and len(peer_ids) > 2:  # fewer cannot outvote a peer
-            from bevel_tui.clusters.nodes.compared_blocks import read_peer_states
+    async def _compare_peers(self, peers: Set[LedgerNode]) -> PeerOutcomes:
+        from bevel_tui.clusters.nodes.compared_blocks import read_peer_states
 
-            outcomes = await read_peer_states(
-                self.clusters, self.network, self._plan.steps, self.steps.keys() - peer_ids
-            )
-            self._compared_ids |= peer_ids
-            for node, own in outcomes.items():
-                if channels := tuple(channel for channel in own if own[channel] == "wrong"):
-                    self._wrong_channels[node] = channels
-        return self._wrong_channels
+        other_ids = self.steps.keys() - {peer.id for peer in peers}
+        return await read_peer_states(self.clusters, self.network, self._plan.steps, other_ids)
 
     async def _read_cluster(self, name: str, nodes: Collection[LedgerNode]) -> ClusterSnapshot | None:
         """Return the pods in the nodes' namespaces, or None if none of them can be read."""
