@@ -193,3 +193,24 @@ def test_the_table_has_a_row_for_the_node_and_one_for_the_others():
         "           bank/peer0   1",
         "           maker/peer0  (none)",
     ]
+
+
+@pytest.mark.parametrize(
+    ("facts", "differences"),
+    [
+        ({"version": "v1", "rules.chainId": "7"}, [("rules.cancunTime", "", "9")]),
+        ({"version": "v2", "rules.chainId": "7"}, []),
+        ({"version": "v1"}, []),
+    ],
+    ids=["missing-rule", "other-version", "unread-rules"],
+)
+def test_a_node_that_lacks_a_rule_disagrees(facts, differences):
+    snapshot = load(REAL / "besu-leaked-subscriptions.json.gz")
+    usual = {"version": "v1", "rules.chainId": "7", "rules.cancunTime": "9"}
+    answers = []
+    for answer in snapshot.answers:
+        activity = replace(answer.activity, facts=facts if answer.organization == "shop" else usual)
+        answers.append(replace(answer, activity=activity))
+    replicas = list_replicas(replace(snapshot, answers=tuple(answers)), snapshot.networks[0])
+    rows = [deviation.publish() for deviation in list_disagreements(replicas)]
+    assert [(row.name, row.value, row.usual) for row in rows] == differences

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.siblings.compare import Deviation, is_same
 from bevel_tui.diagnosis.siblings.replicas import GENESIS_FILE, Replica
 from bevel_tui.diagnosis.siblings.snapshot_traits import describe_changes, describe_images, describe_ledger_facts
@@ -19,15 +18,29 @@ def list_disagreements(replicas: Sequence[Replica]) -> list[Deviation]:
     """Return the deviations of the nodes that should follow the others."""
     genesis = list(_compare_genesis(replicas))
     edited = {deviation.replica for deviation in genesis}
-    terms: list[tuple[tuple[str, str], _Holder]] = []
+    unedited = [replica for replica in replicas if replica not in edited]
+    return [*genesis, *_compare_rules(unedited), *_compare_chaincodes(replicas)]
+
+
+def _compare_chaincodes(replicas: Sequence[Replica]) -> Iterator[Deviation]:
+    images: dict[tuple[str, str], list[_Holder]] = {}
+    for replica in (one for one in replicas if one.node.role == "chaincode"):
+        for trait in describe_images(replica):
+            images.setdefault((replica.job, trait.name), []).append((replica, trait))
+    for holders in images.values():
+        yield from _list_dissenters(holders)
+
+
+def _compare_rules(replicas: Sequence[Replica]) -> Iterator[Deviation]:
+    """Compare the rules that nodes report. Versions list the same rules differently, so each is compared by itself."""
+    by_version: dict[str, dict[Replica, dict[str, Trait]]] = {}
     for replica in replicas:
-        if replica.node.role == "chaincode":
-            terms += (((replica.job, trait.name), (replica, trait)) for trait in describe_images(replica))
         facts = {trait.name: trait for trait in describe_ledger_facts(replica)}
-        if "version" in facts and replica not in edited:  # versions list the same rules differently
-            rules = (trait for trait in facts.values() if trait.name.startswith("rules."))
-            terms += (((facts["version"].value, trait.name), (replica, trait)) for trait in rules)
-    return genesis + [deviation for holders in group_pairs(terms).values() for deviation in _list_dissenters(holders)]
+        rules = {name: trait for name, trait in facts.items() if name.startswith("rules.")}
+        if rules and "version" in facts:
+            by_version.setdefault(facts["version"].value, {})[replica] = rules
+    for documents in by_version.values():
+        yield from _compare_fields(documents)
 
 
 def _compare_genesis(replicas: Sequence[Replica]) -> Iterator[Deviation]:
@@ -41,6 +54,11 @@ def _compare_genesis(replicas: Sequence[Replica]) -> Iterator[Deviation]:
             files[replica] = {one.name: replace(one, is_expected=not edits) for one in fields}
         else:
             yield from (Deviation(replica, edit) for edit in edits)
+    yield from _compare_fields(files)
+
+
+def _compare_fields(files: Mapping[Replica, Mapping[str, Trait]]) -> Iterator[Deviation]:
+    """Compare documents that were read in full, so that a missing field is a difference too."""
     for name in dict.fromkeys(name for file in files.values() for name in file):
         holders = []
         for replica, file in files.items():
