@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.siblings.agreement import list_disagreements
 from bevel_tui.diagnosis.siblings.compare import list_deviations, sort_deviations
 from bevel_tui.diagnosis.siblings.object_traits import describe_admission, describe_files
@@ -214,3 +215,13 @@ def test_a_node_that_lacks_a_rule_disagrees(facts, differences):
     replicas = list_replicas(replace(snapshot, answers=tuple(answers)), snapshot.networks[0])
     rows = [deviation.publish() for deviation in list_disagreements(replicas)]
     assert [(row.name, row.value, row.usual) for row in rows] == differences
+
+
+def test_images_are_not_tested_without_access_to_the_machines():
+    snapshot = load_healthy()
+    east, *others = snapshot.clusters
+    objects = {kind: listed for kind, listed in east.objects.items() if kind != "Node"}
+    restricted = replace(snapshot, clusters=(replace(east, objects=objects), *others))
+    before, after = (evaluate_health(one, one.networks[0]) for one in (snapshot, restricted))
+    assert after.untested == (*before.untested, "the image digests in east (the Kubernetes nodes could not be listed)")
+    assert after.sentence == before.sentence

@@ -129,7 +129,7 @@ def judge_snapshot(
         is_obstructed=any(not obstacle.is_unconfirmed for obstacle in evidence.obstacles),
         restriction=chain.restriction,
         remark=chain.note or _describe_joining(states, evidence),
-        untested=(*list_untested(snapshot, network, states), *chain.untested),
+        untested=(*list_untested(snapshot, network, health), *chain.untested),
     )
     health = _explain_stall(snapshot, shape, summarize_verdict(health, evidence))
     health = add_relay_links(health, unreached)

@@ -21,9 +21,10 @@ from bevel_tui.diagnosis.health.partitions import describe_dns_failures, describ
 from bevel_tui.diagnosis.health.paths import list_ledger_failures, list_nodes_failing_checks
 from bevel_tui.diagnosis.health.stalls import describe_stuck_pools
 from bevel_tui.diagnosis.health.waiting_transactions import list_block_waits
+from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.diagnosis.relations.clocks import find_ledger_clock
-from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, read_shape
+from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, read_shape
 from bevel_tui.diagnosis.relations.new_members import list_never_joined
 from bevel_tui.network.services import list_services
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
@@ -74,8 +75,9 @@ def gather_evidence(
     return replace(evidence, obstacles=(*chain.obstacles, *_list_obstacles(snapshot, network, health, evidence)))
 
 
-def list_untested(snapshot: Snapshot, network: NetworkFacts, states: Sequence[NodeState]) -> Iterator[str]:
+def list_untested(snapshot: Snapshot, network: NetworkFacts, health: Health) -> Iterator[str]:
     """Yield a phrase to follow "Not tested:" for each kind of test that could not be made, with the first reason."""
+    states = health.nodes
     if clause := describe_untested(states):
         yield clause
     reads = [read for state in states for read in state.relayed if read.state == "unasked"]
@@ -94,6 +96,19 @@ def list_untested(snapshot: Snapshot, network: NetworkFacts, states: Sequence[No
     if partners:
         yield f"the chaincode servers of {join_names(list(dict.fromkeys(partners)), most=3)}, which run elsewhere"
     yield from list_uncompared(snapshot, network, states)
+    if clusters := _list_clusters_without_digests(snapshot, health):
+        yield f"the image digests in {join_names(clusters, most=3)} (the Kubernetes nodes could not be listed)"
+
+
+def _list_clusters_without_digests(snapshot: Snapshot, health: Health) -> list[str]:
+    """Return the clusters in which `diagnosis.siblings` would compare images, if it knew the machines' architectures."""
+    roles = {"chaincode", *(broken.state.node.role for broken in health.broken_links)}
+    running = group_pairs((state.node.role, state.cluster) for state in health.nodes if state.pod)
+    compared: set[str] = set()
+    for role, clusters in running.items():
+        if role in roles and len(clusters) > 1:
+            compared.update(clusters)
+    return [one.cluster for one in snapshot.clusters if one.cluster in compared and not one.knows("Node")]
 
 
 def _list_services(shape: LedgerShape, never_joined: frozenset[LedgerNode]) -> Sequence[Service]:
