@@ -70,6 +70,7 @@ FIRST_CAUSES = {
     "fabric-dead-resolver-after-restart": "DNS-UPSTREAM cluster west",
     "fabric-hung-chaincode": "POD-HUNG nodes carrier/cc-accounts",
     "fabric-hung-gateway": "GW-DOWN gateway west",
+    "fabric-large-packets": "NET-PARTITION link east>north north>east north>west west>north",
     "fabric-lost-package": "LEDGER-REQUESTS nodes supplychain/peer0",
     "fabric-maintenance-mode": "LEDGER-REQUESTS nodes supplychain/peer0",
     "fabric-packet-loss": "NET-PARTITION link east>west west>east",

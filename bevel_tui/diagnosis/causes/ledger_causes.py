@@ -189,6 +189,12 @@ class LedgerCauses:
         """Return the network-wide finding with one of the given codes, if there is one."""
         return next((f for f in self._findings.values() if f.code in codes and f.name == self.network.name), None)
 
+    def find_hanging_link(self, finding: FindingDraft) -> FindingDraft | None:
+        """For a pod's failed connection on a link that drops large packets, return the finding about all such links."""
+        trace = finding.trace
+        is_on_link = trace is not None and (trace.origin, finding.cluster) in self.health.hanging_links
+        return self.find_outage(PARTITION) if is_on_link else None
+
     def list_changes(self, finding: FindingDraft) -> Iterator[FindingDraft]:
         """Yield the changes to objects and to the ledger's settings that may explain a finding, most likely first.
 

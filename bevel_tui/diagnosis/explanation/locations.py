@@ -73,8 +73,8 @@ def _list_links(health: Health) -> frozenset[Direction]:
 
     Stuck transactions do not show which direction is broken, so both directions are included for them.
     """
-    if health.cuts:
-        return health.cuts
+    if health.cuts or health.hanging_links:
+        return health.cuts | health.hanging_links
     clusters = {state.node.organization: state.cluster for state in health.nodes}
     pairs = {(loss.source, loss.target) for loss in health.packet_losses}
     for state in health.stuck_pools:

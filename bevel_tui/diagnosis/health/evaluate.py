@@ -20,7 +20,7 @@ from bevel_tui.diagnosis.health.model import (
     join_node_names,
     rank_availability,
 )
-from bevel_tui.diagnosis.health.observations import list_observations
+from bevel_tui.diagnosis.health.observations import find_hanging_links, list_observations
 from bevel_tui.diagnosis.health.packet_loss import find_packet_losses, is_only_lossy
 from bevel_tui.diagnosis.health.partitions import add_cuts
 from bevel_tui.diagnosis.health.paths import PathEvaluator, list_other_ledgers
@@ -185,6 +185,7 @@ def _examine_paths(
     # Nodes of different ledgers reject each other even if the link works, and those on a joined chain don't need it.
     if not list_other_ledgers(snapshot) and not health.is_joined:
         health = add_cuts(snapshot, shape, health, observations)
+        health = replace(health, hanging_links=find_hanging_links(snapshot, network, health))
     health = replace(health, stuck_pools=list_stuck_pools(shape, health.nodes))
     return health, frozenset() if is_only_lossy(health) else find_unreached(observations)
 

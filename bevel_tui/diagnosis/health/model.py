@@ -237,6 +237,7 @@ class Health:
     - `faults`: the failed connections, each with the suspects that fit all observations.
     - `cuts`: the directions in which the nodes of one cluster have no connection to those of another.
     - `failed_links`: the `cuts` in which a connection was seen to fail between the clusters.
+    - `hanging_links`: the directions in which connections open, but large packets seem to be lost.
     - `has_unused_links`: nodes have lost their peers in another cluster, although new connections arrive there.
     - `dns_failures`: the clusters whose nodes have lost contact and cannot resolve names.
     - `stuck_pools`: the nodes whose transactions are not included in blocks, because a link that appears to work is
@@ -263,6 +264,7 @@ class Health:
     faults: tuple[ConnectionFault, ...] = field(default=(), repr=False)
     cuts: frozenset[Direction] = frozenset()
     failed_links: frozenset[Direction] = frozenset()
+    hanging_links: frozenset[Direction] = frozenset()
     has_unused_links: bool = False
     dns_failures: tuple[str, ...] = ()
     stuck_pools: tuple[NodeState, ...] = field(default=(), repr=False)

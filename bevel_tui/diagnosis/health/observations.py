@@ -13,7 +13,7 @@ from bevel_tui.diagnosis.health.dialled_addresses import (
     find_expected_addresses,
     list_own_addresses,
 )
-from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.health.model import Direction, Health
 from bevel_tui.diagnosis.health.packet_loss import list_gateway_addresses
 from bevel_tui.diagnosis.health.paths import list_client_endpoints
 from bevel_tui.diagnosis.health.peer_counts import list_connected_clusters
@@ -241,6 +241,35 @@ def _read_log(
         else:
             targets = {one.cluster for one in network.endpoints if one.host == name and port in (0, one.port)}
             yield from (replace(logged, cluster=target, host=name) for target in targets)
+
+
+def find_hanging_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> frozenset[Direction]:
+    """Return the directions in which connections open but then hang, as they do on a link that drops large packets.
+
+    A probe pod tests that directly. Without one, it takes nodes that are apart, handshakes that keep timing out, and open
+    connections that retransmit. A cluster whose own connections hang too has a busy machine or a stalled gateway.
+    """
+    if any(fault.is_between_clusters and fault.failure.outcome in UNCONNECTED for fault in health.faults):
+        return frozenset()
+    hanging = {cut for cut in health.cuts if _has_lost_handshakes(snapshot, network, cut)}
+    for check in snapshot.checks:
+        if check.id == "cluster-path" and check.trace and check.trace.outcome == "silent":
+            hanging.add((check.vantage, check.cluster))
+    faulty = {source for source, target in hanging if source == target}
+    faulty.update(broken.state.cluster for broken in health.broken_links if broken.host)
+    return frozenset(direction for direction in hanging if faulty.isdisjoint(direction))
+
+
+def _has_lost_handshakes(snapshot: Snapshot, network: NetworkFacts, direction: Direction) -> bool:
+    source, target = direction
+    cluster = snapshot.cluster(source)
+    if cluster is None:
+        return False
+    retransmitting = {address for address, counts in cluster.measurements.connections.items() if counts.retransmitting}
+    addresses = retransmitting & list_gateway_addresses(snapshot, network, target)
+    warnings = (one.value for reading in cluster.readings.values() for one in reading.traits if one.source == "log")
+    handshakes = filter(None, map(_FAILED_HANDSHAKE.search, warnings))
+    return any(one["host"] in addresses and classify_connection_error(one[0]) == "silent" for one in handshakes)
 
 
 def _find_wrong_records(

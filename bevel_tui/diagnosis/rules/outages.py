@@ -34,7 +34,7 @@ from bevel_tui.diagnosis.rules.private_data_wait import find_private_data_wait
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
 from bevel_tui.records.findings import Clue, Facts, FindingDraft
-from bevel_tui.records.remedy import Remedy
+from bevel_tui.records.remedy import Basis, Remedy
 from bevel_tui.records.snapshot import NetworkFacts, ProcessQueryResult, Snapshot
 from bevel_tui.records.trace import LOOKUP_FAILURES, UNCONNECTED, HopOutcome
 from bevel_tui.text.enumerations import join_names
@@ -127,7 +127,9 @@ def report_health(snapshot: Snapshot) -> Iterator[FindingDraft]:
         yield from _report_links(snapshot, network, health)
         relay_findings = list(_report_failed_relays(snapshot, network, health))
         yield from relay_findings
-        if health.is_split:
+        if health.hanging_links and (health.is_split or not health.stopped):
+            yield _report_hanging_links(network, health)
+        elif health.is_split:
             yield _report_partition(network, health)
         elif health.stuck_pools:
             yield _report_stuck_pools(network, health)
@@ -422,6 +424,24 @@ def _report_partition(network: NetworkFacts, health: Health) -> FindingDraft:
     errors = dict.fromkeys(f"{one.origin}: {one.error}" for one in failures if one.source != "relay")
     evidence = [*errors, *_list_node_evidence(nodes), *_list_retransmissions(health)]
     return _report_at(place, PARTITION, network.name, clause, remedy, command, evidence)
+
+
+def _report_hanging_links(network: NetworkFacts, health: Health) -> FindingDraft:
+    """Report all directions that lose large packets as one fault, in the cluster that has the most of them."""
+    ends = Counter(chain(*sorted(health.hanging_links)))
+    place = max(health.nodes, key=lambda state: ends[state.cluster])
+    links = f"between {join_names(ends, most=3)}"
+    if len(ends) > 2 and ends[place.cluster] == len(health.hanging_links):
+        links = f"that connect {place.cluster} to {join_names(sorted(ends.keys() - {place.cluster}), most=3)}"
+    clause = f"the links {links} seem to drop large packets (an MTU problem)"
+    if health.blocked:
+        clause += f", so {join_names(health.blocked, most=3)} cannot send transactions"
+    evidence = [
+        f"{source}: connections to {target} open, but then hang" for source, target in sorted(health.hanging_links)
+    ]
+    evidence += _list_retransmissions(health)
+    remedy = Remedy(f"{CHECK_MTU} Then test the links:", bevel_tui_command(network.name, "check"), Basis.TRACE)
+    return _report_at(place, PARTITION, network.name, clause, remedy, None, evidence)
 
 
 def _list_unanswered_requests(states: Sequence[NodeState]) -> list[tuple[NodeState, ProcessQueryResult]]:

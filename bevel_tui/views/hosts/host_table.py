@@ -131,6 +131,10 @@ def _describe_failure(rows_by_origin: RowsByOrigin, count: str) -> str:
     targets = {row.cluster for _, row in failed}
     cause = f": {answers.pop()}" if len(answers) == 1 and len(failed[0][1].answer) < 30 else ""
     if HERE not in origins and targets == set(origins) and all(origin != row.cluster for origin, row in failed):
+        isolated = targets.intersection(*((origin, row.cluster) for origin, row in failed))
+        if len(isolated) == 1:
+            others = name_origins([origin for origin in origins if origin not in isolated])
+            return f"Pods in {isolated.pop()} are cut off from {others}{cause}"
         return f"Pods in {name_origins(origins)} cannot reach each other{cause}"
     if HERE not in origins and len(targets) == 1 and targets.isdisjoint(origins):
         return f"Pods in {name_origins(origins)} cannot reach {targets.pop()}{cause} ({count})"
