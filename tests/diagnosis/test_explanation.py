@@ -141,3 +141,11 @@ async def test_a_stalled_step_learns_which_cluster_is_away():
     snapshot = with_unreachable_cluster()
     stalls = make_stall_diagnosis(explain_diagnosis(snapshot, diagnose(snapshot)))
     assert list(await stalls.find_lost_clusters({"east", "west"})) == ["west"]
+
+
+def test_causes_keep_their_effects_beside_another_network(outage):
+    snapshot, alone = outage
+    other = describe_network("besu", ("fund", "east", 4, 0))
+    both = explain_diagnosis(replace(snapshot, networks=(other, *snapshot.networks)), alone.diagnosis)
+    expected = [(f"Network {snapshot.networks[0].name}: {fault.effect}", "yes") for fault in alone.faults]
+    assert [(fault.effect, fault.is_enough) for fault in both.faults] == expected

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
 
 from bevel_tui.diagnosis.explanation.effects import add_effects
 from bevel_tui.diagnosis.explanation.groups import group_by_cause, list_consequences
@@ -16,14 +17,15 @@ from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 
 def explain_diagnosis(snapshot: Snapshot, diagnosis: Diagnosis, *, is_unfinished: bool = False) -> CauseList:
-    """Return the causes of a diagnosis. Their effects are only worked out if the snapshot has a single network.
+    """Return the causes of a diagnosis. The outlook for repairs needs a snapshot of a single network.
 
     `is_unfinished` means that the last deployment has not finished, so missing releases are no fault.
     """
     diagnosis = add_node_names(diagnosis, snapshot)
     locations: dict[str, CauseLocation] = {}
-    for network in snapshot.networks:
-        for location in locate_roots(snapshot, diagnosis, network):
+    by_network = {network.name: list(locate_roots(snapshot, diagnosis, network)) for network in snapshot.networks}
+    for located in by_network.values():
+        for location in located:
             if location.nodes or location.finding.id not in locations:
                 locations[location.finding.id] = location
     causes = []
@@ -35,8 +37,29 @@ def explain_diagnosis(snapshot: Snapshot, diagnosis: Diagnosis, *, is_unfinished
     causes.sort(key=lambda cause: not cause.is_fault)
     explanation = CauseList(diagnosis, tuple(causes))
     if len(snapshot.networks) != 1:
-        return explanation
+        return _add_effects_by_network(snapshot, explanation, by_network)
     return add_effects(explanation, evaluate_health(snapshot, snapshot.networks[0]))
+
+
+def _add_effects_by_network(
+    snapshot: Snapshot, explanation: CauseList, by_network: Mapping[str, Sequence[CauseLocation]]
+) -> CauseList:
+    """Give each cause its effects on all networks. A repair is only enough if it is for each one that is down."""
+    causes = {cause.finding.id: cause for cause in explanation.causes}
+    for network in snapshot.networks:
+        faults = []
+        for fault in explanation.faults:
+            if locations := tuple(one for one in by_network[network.name] if one.finding in fault.roots):
+                faults.append(replace(fault, locations=locations))
+        own = add_effects(replace(explanation, causes=tuple(faults)), evaluate_health(snapshot, network))
+        for fault in own.causes:
+            cause = causes[fault.finding.id]
+            if fault.effect:
+                cause = replace(cause, effect=f"{cause.effect} Network {network.name}: {fault.effect}".lstrip())
+            if fault.is_enough == "no" or cause.is_enough in (None, "yes"):
+                cause = replace(cause, is_enough=fault.is_enough or cause.is_enough)
+            causes[fault.finding.id] = cause
+    return replace(explanation, causes=tuple(causes.values()))
 
 
 def _choose_role(snapshot: Snapshot, diagnosis: Diagnosis, roots: Sequence[Finding]) -> CauseRole:
