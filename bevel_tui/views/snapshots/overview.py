@@ -11,11 +11,13 @@ from dataclasses import dataclass, replace
 from typing import Literal
 
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.relations.argocd_releases import argocd_releases
+from bevel_tui.diagnosis.relations.ledger_nodes import index_pods
 from bevel_tui.diagnosis.relations.network_presence import is_stopped
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.gateways.external_dns_annotations import TARGETS, announced
-from bevel_tui.records.objects import KubeService
+from bevel_tui.records.objects import KubeService, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot, LedgerMetrics, NetworkFacts, Snapshot, SnapshotStep
 from bevel_tui.text.display.state_labels import plural
 from bevel_tui.text.display.tally import CheckTally, count_outcomes
@@ -28,6 +30,7 @@ State = Literal["ok", "waiting", "warning", "failed", "unknown", "absent", "stop
 _ORDER: tuple[State, ...] = ("failed", "unknown", "warning", "waiting", "absent", "ok", "stopped")
 #: nodes are not read at the same instant, so healthy ones can differ by this many blocks
 _BLOCKS_IN_FLIGHT = 2
+_ENDED_PHASES = frozenset({"Succeeded", "Failed"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +48,8 @@ class OrganizationRow:
     """An organization's row in the overview.
 
     `pods` and `releases` are (ready, total) pairs; `releases` is (0, 0) if the user cannot read them. `height` is the
-    block of the organization's node that is furthest behind, and `peers` is their lowest peer count.
+    block of the organization's node that is furthest behind (None if one lacks a channel), and `peers` is
+    their lowest peer count.
     """
 
     place: OverviewPlace
@@ -239,9 +243,12 @@ def _build_organization_row(
         state = _evaluate_counts((ready, pods), releases, has_started=has_started)
     if state != "failed" and _is_blocked(snapshot, cluster, place):
         state = "warning" if evaluate_health(snapshot, find_network(snapshot, place)).is_only_syncing else "failed"
-    pods += _count_scaled_to_zero(cluster, place)
+    health = evaluate_health(snapshot, find_network(snapshot, place))
+    pods += _count_missing_pods(cluster, place, health)
     counts = Counter(finding.severity for finding in own_findings)
     height, peers = summarize_metrics(list_node_metrics(snapshot, place))
+    if _has_node_without_channel(health, place):
+        height = None
     return OrganizationRow(place, state, (ready, pods), releases, height, peers, counts["error"], counts["warning"])
 
 
@@ -261,16 +268,34 @@ def _is_blocked(snapshot: Snapshot, cluster: ClusterSnapshot, place: OverviewPla
     return cluster.access.state == "ok" and place.organization in blocked
 
 
-def _count_scaled_to_zero(cluster: ClusterSnapshot, place: OverviewPlace) -> int:
-    """Count the nodes that are scaled to 0, each of which should have a pod but does not."""
-    return sum(node.namespace in place.namespaces and node.replicas == 0 for node in cluster.of("StatefulSet"))
+def _has_node_without_channel(health: Health, place: OverviewPlace) -> bool:
+    return any(
+        one.link == "channel" and one.state.node.organization == place.organization for one in health.broken_links
+    )
+
+
+def _count_missing_pods(cluster: ClusterSnapshot, place: OverviewPlace, health: Health) -> int:
+    """Count the pods that should exist but don't. A node needs one even if it was scaled to 0 or deleted."""
+    if not cluster.knows("Pod"):
+        return 0
+    down = (one for one in health.nodes if (one.node.organization, one.state) == (place.organization, "down"))
+    wanted = {key: 1 for state in down for key in state.workloads}
+    for kind in ("StatefulSet", "Deployment"):
+        for workload in map(Workload, cluster.of(kind)):
+            if workload.namespace in place.namespaces and (workload.replicas or kind == "StatefulSet"):
+                wanted[f"{kind}/{workload.namespace}/{workload.name}"] = max(workload.replicas, 1)
+    missing = 0
+    for key, count in wanted.items():
+        existing = sum(pod.phase not in _ENDED_PHASES for pod in index_pods(cluster).get(key, ()))
+        missing += max(count - existing, 0)
+    return missing
 
 
 def _count_pods(cluster: ClusterSnapshot, place: OverviewPlace) -> tuple[int, int]:
     """Return (ready, total) for the long-running pods, ignoring those that belong to Jobs or were evicted."""
     pods = [pod for pod in cluster.of("Pod") if pod.namespace in place.namespaces]
     pods = [pod for pod in pods if all(owner.kind != "Job" for owner in pod.owners)]
-    pods = [pod for pod in pods if pod.phase not in {"Succeeded", "Failed"}]
+    pods = [pod for pod in pods if pod.phase not in _ENDED_PHASES]
     return sum(pod.is_ready for pod in pods), len(pods)
 
 

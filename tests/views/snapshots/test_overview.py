@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 
 from bevel_tui import api
+from bevel_tui.diagnosis.snapshot_file import load
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, LedgerMetrics, Snapshot
 from bevel_tui.views.deployment import release_tree
@@ -151,3 +153,25 @@ def test_without_a_plan_findings_belong_to_their_namespace() -> None:
 )
 def test_the_worst(states: tuple[str, ...], expected: str) -> None:
     assert worst(states) == expected  # type: ignore[arg-type]
+
+
+@pytest.fixture(scope="module")
+def fabric() -> Snapshot:
+    return load(Path(__file__).parents[2] / "diagnosis/real/fabric-harmless-changes.json.gz")
+
+
+def test_a_peer_without_its_channel_hides_the_orderers_block(fabric: Snapshot) -> None:
+    ledgers = tuple(one for one in fabric.ledgers if (one.organization, one.node) != ("maker", "peer0"))
+    rows = [cluster.organizations[0] for cluster in overview(replace(fabric, ledgers=ledgers), Diagnosis()).clusters]
+    assert [row.place.organization for row in rows if row.height is None] == ["maker"]
+
+
+@pytest.mark.parametrize(
+    ("name", "kinds"), [("cc-assets", ["Pod"]), ("cc-assets", ["Pod", "Deployment"]), ("orderer1", ["Pod"])]
+)
+def test_a_missing_pod_stays_in_the_total(fabric: Snapshot, name: str, kinds: list[str]) -> None:
+    east, *others = fabric.clusters
+    remaining = {kind: tuple(one.json for one in east.of(kind) if name not in one.name) for kind in kinds}
+    broken = replace(fabric, clusters=(replace(east, objects={**east.objects, **remaining}), *others))
+    counts = [overview(one, Diagnosis()).clusters[0].organizations[0].pods for one in (fabric, broken)]
+    assert counts == [(4, 4), (3, 4)]
