@@ -225,3 +225,14 @@ def test_images_are_not_tested_without_access_to_the_machines():
     before, after = (evaluate_health(one, one.networks[0]) for one in (snapshot, restricted))
     assert after.untested == (*before.untested, "the image digests in east (the Kubernetes nodes could not be listed)")
     assert after.sentence == before.sentence
+
+
+def test_a_resized_pod_differs_since_the_resize(peers):
+    fields = {"f:spec": {"f:containers": {'k:{"name":"peer0"}': {"f:resources": {"f:limits": {"f:cpu": {}}}}}}}
+    resize = {"manager": "kubectl-patch", "subresource": "resize", "time": "1970-01-01T00:09:00Z", "fieldsV1": fields}
+    pod = copy.deepcopy(TEMPLATE) | {
+        "metadata": {"creationTimestamp": "1970-01-01T00:01:00Z", "managedFields": [resize]}
+    }
+    pod["spec"]["containers"][0]["resources"] = {"limits": {"cpu": "10m", "memory": "1Gi"}}
+    traits = describe_admission(peers[0], Pod(pod), Workload({"spec": {"template": TEMPLATE}}))
+    assert {trait.value: trait.since for trait in traits} == {"10m": 540, "1Gi": 60}

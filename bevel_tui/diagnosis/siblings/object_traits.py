@@ -63,7 +63,15 @@ def describe_admission(replica: Replica, pod: Pod, owner: Workload) -> Iterator[
             trait = make_trait("pod", replica.generalize(name_pod_field(path)), path, admitted.get(path, ""))
             before = show_value(path, planned.get(path, ""))
             is_suspect = not (is_outdated or _PLATFORM_FIELD.search(field))
-            yield replace(trait, planned=before, since=pod.created_at, is_suspect=is_suspect)
+            yield replace(trait, planned=before, since=_date_field(pod, path), is_suspect=is_suspect)
+
+
+def _date_field(pod: Pod, path: FieldPath) -> float | None:
+    """Return when a field was set. A running pod's resources, images and metadata can be changed in place."""
+    section = "f:metadata" if path[0] in {"labels", "annotations"} else "f:spec"
+    keys = [f'k:{{"name":"{part[1:-1]}"}}' if part.startswith("[") else f"f:{part}" for part in path]
+    owners = (one for one in pod.meta.parts("managedFields") if one.value("fieldsV1", section, *keys) is not None)
+    return max(filter(None, (owner.time("time") for owner in owners)), default=pod.created_at)
 
 
 def read_pod_fields(pod: Pod, template: Pod) -> dict[FieldPath, str]:
