@@ -71,12 +71,13 @@ async def snapshot(
     namespaces: Iterable[str] = (),
     on_progress: Callable[[Snapshot], None] | None = None,
     probe_others: bool = True,
+    probe_endpoints: bool = True,
 ) -> Snapshot:
     """Take one complete snapshot, like those that `watch` produces.
 
     With `probe`, the snapshot includes reachability checks and the nodes' responses. `on_progress` receives partial
     snapshots while the clusters are being read. Set `probe_others` to false to check only `networks`, and not the other
-    networks in their clusters.
+    networks in their clusters. Set `probe_endpoints` to false to query the nodes only through the API servers.
 
     Raises BevelError: context-unknown, kubeconfig-unreadable, or usage if no network is found.
     """
@@ -84,6 +85,7 @@ async def snapshot(
 
     scope = _make_scope(networks, contexts, namespaces, kubeconfig)
     scope.probes_others = probe_others
+    scope.probes_endpoints = probe_endpoints
     return await take_snapshot(scope, probe=probe, show=on_progress)
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import sys
-from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 import click
@@ -125,14 +124,18 @@ async def _explain_failures(
     from bevel_tui.views.local_findings import explain_results
 
     try:
-        reading = api.snapshot([network], kubeconfig=run.kubeconfig, probe=True, probe_others=False)
+        reading = api.snapshot(
+            [network],
+            kubeconfig=run.kubeconfig,
+            probe=True,
+            probe_others=False,
+            probe_endpoints=run.vantage != "clusters",
+        )
         snapshot = await cancel.unless_stopped(reading)
     except BevelError:
         return None
     if snapshot is None:
         return None
-    if run.vantage == "clusters":  # this machine may be unable to reach a private network
-        snapshot = replace(snapshot, checks=())
     explanation, results = explain_results(view.checks, snapshot, network.name, run.kubeconfig)
     for result in results:
         view.apply(CheckDone(result=result))

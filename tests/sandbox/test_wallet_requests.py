@@ -53,3 +53,11 @@ async def test_a_block_in_the_future_stops_goquorum(deployed):
     snapshot = await api.snapshot([deployed.network], kubeconfig=deployed.options.kubeconfig, probe=True)
     assert evaluate_health(snapshot, snapshot.networks[0]).answer == "no"
     assert [(root.code, root.severity) for root in api.diagnose(snapshot).roots] == [("LEDGER-FUTURE", "error")]
+
+
+@with_deployed_copy("besu-one-cluster")
+async def test_the_nodes_can_be_queried_without_their_endpoints(deployed):
+    kubeconfig = deployed.options.kubeconfig
+    snapshot = await api.snapshot([deployed.network], kubeconfig=kubeconfig, probe=True, probe_endpoints=False)
+    assert {answer.state for answer in snapshot.answers} == {"answers"}
+    assert snapshot.checks == ()

@@ -237,6 +237,12 @@ async def examine_once(watching: CheckedClusters, network: Network) -> bool:
     return _has_current_nodes(health) and are_requests_succeeding and not has_failed_check
 
 
+async def examine_nodes_once(watching: CheckedClusters, network: Network) -> bool:
+    """Like `examine_once`, but send no request from this machine to the network's public endpoints."""
+    health = await query_nodes_once(watching, network.name)
+    return await _recount_requests(watching, network.name, health) and _has_current_nodes(health)
+
+
 def _is_missing(state: NodeState) -> bool:
     return state.state == "down" or (state.state == "unseen" and state.node.managed)
 

@@ -95,7 +95,7 @@ class WatchScope:
     set, only networks with an organization in one of those namespaces are watched, as that organization's operator sees
     them: objects in other organizations' namespaces are omitted. Without `probes_others`, a single snapshot only checks
     `networks`, and not the other networks that it finds in their clusters. It looks for manual changes to those only if
-    there is a problem to explain.
+    there is a problem to explain. Without `probes_endpoints`, it queries the nodes but runs no checks.
     """
 
     networks: tuple[Network, ...] = ()
@@ -105,6 +105,7 @@ class WatchScope:
     namespaces: frozenset[str] = frozenset()
     connect: Connect = connect_client
     probes_others: bool = True
+    probes_endpoints: bool = True
 
 
 class _MergedSnapshot(NamedTuple):
@@ -740,7 +741,7 @@ def _list_feeds_being_read(watching: Watching) -> list[ClusterFeed]:
 
 async def _examine_networks(watching: Watching, within: float, probe: bool) -> list[CheckResult]:
     """Query the nodes, run the checks and look for manual changes. Return the results of `read_deploy_refusals`."""
-    from bevel_tui.operations.watch.checks import examine_once
+    from bevel_tui.operations.watch.checks import examine_nodes_once, examine_once
     from bevel_tui.operations.watch.deploy_refusals import read_deploy_refusals
 
     watching.refuse_conflicts()
@@ -751,9 +752,10 @@ async def _examine_networks(watching: Watching, within: float, probe: bool) -> l
         names = {network.name for network in watching.wanted.networks}
         running = tuple(network for network in running if network.name in names)
         to_check = tuple(network for network in to_check if network.name in names)
+    examine = examine_once if watching.wanted.probes_endpoints else examine_nodes_once
     verdicts, health_results, _ = await gather_or_stop(
         gather_or_stop(*(read_deploy_refusals(watching, network, within) for network in to_check)),
-        gather_or_stop(*(examine_once(watching, network) for network in running if probe)),
+        gather_or_stop(*(examine(watching, network) for network in running if probe)),
         watching.compare(within),
     )
     if not all(health_results):  # the cause may be a change made after the objects were listed
