@@ -29,6 +29,7 @@ from bevel_tui.text.quantities import number
 _TIMEOUT_SECONDS = 2.5
 #: the maximum number of pods to measure per cluster
 _MAX_PODS = 24
+_MAX_OUTPUT_BYTES = 1 << 22
 
 
 async def measure_pods(client: ClusterClient, path_pods: Sequence[PathPod]) -> Measurements:
@@ -39,20 +40,32 @@ async def measure_pods(client: ClusterClient, path_pods: Sequence[PathPod]) -> M
     responding = {one.pod.pod_spec.node_name for one in path_pods if one.state and one.state.has_any_response}
     reader = _MeasurementReader(client, path_pods[0].cluster, pods, responding)
     machines = list(reader.machines)
-    await _run_optional([partial(read, name) for read in (reader.read_lease, reader.read_summary) for name in machines])
+    await run_optional([partial(read, name) for read in (reader.read_lease, reader.read_summary) for name in machines])
     running = [pod for pod in pods if not reader.machines[pod.pod_spec.node_name].is_dead]
     readers = (reader.read_metrics, reader.read_free_space, reader.read_sockets)
-    await _run_optional([partial(read, pod) for read in readers for pod in running])
+    await run_optional([partial(read, pod) for read in readers for pod in running])
     return Measurements(reader.containers, reader.volumes, reader.machines, count_connections(reader.socket_tables))
 
 
-async def _run_optional(requests: Sequence[Callable[[], Awaitable[None]]]) -> None:
+async def run_optional(requests: Sequence[Callable[[], Awaitable[None]]], seconds: float = _TIMEOUT_SECONDS) -> None:
+    """Run reads concurrently, and ignore those that fail, return unusable data or take longer than `seconds`."""
+
     async def run(request: Callable[[], Awaitable[None]]) -> None:
         with suppress(ApiError, TimeoutError, ValueError):
-            async with asyncio.timeout(_TIMEOUT_SECONDS):
+            async with asyncio.timeout(seconds):
                 await request()
 
     await gather_all(map(run, requests))
+
+
+async def read_output(client: ClusterClient, pod: Pod, container: str, command: Sequence[str]) -> str:
+    """Return what a command prints, even if it fails. That is nothing if the image lacks the program or a shell."""
+    output = b""
+    with suppress(CommandFailed):
+        async with client.exec(str(pod.namespace), pod.name, container, command) as stream:
+            while chunk := await stream.read():
+                output = (output + chunk)[:_MAX_OUTPUT_BYTES]
+    return output.decode(errors="replace")
 
 
 class _MeasurementReader:
@@ -120,7 +133,7 @@ class _MeasurementReader:
             for mount in container.mounts:
                 claim = claims.get(mount.text("name"))
                 if claim and f"{namespace}/{claim}" not in self.volumes:
-                    with suppress(CommandFailed):  # the image has no shell or no df
+                    with suppress(ValueError):  # the image has no shell or no df
                         self.volumes[f"{namespace}/{claim}"] = await self._run_df(
                             pod, container.name, mount.text("mountPath")
                         )
@@ -128,21 +141,12 @@ class _MeasurementReader:
     async def read_sockets(self, pod: Pod) -> None:
         """Read the kernel's table of TCP sockets, which all containers in a pod share."""
         container = next((status.name for status in pod.statuses if status.running), None)
-        if container is None:
-            return
-        output = b""
-        with suppress(CommandFailed):  # the image has no shell, or the kernel has no IPv6
-            async with self._client.exec(str(pod.namespace), pod.name, container, ["cat", *SOCKET_TABLES]) as stream:
-                while chunk := await stream.read():
-                    output += chunk
-        self.socket_tables.append(output.decode())
+        if container is not None:
+            self.socket_tables.append(await read_output(self._client, pod, container, ["cat", *SOCKET_TABLES]))
 
     async def _run_df(self, pod: Pod, container: str, path: str) -> VolumeSpace:
-        output = b""
-        async with self._client.exec(str(pod.namespace), pod.name, container, ["df", "-Pk", path]) as stream:
-            while chunk := await stream.read():
-                output += chunk
-        _, capacity, _, available, *_ = output.decode().strip().rpartition("\n")[2].split()
+        output = await read_output(self._client, pod, container, ["df", "-Pk", path])
+        _, capacity, _, available, *_ = output.strip().rpartition("\n")[2].split()
         return VolumeSpace(int(capacity) * 1024, int(available) * 1024)
 
 

@@ -1,5 +1,6 @@
 """Describe real nodes with one thing changed, and compare them with their siblings."""
 
+import asyncio
 import copy
 import json
 import subprocess
@@ -8,6 +9,7 @@ import time
 from dataclasses import replace
 from functools import cache
 from pathlib import Path
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -20,6 +22,8 @@ from bevel_tui.diagnosis.siblings.process_traits import READ_SURROUNDINGS, descr
 from bevel_tui.diagnosis.siblings.replicas import list_replicas
 from bevel_tui.diagnosis.snapshot_file import from_tree, load, to_tree
 from bevel_tui.diagnosis.suspects import list_compared_pods
+from bevel_tui.operations.watch.container_logs import LogRequest
+from bevel_tui.operations.watch.suspect_logs import LogReader
 from bevel_tui.records.node_traits import NodeDifference, PodReading, Trait
 from bevel_tui.records.objects import KubeObject, Pod, Workload
 from bevel_tui.views.findings.difference_table import draw_differences
@@ -141,6 +145,7 @@ def test_only_a_recurring_warning_of_the_node_alone_is_a_difference(peers):
     assert compare(peers, "log", own, None) == []
     assert compare(peers, "log", read_warnings(peers[0], message, 10), []) == []
     assert compare(peers, "log", read_warnings(peers[0], message, 170, 160, 150), []) == []
+    assert compare(peers, "log", read_warnings(peers[0], message, 800, 400, 10), []) == []
 
 
 def list_suspects_inside(peer, output):
@@ -236,3 +241,17 @@ def test_a_resized_pod_differs_since_the_resize(peers):
     pod["spec"]["containers"][0]["resources"] = {"limits": {"cpu": "10m", "memory": "1Gi"}}
     traits = describe_admission(peers[0], Pod(pod), Workload({"spec": {"template": TEMPLATE}}))
     assert {trait.value: trait.since for trait in traits} == {"10m": 540, "1Gi": 60}
+
+
+async def test_the_rules_and_the_comparison_share_one_read_of_a_log(peers):
+    async def find_logs(*place, **limits):
+        return await asyncio.sleep(0, ("a line",))
+
+    client = AsyncMock(find_logs=AsyncMock(side_effect=find_logs))
+    reader = LogReader(client, peers[0].cluster)
+    request = LogRequest(peers[0].pod, "peer0")
+    lines, again, logs = await asyncio.gather(
+        reader.find_lines(request), reader.find_lines(request), reader.read([request])
+    )
+    assert lines == again == logs[request.key] == ("a line",)
+    assert client.find_logs.await_count == 1

@@ -34,6 +34,8 @@ _TIGHT_LIMITS = {"open files": 1 << 12, "processes": 1 << 12, "file size": 1 << 
 #: a warning is recurring if it was logged this often, and last within this many seconds
 _MIN_REPEATS = 3
 _MAX_WARNING_AGE = 90.0
+#: only the repeats within this many seconds count
+_LOG_SECONDS = 180.0
 #: a log is read up to this many seconds after its snapshot was taken
 _READ_DELAY = 60.0
 #: messages are told apart by their beginnings, because their ends name keys, clients and transactions
@@ -114,7 +116,7 @@ def describe_warnings(replica: Replica, network: NetworkFacts, lines: Sequence[s
     ready = replica.pod.condition("Ready")
     oldest = min(_MAX_WARNING_AGE, age(replica.cluster, ready.changed_at)) if ready.is_true else _MAX_WARNING_AGE
     own_names = _compile_names(network)
-    lines = [line for line in lines if _OWN_REQUEST not in line]
+    lines = [line for line in _select_recent(lines, replica.cluster.now) if _OWN_REQUEST not in line]
     for line in select_problem_lines(lines, limit=_MAX_MESSAGES).values():
         text, count = split_count(line)
         is_current = (find_age(text, replica.cluster.now + _READ_DELAY) or 0.0) <= oldest + _READ_DELAY
@@ -123,6 +125,18 @@ def describe_warnings(replica: Replica, network: NetworkFacts, lines: Sequence[s
         is_recurring = is_current and count >= _MIN_REPEATS and not is_probe(text)
         value = quote(_REQUEST_FIELD.sub("", mask_text(extract_message(line)))) if is_recurring else ""
         yield Trait("log", name, value, "logged", is_expected=not is_recurring, is_suspect=False)
+
+
+def _select_recent(lines: Sequence[str], now: float) -> Sequence[str]:
+    """Return the log from its first recent entry on, or all of it if it has no timestamps."""
+    start = 0
+    for index, line in enumerate(lines):
+        line_age = find_age(line, now + _READ_DELAY)
+        if line_age is not None:
+            if line_age <= _LOG_SECONDS + _READ_DELAY:
+                return lines[index:]
+            start = len(lines)
+    return lines[start:]
 
 
 def _compile_names(network: NetworkFacts) -> re.Pattern[str]:

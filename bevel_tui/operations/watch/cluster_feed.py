@@ -28,6 +28,7 @@ from bevel_tui.diagnosis.suspects import ComparedPod, Suspects
 from bevel_tui.operations.watch import container_logs, release_and_vault_details
 from bevel_tui.operations.watch.api_access import describe_unusable_access, measure_access
 from bevel_tui.operations.watch.investigation import FurtherEvidence, investigate
+from bevel_tui.operations.watch.suspect_logs import LogReader
 from bevel_tui.operations.watch.watched_kinds import (
     KINDS,
     WatchedKind,
@@ -216,21 +217,26 @@ class ClusterFeed:
             self._changes = changes
             self._report_change()
 
-    async def investigate(self, suspects: Suspects) -> None:
+    async def investigate(self, suspects: Suspects, compared: Sequence[ComparedPod]) -> None:
         """Collect additional evidence about the cluster's problems. Errors are ignored."""
         if self.client is None:
             return
-        await gather_or_stop(self._read_evidence(self.client, suspects), self.measure(suspects.path_pods))
+        logs = LogReader(self.client, self.snapshot(aged=60.0))
+        await gather_or_stop(
+            self._read_evidence(self.client, logs, suspects),
+            self.measure(suspects.path_pods),
+            self._read_compared_pods(self.client, logs, compared),
+        )
 
-    async def _read_evidence(self, client: KubeClient, suspects: Suspects) -> None:
-        evidence = await investigate(client, self.snapshot(aged=60.0), suspects.findings, suspects.pods)
+    async def _read_evidence(self, client: KubeClient, logs: LogReader, suspects: Suspects) -> None:
+        evidence = await investigate(client, logs, self.snapshot(aged=60.0), suspects.findings, suspects.pods)
         if evidence != self._evidence:
             self._evidence = evidence
             self._report_change()
 
-    async def read_compared_pods(self, pods: Sequence[ComparedPod]) -> None:
+    async def _read_compared_pods(self, client: KubeClient, logs: LogReader, pods: Sequence[ComparedPod]) -> None:
         """Replace the snapshot's readings with those of `pods`. The same failing pods are only read now and then."""
-        if self.client is None or not (pods or self._readings):
+        if not (pods or self._readings):
             return
         from bevel_tui.operations.watch.pod_readings import read_pods
 
@@ -239,7 +245,7 @@ class ClusterFeed:
         if starts and starts == self._read_starts and now - self._read_at < _READING_TTL:
             return
         self._read_starts = set()
-        await read_pods(self.client, pods, self._store_readings)
+        await read_pods(client, logs, pods, self._store_readings)
         self._read_starts = starts
         self._read_at = now
 

@@ -78,13 +78,16 @@ class FurtherEvidence:
 
 
 async def investigate(
-    client: KubeClient, snapshot: ClusterSnapshot, findings: tuple[FindingDraft, ...], suspects: tuple[Pod, ...]
+    client: KubeClient,
+    reader: LogReader,
+    snapshot: ClusterSnapshot,
+    findings: tuple[FindingDraft, ...],
+    suspects: tuple[Pod, ...],
 ) -> FurtherEvidence:
     """Collect the evidence for a cluster's findings.
 
     `suspects` are the running pods behind a failing address or ledger.
     """
-    reader = LogReader(client, snapshot)
     evidence = FurtherEvidence(logs=await read_overdue_logs(reader, snapshot))
     related = await read_related_objects(client, snapshot, findings, suspects)
     waits = (

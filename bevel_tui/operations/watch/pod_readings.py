@@ -6,20 +6,21 @@ their siblings. A read that is forbidden, fails or is slow leaves its traits unk
 
 from __future__ import annotations
 
-import asyncio
-from collections.abc import Awaitable, Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
-from bevel_tui.clusters.kube.client import ApiError, KubeClient
-from bevel_tui.clusters.kube.exec_streams import CommandFailed
+from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.clusters.measure_pods import read_output, run_optional
 from bevel_tui.diagnosis.relations.ledger_nodes import is_on_dead_machine
 from bevel_tui.diagnosis.rules.manual_changes import list_read_objects
 from bevel_tui.diagnosis.siblings.object_traits import describe_admission, describe_edit, describe_files
 from bevel_tui.diagnosis.siblings.process_traits import READ_SURROUNDINGS, describe_surroundings, describe_warnings
 from bevel_tui.diagnosis.siblings.revision_traits import describe_upgrade, find_compared_records
 from bevel_tui.diagnosis.suspects import ComparedPod
+from bevel_tui.operations.watch.container_logs import LogRequest
+from bevel_tui.operations.watch.suspect_logs import LogReader
 from bevel_tui.plan.observed.release_records import KEPT, decode
 from bevel_tui.records.node_traits import PodReading, Trait, TraitSource
 from bevel_tui.records.objects import KubeObject, Pod, Workload
@@ -28,28 +29,23 @@ from bevel_tui.tasks import gather_or_stop
 
 #: for all reads of a cluster
 _TIMEOUT_SECONDS = 8.0
-#: how much of a container's log is searched for recurring warnings
-_LOG_LINES = 600
-_LOG_SECONDS = 180
-_MAX_OUTPUT_BYTES = 1 << 20
 
 
 async def read_pods(
-    client: KubeClient, pods: Sequence[ComparedPod], store: Callable[[dict[str, PodReading]], None]
+    client: KubeClient, logs: LogReader, pods: Sequence[ComparedPod], store: Callable[[dict[str, PodReading]], None]
 ) -> None:
     """Pass the readings of one cluster's pods to `store`, by UID. If cancelled, pass what has been read so far."""
-    readers = {one.replica.pod.uid: _PodReader(client, one) for one in pods}
+    readers = {one.replica.pod.uid: _PodReader(client, logs, one) for one in pods}
     try:
-        with suppress(TimeoutError):
-            async with asyncio.timeout(_TIMEOUT_SECONDS):
-                await gather_or_stop(*(reader.read() for reader in readers.values()))
+        await gather_or_stop(*(reader.read() for reader in readers.values()))
     finally:
         store({uid: reader.finish() for uid, reader in readers.items()})
 
 
 class _PodReader:
-    def __init__(self, client: KubeClient, compared: ComparedPod) -> None:
+    def __init__(self, client: KubeClient, logs: LogReader, compared: ComparedPod) -> None:
         self._client = client
+        self._logs = logs
         self._compared = compared
         self._replica = compared.replica
         self._namespace = compared.replica.node.namespace
@@ -63,7 +59,7 @@ class _PodReader:
         reads = [self._read_genesis]
         if self._compared.is_read_in_full:
             reads += (self._read_pod, self._read_configuration, self._read_revisions, self._read_logs)
-        await gather_or_stop(*map(_run_optional, reads))
+        await run_optional(reads, _TIMEOUT_SECONDS)
 
     def _record(self, traits: Iterable[Trait], *sources: TraitSource) -> None:
         traits = list(dict.fromkeys(traits))
@@ -87,9 +83,8 @@ class _PodReader:
         listed = self._replica.pod
         pod = Pod(await self._get("v1", "Pod", listed.name))
         if pod.uid == listed.uid:
-            await gather_or_stop(
-                _run_optional(partial(self._read_template, pod)), _run_optional(partial(self._read_surroundings, pod))
-            )
+            reads = [partial(self._read_template, pod), partial(self._read_surroundings, pod)]
+            await run_optional(reads, _TIMEOUT_SECONDS)
 
     async def _read_template(self, pod: Pod) -> None:
         if pod.owner and (owner := await self._get("apps/v1", pod.owner.kind, pod.owner.name)):
@@ -100,19 +95,9 @@ class _PodReader:
         domains = self._compared.network.domains.values()
         running = self._list_running_containers()
         for container in (one for one in pod.pod_spec.containers if one.name in running):
-            with suppress(CommandFailed):  # the image has no shell
-                output = await self._run_script(container.name)
+            if output := await read_output(self._client, pod, container.name, ["sh", "-c", READ_SURROUNDINGS]):
                 traits += describe_surroundings(replace(self._replica, pod=pod), container, output, domains)
-                if output:
-                    self._record(traits, "resolver", "process")
-
-    async def _run_script(self, container: str) -> str:
-        output = b""
-        command = ["sh", "-c", READ_SURROUNDINGS]
-        async with self._client.exec(self._namespace, self._replica.pod.name, container, command) as stream:
-            while chunk := await stream.read():
-                output = (output + chunk)[:_MAX_OUTPUT_BYTES]
-        return output.decode(errors="replace")
+                self._record(traits, "resolver", "process")
 
     async def _read_configuration(self) -> None:
         objects = sorted({*list_read_objects(self._replica.pod), *self._list_fetched_secrets()})
@@ -141,14 +126,8 @@ class _PodReader:
     async def _read_logs(self) -> None:
         traits: list[Trait] = []
         for container in self._list_running_containers():
-            place = self._namespace, self._replica.pod.name, container
-            lines = await self._client.find_logs(*place, tail=_LOG_LINES, since=_LOG_SECONDS)
+            lines = await self._logs.find_lines(LogRequest(self._replica.pod, container))
             if lines is None:
                 return
             traits += describe_warnings(self._replica, self._compared.network, lines)
         self._record(traits, "log")
-
-
-async def _run_optional(read: Callable[[], Awaitable[None]]) -> None:
-    with suppress(ApiError):
-        await read()

@@ -4,7 +4,8 @@ work.
 
 from __future__ import annotations
 
-from collections import Counter
+import asyncio
+from collections import Counter, defaultdict
 from collections.abc import Mapping
 
 from bevel_tui.clusters.kube.client import KubeClient
@@ -28,7 +29,7 @@ from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: limits: lines and seconds of log per running container, and containers per query
-_MAX_LINES = 400
+_MAX_LINES = 600
 _SINCE_SECONDS = 900
 _MAX_CONTAINERS = 30
 #: maximum number of pods per controller whose logs are read
@@ -38,24 +39,32 @@ _MAX_REJECTIONS = 5
 
 
 class LogReader:
-    """Reads container logs and caches them, so that each log is fetched only once."""
+    """Reads container logs and caches them, so that the rules and the comparison of siblings share one request."""
 
     def __init__(self, client: KubeClient, snapshot: ClusterSnapshot) -> None:
         self._client = client
         self._snapshot = snapshot
-        self._lines: dict[str, tuple[str, ...]] = {}
+        self._lines: dict[str, tuple[str, ...] | None] = {}
+        self._locks: dict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
 
     async def read(self, requests: list[LogRequest]) -> dict[str, tuple[str, ...]]:
         """Return the log lines for each request, by key. An unreadable log has no lines."""
-        new_requests = {request.key: request for request in requests if request.key not in self._lines}
-        self._lines |= dict.fromkeys(new_requests, ())
-        readable = [one for one in new_requests.values() if not is_on_dead_machine(self._snapshot, one.pod)]
-        self._lines |= await read_logs(readable, self._fetch)
-        return {request.key: self._lines[request.key] for request in requests}
+        logs = await read_logs(requests, self.find_lines)
+        return {request.key: logs.get(request.key, ()) for request in requests}
+
+    async def find_lines(self, request: LogRequest) -> tuple[str, ...] | None:
+        """Return one log, or None if it is unavailable. A read that raises ApiError or is cancelled is not repeated."""
+        async with self._locks[request.key]:
+            if request.key not in self._lines:
+                self._lines[request.key] = None
+                self._lines[request.key] = await self._fetch(request)
+        return self._lines[request.key]
 
     async def _fetch(self, request: LogRequest) -> tuple[str, ...] | None:
+        if is_on_dead_machine(self._snapshot, request.pod):
+            return None
         if request.is_running:
-            return await self._client.logs(*request.place, tail=_MAX_LINES, since=_SINCE_SECONDS)
+            return await self._client.find_logs(*request.place, tail=_MAX_LINES, since=_SINCE_SECONDS)
         return await read_tail(self._client, request)
 
 

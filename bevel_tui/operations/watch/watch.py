@@ -338,9 +338,8 @@ class Watching:
         async with limit_time(within), asyncio.TaskGroup() as group:
             for feed in self._list_shown_feeds():
                 feed_suspects = suspects.get(feed.name, Suspects())
-                group.create_task(feed.investigate(feed_suspects))
                 own_pods = [pod for pod in compared if pod.replica.cluster.cluster == feed.name]
-                group.create_task(feed.read_compared_pods(own_pods))
+                group.create_task(feed.investigate(feed_suspects, own_pods))
                 namespaces = set(feed_suspects.namespaces)
                 if has_problems:  # the cause may be a change to another network
                     namespaces |= self._list_unchecked_namespaces(snapshot, feed.name)
