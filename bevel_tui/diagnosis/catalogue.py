@@ -68,6 +68,8 @@ CodeRole = Literal[
     "per-namespace",  # a rejection that says nothing about other namespaces
     "needs-records",  # the user resolves it by setting DNS records
     "needs-renewal",  # a certificate renewal resolves it
+    "idle-node",  # a node has stopped for an unknown reason: a fault even as a warning, but no cause of a broken path
+    "shared-by-links",  # is located at all nodes that have the same kind of broken link
     "names-no-node",  # is not shown as the problem of one node, even if only one is marked
 ]
 

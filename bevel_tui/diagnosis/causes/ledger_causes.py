@@ -104,7 +104,7 @@ class LedgerCauses:
 
     def list_path_causes(self, reported: Sequence[FindingDraft]) -> list[FindingDraft]:
         """Return the root causes on the broken path in search order, or an empty list if the ledger is not impaired."""
-        reported = [finding for finding in reported if finding.code != "LEDGER-IDLE"]  # that names no cause
+        reported = [finding for finding in reported if finding.code not in list_codes("idle-node")]
         outages = (f for f in reported if f.code in list_codes("network-wide") and f.name == self.network.name)
         on_path = list(outages)
         for broken in sort_links(self.health):

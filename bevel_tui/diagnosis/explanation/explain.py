@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
+from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.explanation.effects import add_effects
 from bevel_tui.diagnosis.explanation.groups import group_by_cause, list_consequences
 from bevel_tui.diagnosis.explanation.locations import add_node_names, locate_cause, locate_roots
@@ -67,7 +68,7 @@ def _choose_role(snapshot: Snapshot, diagnosis: Diagnosis, roots: Sequence[Findi
     root = roots[0]
     if root.severity == "error":
         return "cause"
-    if root.code == "LEDGER-IDLE":
+    if root.code in list_codes("idle-node"):
         return "suspect"
     if root.severity == "info" or any(other.severity == "error" for other in diagnosis.roots):
         return root.severity

@@ -113,9 +113,9 @@ def _list_own_nodes(snapshot: Snapshot, diagnosis: Diagnosis, health: Health, ro
         return list(health.failed_nodes) or list_path_nodes(health)
     if root.kind in {"Cluster", RESOLVER}:
         return []
-    if root.code == "LEDGER-STATE":  # it stands for all peers that are wrong, or for both sides if none is
-        differing = {broken.state.node for broken in health.broken_links if broken.link == "state"}
-        return [state for state in health.nodes if state.node in differing]
+    if root.code in list_codes("shared-by-links"):
+        kinds = {broken.link for broken in health.broken_links if _is_about(snapshot, root, broken.state)}
+        return [broken.state for broken in health.broken_links if broken.link in kinds]
     findings = [root]
     while findings:
         states = [state for state in health.nodes if any(_is_about(snapshot, one, state) for one in findings)]
