@@ -13,7 +13,7 @@ from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.api_errors import suppress_status
 from bevel_tui.clusters.wait_until_gone import wait_until_deleted
 from bevel_tui.plan.planned_claims import PlannedClaim, list_claim_refs, list_planned_claims
-from bevel_tui.records.objects import KubeObject, Object
+from bevel_tui.records.objects import RELEASE_ANNOTATION, KubeObject, Object
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 ALLOW_EXPANSION = {"allowVolumeExpansion": True}
@@ -47,7 +47,7 @@ async def find_class_to_change(client: ClusterClient, planned: PlannedClaim) -> 
 def is_unexpandable_chart_class(storage_class: Object) -> bool:
     """Return whether a StorageClass was created by a Bevel chart and does not allow volume expansion."""
     storage_class = KubeObject(storage_class)
-    release = storage_class.annotations.get("meta.helm.sh/release-name")
+    release = storage_class.annotations.get(RELEASE_ANNOTATION)
     is_of_chart = bool(release) and storage_class.name.endswith(f"storage-{release}")
     return is_of_chart and not storage_class.flag("allowVolumeExpansion")
 

@@ -16,14 +16,12 @@ from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS
-from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
+from bevel_tui.records.objects import RELEASE_FIELD, JsonView, KubeObject, MutableObject, Object
 from bevel_tui.text.quantities import number
 
 #: kinds that bevel-tui changes without Helm, when it renews certificates, expands volumes or hands off files
 RENEWED_KINDS = ("ConfigMap", "Secret", "PersistentVolumeClaim", "StorageClass")
 
-#: Helm's field manager is named after the executable that runs Helm, so it is recognized by the annotation that it sets
-_HELM_MARK = ("f:metadata", "f:annotations", "f:meta.helm.sh/release-name")
 #: the field managers of interactive tools; ``node-fetch`` is Lens, and ``Mozilla`` is a browser
 _MANUAL_TOOL = re.compile(r"kubectl|oc$|k9s|node-fetch|Mozilla|headlamp|dashboard|curl|OpenAPI-Generator|Terraform")
 #: annotations that kubectl uses for its own bookkeeping
@@ -195,7 +193,7 @@ def _list_entries(live: Object) -> list[JsonView]:
 
 
 def _find_helm_managers(entries: Sequence[JsonView]) -> set[str]:
-    markers = {entry.text("manager") for entry in entries if entry.value("fieldsV1", *_HELM_MARK) is not None}
+    markers = {entry.text("manager") for entry in entries if entry.value("fieldsV1", *RELEASE_FIELD) is not None}
     return {manager for manager in markers if not _MANUAL_TOOL.match(manager)}
 
 

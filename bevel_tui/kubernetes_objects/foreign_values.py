@@ -5,7 +5,7 @@ from __future__ import annotations
 from bevel_tui.kubernetes_objects.comparison import replace_foreign_values
 from bevel_tui.masking.harmless_values import is_free_text, is_harmless, locate_items
 from bevel_tui.masking.redaction import MASK
-from bevel_tui.records.objects import KubeObject, MutableObject, Object
+from bevel_tui.records.objects import RELEASE_ANNOTATION, KubeObject, MutableObject, Object
 
 
 def mask_foreign_values(live: Object) -> MutableObject:
@@ -14,7 +14,7 @@ def mask_foreign_values(live: Object) -> MutableObject:
     Third-party data in a release's ConfigMap is masked too. Pods do not record who set their values, so all of their
     values are treated as third-party.
     """
-    masks_data = "meta.helm.sh/release-name" in KubeObject(live).annotations and live.get("kind") != "Secret"
+    masks_data = RELEASE_ANNOTATION in KubeObject(live).annotations and live.get("kind") != "Secret"
 
     def mask(path: tuple[str, ...], value: object) -> object:
         if not is_free_text(path) or (path[0] == "data" and not masks_data):

@@ -19,6 +19,11 @@ Object = Mapping[str, Any]
 MutableObject = dict[str, Any]
 #: the field selector that omits the large Secrets in which Helm stores its releases
 WITHOUT_HELM_RECORDS = "type!=helm.sh/release.v1"
+#: the annotations with which Helm marks the objects of a release
+RELEASE_ANNOTATION = "meta.helm.sh/release-name"
+RELEASE_NAMESPACE_ANNOTATION = "meta.helm.sh/release-namespace"
+#: the path of the first one in a managedFields entry, which shows that the manager is Helm
+RELEASE_FIELD = ("f:metadata", "f:annotations", f"f:{RELEASE_ANNOTATION}")
 #: the API server sets this label on every namespace, with the namespace's name as the value
 NAMESPACE_LABEL = "kubernetes.io/metadata.name"
 #: where the ServiceAccount token is mounted in a container

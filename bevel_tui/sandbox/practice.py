@@ -15,7 +15,7 @@ from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.client_report import ClientReport
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.gateways.external_dns_annotations import CREDENTIAL_KEYS
-from bevel_tui.records.objects import KubeObject, Pod
+from bevel_tui.records.objects import RELEASE_ANNOTATION, KubeObject, Pod
 from bevel_tui.sandbox.faults.partition import set_firewall
 from bevel_tui.sandbox.gateway_owner import create_gateways
 from bevel_tui.sandbox.process import start
@@ -129,7 +129,7 @@ async def stop_ledger(network: Network, kubeconfig: str) -> None:
             client = await stack.enter_async_context(await KubeClient.connect(contexts[node.cluster], kubeconfig))
             client.manager = "kubectl"
             for workload in map(KubeObject, await client.list("apps/v1", "StatefulSet", node.namespace)):
-                if workload.annotations.get("meta.helm.sh/release-name") == node.release:
+                if workload.annotations.get(RELEASE_ANNOTATION) == node.release:
                     targets.append((client, workload.ref))
         # All at once, so that the dashboard does not offer a repair for only some of them.
         await gather_all(client.patch(ref, {"spec": {"replicas": 0}}) for client, ref in targets)

@@ -16,11 +16,10 @@ from bevel_tui.plan.observed.data_origins import list_mounted_claims
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.labels import STOPPED
-from bevel_tui.records.objects import Object, Workload
+from bevel_tui.records.objects import RELEASE_ANNOTATION, Object, Workload
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 WORKLOAD_KINDS = ("StatefulSet", "Deployment")
-_RELEASE_ANNOTATION = "meta.helm.sh/release-name"
 
 
 class OrganizationLocation(NamedTuple):
@@ -94,7 +93,7 @@ def list_volume_nodes(
         claims[release].extend(name for name in sorted(claim_names) if _uses_claim(workload, name))
 
     for workload in live:
-        release = workload.annotations.get(_RELEASE_ANNOTATION) or workload.name
+        release = workload.annotations.get(RELEASE_ANNOTATION) or workload.name
         add_workload(release, workload, (*_list_template_claims(workload), *list_mounted_claims(workload.pod_spec)))
     for step in releases:
         for workload in _list_uninstalled(step, live):

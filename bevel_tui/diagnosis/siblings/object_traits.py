@@ -16,7 +16,15 @@ from bevel_tui.diagnosis.siblings.replicas import GENESIS_FILE, Replica
 from bevel_tui.kubernetes_objects.changed_objects import mask_field_names, show_value
 from bevel_tui.kubernetes_objects.comparison import list_editors
 from bevel_tui.records.node_traits import Trait, TraitSource
-from bevel_tui.records.objects import MESH_PROXIES, TOKEN_FOLDER, KubeObject, Pod, Workload, parse_time
+from bevel_tui.records.objects import (
+    MESH_PROXIES,
+    RELEASE_ANNOTATION,
+    TOKEN_FOLDER,
+    KubeObject,
+    Pod,
+    Workload,
+    parse_time,
+)
 from bevel_tui.text.structured_files import FieldPath, flatten_tree, join_path, read_fields
 
 #: The key is never stored, so nobody can guess a masked value from its fingerprint in a saved snapshot.
@@ -35,7 +43,6 @@ _PLATFORM_FIELD = re.compile(r"\.image(PullPolicy)?$|env\[(AWS|AZURE|GOOGLE|DD|O
 _LOCAL_GENESIS_FIELD = re.compile(r"discovery|checkpoint|comment|priv(ate)?.?key")
 _HEX_NUMBER = re.compile(r"0x0*[0-9a-f]{1,32}", re.IGNORECASE)
 _EMPTY_VALUES = frozenset({"", "null", "[]", "{}", "false"})
-_HELM_RELEASE = "meta.helm.sh/release-name"
 
 
 def describe_admission(replica: Replica, pod: Pod, owner: Workload) -> Iterator[Trait]:
@@ -104,7 +111,7 @@ def describe_files(config_map: KubeObject) -> Iterator[Trait]:
         fields = read_fields(file_name, text) or {}
         if source == "genesis":
             fields = _normalize_genesis(fields)
-        is_planned = source == "file" and _HELM_RELEASE in config_map.annotations
+        is_planned = source == "file" and RELEASE_ANNOTATION in config_map.annotations
         for path, value in fields.items():
             name = f"{join_path(mask_field_names(path))} in {file_name}"
             trait = make_trait(source, name, ("data", file_name, *path), value)
@@ -126,7 +133,7 @@ def describe_edit(replica: Replica, kind: str, obj: KubeObject) -> Iterator[Trai
     """Yield a trait if a Secret or ConfigMap that a Job has created was written after the last deployment."""
     edited_at, editor = _find_last_edit(obj)
     is_automated = bool(obj.owner) or editor.startswith(("bevel-tui", "cert-manager", "velero"))
-    if edited_at is None or is_automated or _HELM_RELEASE in obj.annotations:
+    if edited_at is None or is_automated or RELEASE_ANNOTATION in obj.annotations:
         return
     moments = [release.modified for release in replica.cluster.releases if release.namespace == obj.namespace]
     moments += (

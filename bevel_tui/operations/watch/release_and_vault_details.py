@@ -16,11 +16,11 @@ from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.tls import client_context
 from bevel_tui.clusters.secret_certificates import take_certificates
 from bevel_tui.operations.watch.container_logs import AT_ONCE
-from bevel_tui.operations.watch.watched_kinds import HELM_RELEASE
 from bevel_tui.plan.observed.release_records import SECRET_PREFIX, decode
 from bevel_tui.records.errors import describe_exception
 from bevel_tui.records.labels import NETWORK, read_stored_revisions
 from bevel_tui.records.objects import (
+    RELEASE_ANNOTATION,
     WITHOUT_HELM_RECORDS,
     KubeObject,
     MutableObject,
@@ -51,8 +51,8 @@ def read_releases(
         obj for obj in chain(*objects.values()) if "annotations" in obj.get("metadata", ())
     )  # few have any left
     for obj in map(KubeObject, annotated):
-        if HELM_RELEASE in obj.annotations and obj.namespace:
-            key = (obj.namespace, obj.annotations[HELM_RELEASE])
+        if RELEASE_ANNOTATION in obj.annotations and obj.namespace:
+            key = (obj.namespace, obj.annotations[RELEASE_ANNOTATION])
             newest.setdefault(key, ReleaseState(*key, revision=0, status="deployed"))
     return tuple(newest[key] for key in sorted(newest))
 

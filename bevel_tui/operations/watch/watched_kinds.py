@@ -18,6 +18,7 @@ from bevel_tui.plan.observed.stored_records import BACKED_UP, FAILED_CHECKS, OWE
 from bevel_tui.records.gateways.facts import AMBASSADOR_API, GATEWAY_API, GATEWAY_API_ROUTES
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import (
+    RELEASE_ANNOTATION,
     JsonView,
     KubeObject,
     MutableObject,
@@ -43,8 +44,6 @@ class WatchedKind(NamedTuple):
     extra: bool = False
 
 
-#: Helm's annotation for the release name; kept on Flux-managed objects, whose Helm records may be in another namespace
-HELM_RELEASE = "meta.helm.sh/release-name"
 _ADMISSION = "admissionregistration.k8s.io/v1"
 
 KINDS: tuple[WatchedKind, ...] = (
@@ -157,7 +156,7 @@ def _is_kept_annotation(obj: KubeObject, key: str) -> bool:
 
     Services and routes keep the annotations that define their DNS names, IngressClass and health probes.
     """
-    if key == HELM_RELEASE:
+    if key == RELEASE_ANNOTATION:
         return FLUX_NAME in obj.labels
     if key.startswith(BACKED_UP):
         return True

@@ -16,7 +16,14 @@ from typing import Any
 
 import yaml
 
-from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
+from bevel_tui.records.objects import (
+    RELEASE_ANNOTATION,
+    RELEASE_NAMESPACE_ANNOTATION,
+    JsonView,
+    KubeObject,
+    MutableObject,
+    Object,
+)
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.text.text_files import decompress
 
@@ -187,5 +194,5 @@ def _read_hook(hook: JsonView) -> Hook:
 def release_of(obj: Object) -> tuple[str, str] | None:
     """Return the namespace and name of the Helm release that an object belongs to."""
     annotations = KubeObject(obj).annotations
-    name = annotations.get("meta.helm.sh/release-name")
-    return None if name is None else (str(annotations.get("meta.helm.sh/release-namespace")), name)
+    name = annotations.get(RELEASE_ANNOTATION)
+    return None if name is None else (str(annotations.get(RELEASE_NAMESPACE_ANNOTATION)), name)

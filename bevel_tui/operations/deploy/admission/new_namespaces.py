@@ -20,7 +20,7 @@ from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, Que
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.commands import ShellCommand, kubectl
 from bevel_tui.records.labels import HOME, MANAGED_BY, network_labels
-from bevel_tui.records.objects import MutableObject
+from bevel_tui.records.objects import RELEASE_ANNOTATION, RELEASE_NAMESPACE_ANNOTATION, MutableObject
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import NamespaceStep, ReleaseStep, Step
 from bevel_tui.text.shell import quoted
@@ -97,8 +97,8 @@ def _list_trials(network: str, cluster: str, steps: Sequence[Step]) -> list[Name
             trials.append(NamespaceDryRun(cluster, str(step.namespace), labels))
         elif isinstance(step, ReleaseStep):  # these annotations let Helm adopt an existing object
             owner = (
-                ("meta.helm.sh/release-name", step.release),
-                ("meta.helm.sh/release-namespace", str(step.namespace)),
+                (RELEASE_ANNOTATION, step.release),
+                (RELEASE_NAMESPACE_ANNOTATION, str(step.namespace)),
             )
             refs = list_rendered(step, "Namespace")
             trials += [NamespaceDryRun(cluster, ref.name, ((MANAGED_BY, "Helm"),), owner) for ref in refs]

@@ -27,14 +27,13 @@ from bevel_tui.reachability.dns_records import is_ip, resolves_to_gateway
 from bevel_tui.reachability.gateway_addresses import is_private
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS, TARGETS, announced, list_names
-from bevel_tui.records.objects import JsonView, KubeObject, KubeService, MutableObject, Pod
+from bevel_tui.records.objects import RELEASE_ANNOTATION, JsonView, KubeObject, KubeService, MutableObject, Pod
 from bevel_tui.records.steps import AddressStep, DnsStep, ObjectRef
 
 #: The maximum number of attempts when other clients change the Service concurrently.
 _MAX_ATTEMPTS = 5
 #: How many log lines to search for the controller's error. Each reconciliation logs one line per record.
 _LOG_LINES = 200
-_HELM = "meta.helm.sh/release-name"
 
 
 def names_of(step: DnsStep) -> tuple[str, ...]:
@@ -116,7 +115,7 @@ async def _release_field(access: ConnectedCluster, service: KubeService) -> None
     """Remove bevel-tui from the annotation's field managers so that Helm can own it. Only `managedFields` changes."""
     entries = service.meta.parts("managedFields")
     others = [entry.json for entry in entries if not _has_updated_names(entry)]
-    if _HELM not in service.annotations or not others or len(others) == len(entries):
+    if RELEASE_ANNOTATION not in service.annotations or not others or len(others) == len(entries):
         return
     try:
         await access.client.replace({**service, "metadata": {**service.meta, "managedFields": others}})

@@ -8,11 +8,10 @@ and Kubernetes 1.34.
 from __future__ import annotations
 
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.objects import RELEASE_ANNOTATION, KubeObject
 from bevel_tui.records.steps import ReleaseStep
 
 _CONTROLLER = "clusterrole-aggregation-controller"
-_OWNER = "meta.helm.sh/release-name"
 
 
 async def release_rules(client: ClusterClient, step: ReleaseStep) -> None:
@@ -40,4 +39,8 @@ async def remove(client: ClusterClient, step: ReleaseStep) -> None:
 async def _find_aggregated_roles(client: ClusterClient, step: ReleaseStep) -> list[KubeObject]:
     """Return the existing aggregated roles that belong to the release."""
     roles = [KubeObject(await client.get(item.ref)) for item in step.expects if item.ref.kind == "ClusterRole"]
-    return [role for role in roles if role.flag("aggregationRule") and role.annotations.get(_OWNER) == step.release]
+    return [
+        role
+        for role in roles
+        if role.flag("aggregationRule") and role.annotations.get(RELEASE_ANNOTATION) == step.release
+    ]

@@ -13,15 +13,13 @@ from collections.abc import Iterable
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.plan.decide.steps.manual_changes import locate_object
-from bevel_tui.records.objects import JsonView, KubeObject, Object
+from bevel_tui.records.objects import RELEASE_FIELD, JsonView, KubeObject, Object
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_all
 
 _HELM = "helm"
 #: The executable name of a framework build of Python. Free-threaded builds are called PythonT.
 _PYTHON = re.compile(r"PythonT?")
-#: Only Helm sets this annotation, which distinguishes it from other Python clients.
-_RELEASE_ANNOTATION = ("f:metadata", "f:annotations", "f:meta.helm.sh/release-name")
 #: The maximum number of attempts when a controller changes the object concurrently.
 _ATTEMPTS = 10
 
@@ -48,7 +46,7 @@ async def _migrate_object(client: ClusterClient, ref: ObjectRef) -> None:
 
 
 def _is_applied_as_python(entry: JsonView) -> bool:
-    is_from_helm = entry.text("operation") == "Apply" and entry.value("fieldsV1", *_RELEASE_ANNOTATION) is not None
+    is_from_helm = entry.text("operation") == "Apply" and entry.value("fieldsV1", *RELEASE_FIELD) is not None
     return is_from_helm and _PYTHON.fullmatch(entry.text("manager")) is not None
 
 
