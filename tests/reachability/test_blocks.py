@@ -21,7 +21,7 @@ Ask = Callable[[float, float], Awaitable[str]]
 
 
 @asynccontextmanager
-async def chain(*made: float) -> AsyncIterator[Ask]:
+async def chain(*made: float, clock_lead: float = 0.0) -> AsyncIterator[Ask]:
     """A node whose blocks are made at these seconds from now; it answers how `grows` sees it."""
     begun = time.time()
 
@@ -32,7 +32,7 @@ async def chain(*made: float) -> AsyncIterator[Ask]:
         )
         asked = json.loads(await reader.readexactly(length))["method"]
         blocks = [at for at in made if begun + at <= time.time()]
-        newest = {"number": hex(len(blocks)), "timestamp": hex(int(begun + blocks[-1]))}
+        newest = {"number": hex(len(blocks)), "timestamp": hex(int(begun + clock_lead + blocks[-1]))}
         body = json.dumps({"result": hex(len(blocks)) if asked == "eth_blockNumber" else newest}).encode()
         writer.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\nConnection: close\r\n\r\n%s" % (len(body), body))
         await writer.drain()
@@ -84,5 +84,15 @@ async def test_a_chain_that_stands_still_is_halted(network) -> None:
 
 async def test_a_chain_without_a_first_block_is_halted() -> None:
     async with chain(-1) as ask:
+        with pytest.raises(ProbeError, match="no new block"):
+            await ask(10, 30)
+
+
+async def test_a_chain_whose_clocks_are_ahead_is_only_halted_after_its_pause() -> None:
+    async with chain(-11, -1, 28, clock_lead=900) as ask:
+        assert await ask(10, 30) == "blocks are being created: 2, then 3"
+        assert await ask(600, 610) == (
+            "the latest block (3) is ahead of this machine's clock, and the next one may not be due yet"
+        )
         with pytest.raises(ProbeError, match="no new block"):
             await ask(10, 30)

@@ -47,7 +47,17 @@ async def test_goquorums_nodes_report_their_validators(deployed):
 
 @pytest.mark.repeated
 @with_deployed_copy("quorum-one-cluster")
-async def test_a_block_in_the_future_stops_goquorum(deployed):
+async def test_a_block_in_the_future_is_a_warning_while_goquorum_is_idle(deployed):
+    await asyncio.sleep(30)
+    await activate_fault(deployed.sandbox.runtime.world, deployed.sandbox.clusters, "future-block")
+    snapshot = await api.snapshot([deployed.network], kubeconfig=deployed.options.kubeconfig, probe=True)
+    assert evaluate_health(snapshot, snapshot.networks[0]).answer == "unknown"
+    assert [(root.code, root.severity) for root in api.diagnose(snapshot).roots] == [("LEDGER-FUTURE", "warning")]
+
+
+@pytest.mark.repeated
+@with_deployed_copy("besu-one-cluster")
+async def test_a_block_in_the_future_is_an_outage_once_the_next_one_is_missed(deployed):
     await asyncio.sleep(30)
     await activate_fault(deployed.sandbox.runtime.world, deployed.sandbox.clusters, "future-block")
     snapshot = await api.snapshot([deployed.network], kubeconfig=deployed.options.kubeconfig, probe=True)

@@ -316,6 +316,10 @@ async def grows(target: Target, trust: Trust | None, *, over_tls: bool, period: 
         block = await node.request_number("eth_blockNumber", {})
     took = time.perf_counter() - started
     evidence = (*target.route, f"eth_blockNumber {first}, after {took:.1f} s {block}", times)
+    if block <= first and first > 0 and _is_in_future(age) and took < pause:
+        summary = f"the latest block ({first}) is ahead of this machine's clock, and the next one may not be due yet"
+        remedy = "Compare the clocks of this machine and of the validators' machines."
+        return ProbeResult(summary, evidence, phases, warning=True, code="ledger-future-block", remedy=remedy)
     if block <= first:
         summary = f"no new block within {took:.0f} s: the latest block is still {first}"
         raise ProbeError("halted", summary, evidence=evidence, phases=phases)
@@ -331,11 +335,20 @@ def _is_recent_enough(block: int, age: float, period: float, pause: float) -> bo
 def _find_remaining_pause(block: int, age: float | None, pause: float) -> float:
     """Return the number of seconds until the next block is due.
 
-    The `age` of block 0 is not used, because the genesis timestamp does not show when the chain started.
+    The `age` of block 0 is not used, because the genesis timestamp does not show when the chain started. A block
+    from the future may be brand new, so it gets the whole pause, unless that is too long to wait for.
     """
     if age is None:
         return pause
-    return pause - age if block > 0 and age >= -MAX_CLOCK_SKEW else 0.0
+    if block == 0:
+        return 0.0
+    if _is_in_future(age):
+        return pause if pause < 2 * LONG_PERIOD_SECONDS else 0.0
+    return pause - age
+
+
+def _is_in_future(age: float | None) -> bool:
+    return age is not None and age < -MAX_CLOCK_SKEW
 
 
 async def _request_block_age(node: _RpcNode) -> float | None:
