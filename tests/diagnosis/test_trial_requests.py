@@ -119,7 +119,7 @@ def test_a_peer_may_not_have_reached_the_block_that_admits_its_organization(sinc
 
 def test_a_refused_collection_is_reported_but_does_not_stop_the_chaincode():
     snapshot = ask(SERVED, PLANNED, replace(UNPLANNED, collection="prices"))
-    assert read_line(snapshot)[1] == "yes"
+    assert read_line(snapshot)[:2] == ("warning", "yes")
     assert list_roots(snapshot) == [("LEDGER-PLAN", "error")]
 
 

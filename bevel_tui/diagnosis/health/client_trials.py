@@ -116,6 +116,15 @@ def find_refused_requests(state: NodeState, states: Sequence[NodeState]) -> Iter
             )
 
 
+def describe_refused_collection(states: Sequence[NodeState]) -> str:
+    """Return a clause about the first collection that a peer cannot write to, or an empty string."""
+    for state in states:
+        for trial in list_own_refusals(state, states):
+            if trial.collection and is_confirmed(state, trial, states):
+                return describe_refusal(state, trial)
+    return ""
+
+
 def describe_refusal(state: NodeState, trial: ClientTrial) -> str:
     """Return a clause about one of `list_refusals`."""
     if trial.stage == "wallet":

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.diagnosis.health.chain_facts import read_chain_facts
+from bevel_tui.diagnosis.health.client_trials import describe_refused_collection
 from bevel_tui.diagnosis.health.failed_relays import add_relay_links, find_unreached
 from bevel_tui.diagnosis.health.gather_evidence import gather_evidence, list_untested
 from bevel_tui.diagnosis.health.judge.evidence import Evidence
@@ -127,7 +128,7 @@ def judge_snapshot(
         health,
         verdict=judge_ledger(evidence, previous),
         is_obstructed=any(not obstacle.is_unconfirmed for obstacle in evidence.obstacles),
-        restriction=chain.restriction,
+        restriction=chain.restriction or describe_refused_collection(states),
         remark=chain.note or _describe_joining(states, evidence),
         untested=(*list_untested(snapshot, network, health), *chain.untested),
     )

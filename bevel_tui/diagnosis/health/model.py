@@ -280,7 +280,7 @@ class Health:
     verdict: Verdict = field(default_factory=Verdict, repr=False)
     #: a setting of the ledger, or the contents of its blocks and pools, prove that some organization cannot write
     is_obstructed: bool = False
-    #: clauses about the transactions of single senders that keep waiting, because of a fault or without one
+    #: clauses about the transactions of single senders or collections that do not get through, because of a fault or without one
     restriction: str = ""
     remark: str = ""
     #: the parts of a client's path that could not be tested, each as a phrase with the reason
