@@ -194,3 +194,9 @@ def test_an_election_is_only_awaited_if_nothing_else_settles_it(down_count, know
     voter = LedgerMetrics("east", "maker", "orderer1", 9, channel="orders", has_leader=False, voters=3)
     peer = LedgerMetrics("east", "maker", "peer0", 9, known_peers, channel="orders")
     assert needs_election_time(evaluate_channels([voter, peer])["orders"], down_count) == is_needed
+
+
+def test_a_plan_that_lacks_unseen_peers_is_no_reason_to_restart_our_own():
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY, hidden=["west"])
+    (root,) = diagnose(ask(SERVED, replace(UNPLANNED, peers=MAKER), snapshot=snapshot)).roots
+    assert root.remedy.startswith("Ask the operators of carrier whether their nodes are running.")

@@ -364,7 +364,7 @@ def _report_blocked_organization(network: NetworkFacts, health: Health) -> Findi
     nodes = [state for state in health.nodes if state.node.organization == organization]
     place = max(nodes, key=lambda state: state.node.role == "peer")
     clause = f"clients of {organization} cannot send transactions: {health.organizations[organization].reason}"
-    remedy = f"{_LOST_PEERS} {_SUGGEST_CHECK}"
+    remedy = f"{_advise_on_unseen_nodes(health.nodes) or _LOST_PEERS} {_SUGGEST_CHECK}"
     command = bevel_tui_command(network.name, "check")
     return _report_at(place, "LEDGER-REQUESTS", place.node.release, clause, remedy, command, _list_node_evidence(nodes))
 
@@ -467,11 +467,15 @@ def _advise_on_partition(nodes: Sequence[NodeState], outcomes: set[HopOutcome]) 
         remedy = f"{CHECK_MTU if outcomes else _LINK_OR_NODES} {remedy}"
     if any(state.node.role == "validator" for state in nodes):
         remedy += " If they can, restart a node that has lost its peers."
-    unseen = sorted({state.node.organization for state in nodes if state.state == "unseen"})
-    if unseen:
-        remedy += f" Ask the operators of {', '.join(unseen)} whether their nodes are running."
+    if question := _advise_on_unseen_nodes(nodes):
+        remedy += f" {question}"
     test = _SUGGEST_CHECK if outcomes else "To test the link, run:"
     return f"{remedy} {test}"
+
+
+def _advise_on_unseen_nodes(nodes: Sequence[NodeState]) -> str:
+    unseen = sorted({state.node.organization for state in nodes if state.state == "unseen"})
+    return f"Ask the operators of {', '.join(unseen)} whether their nodes are running." if unseen else ""
 
 
 def _report_stuck_pools(network: NetworkFacts, health: Health) -> FindingDraft:
