@@ -80,7 +80,10 @@ def _evaluate_cluster_loss(network: Network) -> OpenItem:
         layout = find_surviving_layout(network)
         if layout:
             text += f" With {describe_layout(network, layout)}, it would survive."
-        action: OpenAction = "spread" if layout else "back-up-volumes"
+        lacks_endorsers = any({one.kind for one in services} == {"endorsement"} for services in critical.values())
+        if lacks_endorsers and not layout:
+            text += " Endorsement needs more organizations in other clusters, or a policy that asks for fewer."
+        action: OpenAction = "spread" if layout or lacks_endorsers else "back-up-volumes"
         return OpenItem(topic="cluster-loss", state="warning", text=text, summary=summary, action=action)
     if losses.warnings:
         summary = "private data needs volume backups"

@@ -40,7 +40,8 @@ def test_only_a_restriction_settles_who_can_connect(preset, exposure, state):
 @pytest.mark.parametrize("layout", ["one-cluster", "two-clusters"])
 def test_fewer_than_three_clusters_get_no_tick(ledger, layout):
     loss = list_open_items(api.load(f"{ledger}-{layout}"), ())[2]
-    assert (loss.state, loss.action) == ("warning", "back-up-volumes")
+    loses_endorsement = (ledger, layout) == ("fabric", "two-clusters")
+    assert (loss.state, loss.action) == ("warning", "spread" if loses_endorsement else "back-up-volumes")
 
 
 @pytest.mark.parametrize("preset", ["besu-three-clusters", "fabric-three-clusters"])
