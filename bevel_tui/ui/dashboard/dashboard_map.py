@@ -11,17 +11,21 @@ from bevel_tui.views.drawing import DrawingPart, RenderedDrawing
 
 
 class DashboardMap(NetworkMap):
-    """Shows the rows from `use_rows`, or the drawing if there are none."""
+    """Shows the rows from `use_rows` if they are preferred, or if the drawing would not name each organization."""
 
     _organizations: Sequence[OrganizationLine] = ()
+    _prefers_rows = False
 
-    def use_rows(self, rows: Sequence[OrganizationLine]) -> None:
+    def use_rows(self, rows: Sequence[OrganizationLine], *, is_preferred: bool) -> None:
         """Set the rows for the next call of `show_drawing`."""
-        if rows != self._organizations:
+        if (rows, is_preferred) != (self._organizations, self._prefers_rows):
             self._organizations = rows
+            self._prefers_rows = is_preferred
             self._drawn = ()
 
     def _lay_out(self, canvas: Canvas, marked: DrawingPart | None) -> RenderedDrawing:
-        if self._organizations:
-            return draw_organizations(self._organizations, canvas, marked)
-        return super()._lay_out(canvas, marked)
+        if not self._prefers_rows:
+            drawing = super()._lay_out(canvas, marked)
+            if all(row.part in drawing.places for row in self._organizations):
+                return drawing
+        return draw_organizations(self._organizations, canvas, marked)

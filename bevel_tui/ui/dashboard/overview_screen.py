@@ -204,9 +204,9 @@ class DashboardScreen(NetworkScreen):
         height = self.app.size.height
         drawing = describe_snapshot(snapshot, self.source.overview, self.source.situations)
         room = 5 if height < 30 else height * 3 // 10
-        is_table = self.source.has_incident and height < 30
-        rows = list_organization_lines(self.source.situations.values()) if is_table else []
-        if rows:
+        rows = list_organization_lines(self.source.situations.values()) if self.source.has_incident else []
+        is_table = bool(rows) and height < 30
+        if is_table:
             room = max(3, height - _LINES_BESIDE_TABLE)
         elif self.source.has_incident:  # leave more room for the cause and fix
             needs_caption = len(drawing.clusters) > 2 and bool(drawing.broken_links)
@@ -214,7 +214,7 @@ class DashboardScreen(NetworkScreen):
         elif height >= 30 and sum(len(box.nodes) for box in drawing.clusters) > height // 4:  # or for a long table
             room = height // 6
         network_map = self.query_one(DashboardMap)
-        network_map.use_rows(rows)
+        network_map.use_rows(rows, is_preferred=is_table)
         network_map.display = self.source.has_nodes or not self.source.states or self._tabs.is_showing_place
         network_map.selectable = list(index_places(self.source.overview))
         network_map.show_drawing(drawing, room)

@@ -19,6 +19,7 @@ from bevel_tui.ui.dashboard.incident_tab import IncidentTab
 from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen
 from bevel_tui.ui.dashboard.overview_tabs import OverviewTabs
 from bevel_tui.views.state import RunView
+from tests.diagnosis.ledger_snapshots import besu_pages, describe_network, per_cluster, take_snapshot
 from tests.sample_events import T0
 from tests.ui.dashboard.dashboard_driver import open_dashboard, read_tab_text, wait_until_drawn
 from tests.ui.dashboard.sample_snapshots import (
@@ -255,3 +256,11 @@ async def test_quitting_asks_only_while_a_repair_runs(monkeypatch):
         assert not source.is_repair_running
         await pilot.press("ctrl+q")
     assert pilot.app.return_value == 0
+
+
+async def test_a_crowded_map_keeps_its_labels_on_a_taller_terminal():
+    network = describe_network("besu", *((f"org{number}", "east", 1, 0) for number in range(6)))
+    snapshot = take_snapshot(network, besu_pages(per_cluster(4), per_cluster(1)), hung=["org0/validator-1"])
+    async with open_dashboard(FakeWatch(snapshot), (80, 30)) as (pilot, _):
+        await wait_for_text(pilot, "Organization")
+        assert re.findall(r"east +(org\d)", read_screen(pilot.app)) == [f"org{number}" for number in range(6)]
