@@ -11,6 +11,7 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.platforms.ethereum.signing import Account, encode
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
+from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 from tests.deployed import with_deployed_copy
 
 
@@ -71,3 +72,15 @@ async def test_the_nodes_can_be_queried_without_their_endpoints(deployed):
     snapshot = await api.snapshot([deployed.network], kubeconfig=kubeconfig, probe=True, probe_endpoints=False)
     assert {answer.state for answer in snapshot.answers} == {"answers"}
     assert snapshot.checks == ()
+
+
+@with_deployed_copy("besu-one-cluster")
+async def test_validators_that_vote_but_respond_too_late_are_no_outage(deployed):
+    await asyncio.sleep(30)
+    for ports, state in [((9545,), "unasked"), ((9545, 8545), "silent")]:
+        deployed.sandbox.runtime.world.active_faults.activate(
+            "slow", FaultEffect("answer", ports=ports), "*validator-[34]-0"
+        )
+        snapshot = await api.snapshot([deployed.network], kubeconfig=deployed.options.kubeconfig, probe=True)
+        assert [answer.state for answer in snapshot.answers if answer.state != "answers"] == [state] * 2
+        assert evaluate_health(snapshot, snapshot.networks[0]).answer == "yes"
