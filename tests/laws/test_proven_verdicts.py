@@ -213,3 +213,16 @@ def test_unresponsive_voters_are_an_outage_once_the_others_miss_them():
     assert judge(observe_unresponsive_voters("besu", age=300)).answer == "no"
     assert judge(observe_unresponsive_voters("besu", peers=0)).answer == "no"
     assert judge(set_figures(observe_unresponsive_voters("fabric"), is_leader=False)).answer == "no"
+
+
+def test_a_watch_that_opens_after_a_future_block_sees_the_next_one_missing():
+    snapshot = observe("besu", -900)
+    first = judge(snapshot)
+    assert [judge(replace(snapshot, taken=NOW + later), first).answer for later in (5, 100)] == ["unknown", "no"]
+
+
+def test_enough_unresponsive_voters_must_still_be_connected():
+    network = describe_network("besu", ("bank", "east", 4, 0))
+    hung = [f"bank/validator-{number}" for number in (2, 3, 4)]
+    for peers, answer in ((1, "no"), (2, "unknown")):
+        assert judge(take_snapshot(network, besu_pages(per_cluster(peers), per_cluster(1)), hung=hung)).answer == answer

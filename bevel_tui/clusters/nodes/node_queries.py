@@ -525,13 +525,22 @@ class _NodeQuerier:
         if program.port != self.metrics.port:
             return answer
         answer = replace(answer, trials=report.trials, activity=report.activity, configurations=report.configurations)
-        if reply.state == "silent" and (state.node.id in self.figures or report.activity is not None):
-            # It has responded to another request in this round, so it does not hang.
+        if reply.state == "silent" and self._is_only_slow(state, report):
             return replace(answer, state="unasked", detail="the node is slow to respond")
         if reply.state != "answers":
             return answer
         requests = self.requests[_identify_start(state)] if reply.page else ()
         return _drop_pool_counts(replace(answer, has_metrics=bool(reply.page), requests=requests))
+
+    def _is_only_slow(self, state: NodeState, report: NodeReply) -> bool:
+        """Return whether another request in this round has brought a node's metrics, or a block that is not overdue."""
+        if self.figures.get(state.node.id):
+            return True
+        activity = report.activity
+        if activity is None or not activity.blocks:
+            return False
+        age = activity.asked + self.clock_offsets.get(state.cluster, 0.0) - activity.blocks[-1].time
+        return age <= self.metrics.longest_pause + LATENESS
 
     async def query_partners(self, session: QuestionSession, state: NodeState) -> list[ProcessQueryResult]:
         """Query the other organizations through a node. Return an empty list if the node does not relay requests."""

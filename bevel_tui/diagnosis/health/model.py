@@ -199,6 +199,8 @@ class QuorumCount:
     stalled_since: float | None = None
     #: the time and the height at which the quorum came to depend on voters that have fallen silent
     silent_since: tuple[float, int] | None = None
+    #: when `height` was first seen
+    height_since: float | None = field(default=None, compare=False)
     #: when `height` was last seen to increase
     advanced_at: float | None = None
     #: the answer rests on a block that is ahead of the clusters' clocks

@@ -71,6 +71,7 @@ class ConsensusJudge:
             height=self._height or (self._previous.height if self._previous else None),
             stalled_since=self._find_stall_start(verdict),
             silent_since=self._find_silence_start() if self._silent else None,
+            height_since=self._find_height_start(),
             advanced_at=self._find_block_arrival(),
             has_future_block=verdict is future and self._evidence.clock is not None,
         )
@@ -122,7 +123,15 @@ class ConsensusJudge:
         evidence = self._evidence
         if self._find_block_arrival() is not None:
             return not self._has_advanced()
+        if evidence.is_overdue(evidence.now - self._find_height_start()):
+            return True
         return evidence.has_halted_check or any(evidence.is_wait_overdue(wait.seconds) for wait in evidence.waits)
+
+    def _find_height_start(self) -> float:
+        previous = self._previous
+        if previous and previous.height_since is not None and previous.height == self._height:
+            return previous.height_since
+        return self._evidence.now
 
     def _has_advanced(self) -> bool:
         """Return whether a block was seen to arrive recently, which does not depend on the block's own time."""
@@ -159,12 +168,14 @@ class ConsensusJudge:
         return Availability("no" if is_halted else "unknown", reason)
 
     def _list_slow_voters(self) -> set[LedgerNode]:
-        """Return the voters that did not respond in time, unless the responding nodes have lost them too.
+        """Return the voters that did not respond in time, if the responding nodes still see enough of them.
 
         In Raft, only the leader's count is current.
         """
         witnesses = [report for report in self._reports if self._evidence.block_period or report.figures.is_leader]
-        if count_seen(witnesses) <= len(self._reports):
+        quorum = self._service.quorum
+        missing_votes = quorum.needed - quorum.count_met({report.source.node for report in self._reports})
+        if count_seen(witnesses) - len(self._reports) < max(missing_votes, 1):
             return set()
         return {voter.node for voter in self._voters if voter.node.role in voter.unresponsive_processes}
 
