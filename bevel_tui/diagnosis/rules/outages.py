@@ -127,7 +127,7 @@ def report_health(snapshot: Snapshot) -> Iterator[FindingDraft]:
         yield from _report_links(snapshot, network, health)
         relay_findings = list(_report_failed_relays(snapshot, network, health))
         yield from relay_findings
-        if health.hanging_links and (health.is_split or not health.stopped):
+        if health.hanging_links and (health.is_split or not (health.stopped or health.blocked)):
             yield _report_hanging_links(network, health)
         elif health.is_split:
             yield _report_partition(network, health)
