@@ -67,7 +67,7 @@ def connect_clusters(snapshot, monkeypatch):
     monkeypatch.setattr(node_states, "sample_nodes", sample_nodes)
     monkeypatch.setattr(node_states, "_SIMULATED_HALT_SECONDS", 0.0)
     monkeypatch.setattr(node_states.NodeReader, "_ask", AsyncMock(return_value=[]))
-    monkeypatch.setattr(node_states.NodeReader, "_find_wrong_channels", AsyncMock(return_value={}))
+    monkeypatch.setattr(node_states.NodeReader, "_compare_peers", AsyncMock(return_value={}))
     monkeypatch.setattr(VoterReader, "read_lists", AsyncMock(return_value={}))
     return {cluster.cluster: connect(cluster) for cluster in snapshot.clusters}
 

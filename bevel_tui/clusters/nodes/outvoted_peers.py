@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Set
 
 from bevel_tui.network.peer_states import StateOutcome
-from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.platforms.common.quorums import LedgerNode, count_majority
 
 #: each peer's outcome by channel
 PeerOutcomes = Mapping[LedgerNode, Mapping[str, StateOutcome]]
@@ -45,7 +45,8 @@ class OutvotedPeers:
         for peer, own in outcomes.items():
             channels = self._channels.setdefault(peer, set())
             for channel, outcome in own.items():
-                has_majority = any(other.get(channel) == "same" for other in outcomes.values())
+                results = [other[channel] for other in outcomes.values() if channel in other]
+                has_majority = results.count("same") >= count_majority(len(results))
                 if outcome == "wrong" or (outcome == "differs" and has_majority):
                     channels.add(channel)
                 elif outcome == "same":
