@@ -74,6 +74,8 @@ _NO_KUBELET = frozenset({500, 502, 503, 504})
 _HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes.fromhex("000000040000000000")
 #: seconds between polls of a node that may be stuck
 _POLL_INTERVAL = 0.5
+#: After a block from the future, a command waits until the next one is overdue, if that is due within this many seconds.
+_MAX_AWAITED_PAUSE = 60.0
 #: seconds between counter samples; long enough to catch a client that sends one request per second
 _SAMPLE_INTERVAL = 1.2
 #: how many seconds a command samples the counters in total
@@ -596,6 +598,8 @@ class _NodeQuerier:
         is_unproven = age <= period and not all(quorum.is_met(heard) for quorum in quorums)
         if is_unproven or age < -LATENESS:
             seconds = min(self.metrics.block_period, LATENESS) + _POLL_INTERVAL
+            if age < -LATENESS and self.metrics.longest_pause < _MAX_AWAITED_PAUSE:
+                seconds = self.metrics.longest_pause + LATENESS + _POLL_INTERVAL
             await self._poll(witnesses[0], seconds, lambda one: one.since)
 
     async def poll_leaderless_voters(self, states: Sequence[NodeState]) -> None:

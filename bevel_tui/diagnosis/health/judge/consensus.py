@@ -131,7 +131,8 @@ class ConsensusJudge:
         previous = self._previous
         if previous and previous.height_since is not None and previous.height == self._height:
             return previous.height_since
-        return self._evidence.now
+        waits = (report.figures.since for report in self._reports if report.figures.height == self._height)
+        return self._evidence.now - max(waits, default=0.0)
 
     def _has_advanced(self) -> bool:
         """Return whether a block was seen to arrive recently, which does not depend on the block's own time."""
