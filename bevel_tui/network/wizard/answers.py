@@ -7,7 +7,7 @@ returns. Unanswered questions use a proposed value. `Draft.document` returns the
 from __future__ import annotations
 
 import copy
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 from typing import Any, Literal
@@ -109,6 +109,8 @@ class Draft:
         self._has_exposure = False
         #: cluster index -> its organizations, tracked while another cluster has the same name
         self._residents: dict[int, list[dict[str, Any]]] = {}
+        #: organization index -> the name by which lists refer to it, while another one has the same name
+        self._listed_names: dict[int, str] = {}
 
     @classmethod
     def of(cls, network: Network) -> Draft:
@@ -244,7 +246,7 @@ class Draft:
         return node
 
     def set(self, path: YamlPath, value: object) -> None:
-        """Set an answer, or remove it if `value` is None. Renaming a cluster also updates the organizations in it."""
+        """Set an answer, or remove it if `value` is None. A new name also replaces the references to the old one."""
         self._cached_result = None
         if path == GATEWAY_CHOICE:
             self._choose_gateway(str(value))
@@ -269,7 +271,9 @@ class Draft:
         self._drop_unusable_gateway()
 
     def _set_field(self, path: YamlPath, value: object) -> None:
-        renames = path[0] == "clusters" and path[2:] == ("name",)
+        renames = path[0] in ("clusters", "organizations") and path[2:] == ("name",)
+        if renames and path[0] == "organizations" and any(_find_member_lists(self._settings)):
+            self._pin_names()  # proposed names would make way for the typed one, and lose their references
         old = str(self.get(path)) if renames else ""
         node: Any = self._tree
         if path[0] == "platform":
@@ -281,8 +285,19 @@ class Draft:
             node.pop(path[-1], None)
         else:
             node[path[-1]] = value
-        if renames:
+        if renames and path[0] == "clusters":
             self._update_cluster_references(int(path[1]), old)
+        elif renames:
+            self._update_organization_references(int(path[1]), old)
+
+    def _update_organization_references(self, index: int, old: str) -> None:
+        old = self._listed_names.pop(index, old)
+        names = self.list_names("organizations")
+        if names.count(names[index]) > 1:
+            self._listed_names[index] = old
+        elif old not in names:
+            for members in _find_member_lists(self._settings):
+                members[:] = [names[index] if name == old else name for name in members]
 
     def _update_cluster_references(self, index: int, old: str) -> None:
         """Update the organizations in a renamed cluster, allowing for two clusters to briefly share a name while the
@@ -612,6 +627,19 @@ class Draft:
                 network = None
             self._cached_result = ValidationResult(network, tuple(problems))
         return self._cached_result
+
+
+def _find_member_lists(node: object) -> Iterator[list[str]]:
+    """Yield the lists of organizations in a ledger's settings, such as a channel's participants."""
+    if isinstance(node, list):
+        for entry in node:
+            yield from _find_member_lists(entry)
+    elif isinstance(node, dict):
+        for key, value in node.items():
+            if key in ("participants", "organizations") and isinstance(value, list):
+                yield value
+            else:
+                yield from _find_member_lists(value)
 
 
 def _add_node_counts(network: Network, entries: Sequence[dict[str, Any]]) -> None:

@@ -79,3 +79,11 @@ def test_a_new_founder_keeps_its_cluster():
 def test_a_second_network_gets_unused_names():
     draft = propose(networks=("pay",), organizations=("supplychain", "carrier", "store"))
     assert draft.list_names("organizations") == ["manufacturer", "warehouse", "bank"]
+
+
+def test_a_channel_follows_a_name_that_is_typed_through_another_one():
+    draft = propose("fabric", simulated=True)
+    draft.set(("platform", "channels"), [{"name": "own", "participants": ["supplychain", "carrier"]}])
+    for end in range(1, len("carriers") + 1):
+        draft.set(("organizations", 0, "name"), "carriers"[:end])
+    assert draft.evaluate().network.platform.channels[0].participants == ("carriers", "carrier")
