@@ -34,3 +34,12 @@ def test_an_inconclusive_comparison_is_repeated_at_once_and_a_minute_later(outco
 
     run_in_virtual_time(ask_before_each_stop())
     assert remaining == []
+
+
+async def test_a_retry_for_another_peer_does_not_clear_a_wrong_state():
+    rounds = [("wrong", "same", "unknown"), ("same", "same", "same")]
+
+    async def compare(_peers):
+        return {peer: {"orders": outcome} for peer, outcome in zip((BANK, *OTHERS), rounds.pop(0), strict=True)}
+
+    assert (await OutvotedPeers(compare).find_channels({BANK, *OTHERS}), rounds) == ({BANK: ("orders",)}, [])

@@ -25,6 +25,7 @@ class OutvotedPeers:
     def __init__(self, compare: Callable[[Set[LedgerNode]], Awaitable[PeerOutcomes]]) -> None:
         self._compare = compare
         self._channels: dict[LedgerNode, set[str]] = {}
+        self._proven: set[tuple[LedgerNode, str]] = set()
         self._due: dict[LedgerNode, float] = {}
 
     async def find_channels(self, peers: Set[LedgerNode]) -> dict[LedgerNode, tuple[str, ...]]:
@@ -47,7 +48,9 @@ class OutvotedPeers:
             for channel, outcome in own.items():
                 results = [other[channel] for other in outcomes.values() if channel in other]
                 has_majority = results.count("same") >= count_majority(len(results))
-                if outcome == "wrong" or (outcome == "differs" and has_majority):
+                if outcome == "wrong":
+                    self._proven.add((peer, channel))
+                if (peer, channel) in self._proven or (outcome == "differs" and has_majority):
                     channels.add(channel)
                 elif outcome == "same":
                     channels.discard(channel)

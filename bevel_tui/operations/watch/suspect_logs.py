@@ -45,18 +45,20 @@ class LogReader:
         self._client = client
         self._snapshot = snapshot
         self._lines: dict[str, tuple[str, ...] | None] = {}
+        self._requested: set[str] = set()
         self._locks: dict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
 
     async def read(self, requests: list[LogRequest]) -> dict[str, tuple[str, ...]]:
-        """Return the log lines for each request, by key. An unreadable log has no lines."""
-        logs = await read_logs(requests, self.find_lines)
+        """Return the log lines for each request, by key. An unreadable log has no lines, and is not awaited twice."""
+        failed = self._requested - self._lines.keys()
+        logs = await read_logs([request for request in requests if request.key not in failed], self.find_lines)
+        self._requested.update(request.key for request in requests)
         return {request.key: logs.get(request.key, ()) for request in requests}
 
     async def find_lines(self, request: LogRequest) -> tuple[str, ...] | None:
-        """Return one log, or None if it is unavailable. A read that raises ApiError or is cancelled is not repeated."""
+        """Return one log, or None if it is unavailable. Only a finished read is cached."""
         async with self._locks[request.key]:
             if request.key not in self._lines:
-                self._lines[request.key] = None
                 self._lines[request.key] = await self._fetch(request)
         return self._lines[request.key]
 
