@@ -81,7 +81,7 @@ def _own_home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         "XDG_DATA_HOME": home / ".data",
     }.items():
         monkeypatch.setenv(name, str(value))
-    for name in ("KUBECONFIG", "NO_COLOR", "FORCE_COLOR", "CLICOLOR_FORCE", "BEVEL_TUI_HELM"):
+    for name in ("KUBECONFIG", "NO_COLOR", "COLORFGBG", "FORCE_COLOR", "CLICOLOR_FORCE", "BEVEL_TUI_HELM"):
         monkeypatch.delenv(name, raising=False)
 
 

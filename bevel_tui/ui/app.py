@@ -10,6 +10,7 @@ from the code that creates them.
 from __future__ import annotations
 
 import asyncio
+import os
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import ExitStack, suppress
@@ -22,7 +23,7 @@ from textual.app import App, SystemCommand
 from textual.binding import Binding, BindingType
 from textual.dom import DOMNode
 from textual.driver import Driver
-from textual.filter import ANSIToTruecolor, LineFilter
+from textual.filter import ANSIToTruecolor, LineFilter, Monochrome
 from textual.screen import Screen
 from textual.widgets import Input, OptionList
 
@@ -33,10 +34,11 @@ from bevel_tui.ui.activity import Activities, activity
 from bevel_tui.ui.base import close_screens_above
 from bevel_tui.ui.chosen_theme import read_theme, save_theme
 from bevel_tui.ui.key_order import OrderedKeys
-from bevel_tui.ui.line_filters import ControlCharacterFilter, FailureMarker
+from bevel_tui.ui.line_filters import AttributeFilter, ControlCharacterFilter
 from bevel_tui.ui.palette import Commands, PaletteCommand
-from bevel_tui.ui.textual_internals import TerminalDriver
-from bevel_tui.ui.themes import THEMES, named_colours, reduce_colours
+from bevel_tui.ui.terminal_background import TerminalBackground
+from bevel_tui.ui.textual_internals import BackgroundReported, TerminalDriver
+from bevel_tui.ui.themes import COLOURLESS, DARK, LIGHT, THEMES, named_colours, reduce_colours
 
 if TYPE_CHECKING:
     from rich.terminal_theme import TerminalTheme
@@ -54,7 +56,8 @@ class BevelApp(OrderedKeys):
     """The bevel-tui application.
 
     `first` is the initial screen. `theme` is the name of a theme in `themes.THEMES` or of a built-in Textual theme.
-    `keymap` maps binding IDs to keys, and `clock` returns seconds since the epoch.
+    Without one, the theme follows the terminal's `background`. `keymap` maps binding IDs to keys, and `clock` returns
+    seconds since the epoch.
     """
 
     TITLE = "bevel-tui"
@@ -87,8 +90,9 @@ class BevelApp(OrderedKeys):
         if self._filtered_for != (filters, self.theme, self._has_few_colours):
             self._filtered_for = (filters, self.theme, self._has_few_colours)
             filters = [ANSIToTruecolor(self.ansi_theme) if isinstance(f, ANSIToTruecolor) else f for f in filters]
-            if self.no_color:  # Textual's last filter converts colours to greyscale
-                filters.insert(-1, FailureMarker(self.current_theme))
+            filters = [each for each in filters if not isinstance(each, Monochrome)]  # it paints grey backgrounds
+            if self.no_color:
+                filters.append(AttributeFilter())
             self._line_filter = ControlCharacterFilter(filters)
         return [self._line_filter]
 
@@ -103,10 +107,13 @@ class BevelApp(OrderedKeys):
         *,
         theme: str | None = None,
         keymap: Mapping[str, str] | None = None,
+        background: TerminalBackground | None = None,
         clock: Callable[[], float] = time.time,
     ) -> None:
         self._has_few_colours = False
         super().__init__()
+        self.no_color = bool(os.environ.get("NO_COLOR"))  # Textual also counts an empty value
+        self.terminal_background = background or TerminalBackground()
         self.clock = clock
         self.activities = Activities(self)
         #: The runs started from any screen. A run continues after its screen is closed.
@@ -122,27 +129,39 @@ class BevelApp(OrderedKeys):
         for own_theme in THEMES:
             self.register_theme(own_theme)
         self._theme_setting = theme
-        remembered = read_theme(theme)
-        theme_name = (remembered if remembered in self.available_themes else theme) or THEMES[0].name
-        if theme_name not in self.available_themes:
-            self._theme_warning = (
-                f"There is no theme named {theme_name!r}. The command palette (Ctrl+P) lists the themes."
-            )
-            theme_name = THEMES[0].name
-        self._set_first_theme(theme_name)
+        self._explicit_theme = self._find_explicit_theme()
+        matching_theme = LIGHT if self.terminal_background.is_light() else DARK
+        self._set_first_theme(self._explicit_theme or matching_theme.name)
         if keymap:
             completed = complete_keymap(keymap)
             self.set_keymap({name: keys for name, keys in completed.items() if keys != DEFAULTS.get(name)})
+
+    def _find_explicit_theme(self) -> str | None:
+        """Return the theme that NO_COLOR, the command palette or the settings ask for, in that order."""
+        if self.no_color:
+            self.register_theme(COLOURLESS)
+            return COLOURLESS.name
+        remembered = read_theme(self._theme_setting)
+        name = remembered if remembered in self.available_themes else self._theme_setting
+        if name and name not in self.available_themes:
+            self._theme_warning = f"There is no theme named {name!r}. The command palette (Ctrl+P) lists the themes."
+            return None
+        return name
+
+    def on_background_reported(self, message: BackgroundReported) -> None:
+        if self._explicit_theme is None:
+            self.theme = LIGHT.name if message.is_light else DARK.name
 
     def _set_first_theme(self, theme_name: str) -> None:
         """Set the initial theme, bypassing Textual's setter, which would parse all styles twice at startup."""
         old_theme = self.current_theme
         new_theme = self.available_themes[theme_name]
-        if (old_theme.dark, old_theme.ansi) != (new_theme.dark, new_theme.ansi):
+        if old_theme.ansi != new_theme.ansi:
             self.theme = theme_name
             return
         self.set_reactive(App.theme, theme_name)
         self.set_class(True, f"-theme-{theme_name}", update=False)
+        self.update_classes({"-dark-mode": new_theme.dark, "-light-mode": not new_theme.dark}, update=False)
         self.stylesheet.set_variables(self.get_css_variables())
 
     def action_change_theme(self) -> None:
@@ -152,7 +171,7 @@ class BevelApp(OrderedKeys):
 
     def choose_theme(self, name: str) -> None:
         """Switch to a theme and save the choice for later sessions."""
-        self.theme = name
+        self.theme = self._explicit_theme = name
         try:
             save_theme(name, self._theme_setting)
         except OSError as error:
@@ -186,7 +205,7 @@ class BevelApp(OrderedKeys):
             self.stylesheet.parse()
 
     def on_mount(self) -> None:
-        if self.console.color_system == "standard" and not self.is_headless:
+        if self.console.color_system == "standard" and not (self.is_headless or self.no_color):
             self.use_few_colours()
         self._listeners.callback(signals.listen(self._exit_interrupted))
         self._listeners.enter_context(login_suspend.suspend_for_logins(self))
@@ -199,7 +218,8 @@ class BevelApp(OrderedKeys):
 
     def get_system_commands(self, screen: Screen[None]) -> Iterable[SystemCommand]:
         """Yield the palette commands that are available on every screen."""
-        yield SystemCommand("Theme", "Choose and save a colour theme", self.action_change_theme)
+        if not self.no_color:
+            yield SystemCommand("Theme", "Choose and save a colour theme", self.action_change_theme)
         yield SystemCommand("Screenshot", "Save a screenshot (SVG) in the current folder", self.save_screenshot_here)
         yield SystemCommand("Log in again", "Retry unfinished logins", partial(login_suspend.log_in_again, self))
         yield SystemCommand("Quit", "Exit bevel-tui", self.action_quit)

@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
-import math
 import re
 from collections.abc import Sequence
+from functools import lru_cache
 
 from rich.segment import Segment
 from rich.style import Style
 from textual.color import Color
 from textual.filter import LineFilter
-from textual.theme import Theme
 
 #: C0 and C1 control characters and bidirectional controls. They have no width, so removing them keeps the layout.
 _CONTROLS = re.compile("[\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]")
+#: The brightness in `themes.COLOURLESS`, from 0 to 1, at which a background or a text gets an attribute
+_UNDERLINE_FROM = 0.13
+_REVERSE_FROM = 0.4
+_DIM_BELOW = 0.65
+_BOLD_FROM = 0.95
 
 
 class ControlCharacterFilter(LineFilter):
@@ -40,40 +44,36 @@ class ControlCharacterFilter(LineFilter):
         ]
 
 
-def _is_near(one: tuple[int, int, int], other: tuple[int, int, int]) -> bool:
-    return math.dist(one, other) < 3  # Textual rounds theme colours when converting them to styles
+class AttributeFilter(LineFilter):
+    """A filter for NO_COLOR that replaces the greys of `themes.COLOURLESS` with text attributes.
 
-
-class FailureMarker(LineFilter):
-    """A filter for NO_COLOR mode that makes failures and warnings bold and high-contrast, and mutes successes.
-
-    It must run before Textual converts colours to greyscale, which would make red fainter than green.
+    Cursors, selections and badges become reverse video, and the cursor of an unfocused list is underlined. Failures and
+    warnings are bold, and muted text is dim.
     """
 
-    def __init__(self, theme: Theme) -> None:
-        super().__init__()
-        strongest = Style(color="#ffffff" if theme.dark else "#000000", bold=True, dim=False)
-        replacements = (
-            (theme.success, Style(color="#a0a0a0" if theme.dark else "#5c5c5c")),
-            (theme.warning, strongest),
-            (theme.error, strongest),
-        )
-        self._styles = {Color.parse(colour).rgb: style for colour, style in replacements if colour}
-        self._error = Color.parse(theme.error or theme.primary).rgb
-        self._badge = Style(bgcolor="#ffffff" if theme.dark else "#000000")
-
-    def _find_style(self, rgb: tuple[int, int, int]) -> Style | None:
-        return next((style for known, style in self._styles.items() if _is_near(known, rgb)), None)
-
     def apply(self, segments: list[Segment], background: Color) -> list[Segment]:
-        """Return the line with failures and warnings emphasized and successes muted."""
-        marked = []
-        for text, style, control in segments:
-            own = style or Style.null()
-            if own.bgcolor is not None and own.bgcolor.triplet and _is_near(own.bgcolor.triplet, self._error):
-                marked.append(Segment(text, own + self._badge, control))
-                continue
-            triplet = own.color.triplet if own.color is not None else None
-            own += self._find_style(triplet) if triplet is not None else None
-            marked.append(Segment(text, own, control))
-        return marked
+        """Return the line without any colours."""
+        return [
+            Segment(text, _replace_colours(style) if style else style, control) for text, style, control in segments
+        ]
+
+
+@lru_cache(1024)
+def _replace_colours(style: Style) -> Style:
+    if style.color is None and style.bgcolor is None:  # the screen behind a dialog is filtered twice
+        return style
+    text = Color.from_rich_color(style.color).brightness if style.color else _DIM_BELOW
+    ground = Color.from_rich_color(style.bgcolor).brightness if style.bgcolor else 0.0
+    if style.reverse:
+        text, ground = ground, text
+    is_reversed = ground >= _REVERSE_FROM
+    return Style(
+        bold=style.bold or max(text, ground) >= _BOLD_FROM,
+        dim=text < _DIM_BELOW and not is_reversed,
+        italic=style.italic,
+        underline=style.underline or _UNDERLINE_FROM <= ground < _REVERSE_FROM,
+        reverse=is_reversed,
+        strike=style.strike,
+        link=style.link,
+        meta=style.meta or None,  # mouse clicks depend on it
+    )

@@ -13,6 +13,7 @@ import sys
 from codecs import getincrementaldecoder
 from collections.abc import Iterable
 from contextlib import suppress
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, TextIO, cast
 
 from textual._xterm_parser import XTermParser
@@ -30,6 +31,7 @@ from bevel_tui.bug_reports import BugReport, report_bug
 from bevel_tui.debug_log import redirect_debug_log
 from bevel_tui.key_bindings import NO_KEY
 from bevel_tui.ui.signals import TerminalClosed, detach_from_terminal
+from bevel_tui.ui.terminal_background import PARTIAL_RESPONSE, RESPONSE, TerminalBackground, parse_response
 
 if TYPE_CHECKING:
     from textual.widgets import DataTable
@@ -47,6 +49,7 @@ def clear_table_caches(table: DataTable[Any]) -> None:
 class GuardedApp(App[int]):
     """An application that ignores harmless errors during shutdown and keeps secrets out of crash reports."""
 
+    terminal_background: TerminalBackground
     _bug_report: BugReport | None = None
 
     async def run_async(self, **options: Any) -> int | None:
@@ -83,6 +86,13 @@ class SingleLayoutScreen(Screen[None]):
             super()._screen_resized(size)
 
 
+@dataclass
+class BackgroundReported(Message):
+    """The terminal has responded to the query for its background colour."""
+
+    is_light: bool
+
+
 class InputReader:
     """Parses terminal input into events, discarding anything that it cannot parse."""
 
@@ -90,10 +100,20 @@ class InputReader:
         self._parser = XTermParser()
         self._decoder = getincrementaldecoder("utf-8")("ignore")
         self._unfinished = b""
+        self._partial_response = b""
         self.has_old_mouse = False
 
     def read(self, data: bytes) -> Iterable[Message]:
         """Return the events in `data`. Empty data signals a pause, after which a lone Escape is treated as a key."""
+        data = self._partial_response + data
+        is_light = parse_response(data)
+        data = RESPONSE.sub(b"", data)
+        partial = PARTIAL_RESPONSE.search(data)
+        self._partial_response = partial[0] if partial else b""
+        events = self._read_keys(data.removesuffix(self._partial_response))
+        return events if is_light is None else [BackgroundReported(is_light), *events]
+
+    def _read_keys(self, data: bytes) -> Iterable[Message]:
         data, count = _OLD_MOUSE_REPORT.subn(b"", self._unfinished + data if data else b"")
         self.has_old_mouse = count > 0
         end = cast("re.Match[bytes]", _PARTIAL_MOUSE_REPORT.search(data)).start()
@@ -129,15 +149,22 @@ class TerminalDriver(LinuxDriver):
     write.
     """
 
+    _typed_ahead = b""
+
     def start_application_mode(self) -> None:
         """Put the terminal into application mode, ignoring write errors from then on."""
         if not isinstance(self._file, _LossyOutput):
             self._file = cast("TextIO", _LossyOutput(cast("TextIO", self._file)))  # type: ignore[assignment]
+        self._typed_ahead, attributes = cast("GuardedApp", self._app).terminal_background.hand_over()
         super().start_application_mode()  # type: ignore[no-untyped-call]
+        if attributes is not None:
+            self.attrs_before = attributes
 
     def run_input_thread(self) -> None:
         """Forward input events until the application exits or the terminal closes."""
         reader = InputReader()
+        for event in reader.read(self._typed_ahead):
+            self.process_message(event)
         while not self.exit_event.is_set():
             data = self._read_bytes()
             if data is None:

@@ -114,6 +114,39 @@ HIGH_CONTRAST = Theme(
 
 THEMES = (DARK, LIGHT, HIGH_CONTRAST)
 
+#: The theme for NO_COLOR. Its greys never reach the terminal, because `AttributeFilter` turns them into attributes.
+COLOURLESS = Theme(
+    name="no-color",
+    primary="#cccccc",
+    secondary="#888888",
+    accent="#cccccc",
+    foreground="#cccccc",
+    background="#000000",
+    surface="#000000",
+    panel="#000000",
+    success="#cccccc",
+    warning="#ffffff",
+    error="#ffffff",
+    dark=True,
+    variables={
+        "text": "#cccccc",
+        "text-muted": "#888888",
+        "text-disabled": "#888888",
+        "block-cursor-foreground": "#000000",
+        "block-cursor-text-style": "none",
+        "block-cursor-blurred-background": "#444444",
+        "block-hover-background": "transparent",
+        "input-cursor-text-style": "underline",
+        "input-selection-background": "#cccccc",
+        "input-selection-foreground": "#000000",
+        "screen-selection-background": "#cccccc",
+        "screen-selection-foreground": "#000000",
+        "scrollbar": "#888888",
+        "scrollbar-hover": "#888888",
+        "border-blurred": "#888888",
+    },
+)
+
 #: Overrides for 16-colour terminals. These map each colour to the nearest one available, so without the overrides the
 #: selected row would look like the header, and `ok` like plain text.
 _FEW_COLOURS = {
@@ -166,7 +199,7 @@ def named_colours(name: str, has_few: bool = False) -> TerminalTheme | None:
 
     Pass `has_few` for a 16-colour terminal. The result is cached because Textual requests it for every line.
     """
-    theme = next((candidate for candidate in THEMES if candidate.name == name), None)
+    theme = next((candidate for candidate in (*THEMES, COLOURLESS) if candidate.name == name), None)
     if theme is None:
         return None
     if has_few:

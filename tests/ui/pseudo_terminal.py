@@ -9,6 +9,7 @@ import re
 import select
 import subprocess
 import sys
+import termios
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -39,6 +40,16 @@ class PseudoTerminal:
             if all(word in said for word in words):
                 return
             assert time.monotonic() < end and self._read(), f"{words} were not written:\n{said[-3000:]}"
+
+    def wait_for_control(self, sequence: str) -> None:
+        """Wait until the program has written a control sequence, or a part of one."""
+        end = time.monotonic() + TIMEOUT_SECONDS
+        while sequence not in self._written:
+            assert time.monotonic() < end and self._read(), f"{sequence!r} was not written"
+
+    def is_echoing(self) -> bool:
+        """Whether the terminal displays what is typed, as a shell expects."""
+        return bool(termios.tcgetattr(self._master)[3] & termios.ECHO)
 
     @property
     def written(self) -> str:

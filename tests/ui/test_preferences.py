@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 from textual.content import Content
-from textual.widgets import Static
+from textual.widgets import Input, OptionList, Static
 
 from bevel_tui import settings
 from bevel_tui.key_bindings import NO_KEY, complete_keymap
@@ -13,12 +13,23 @@ from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.help_screen import group_keys
 from tests.ui.dashboard.dashboard_driver import open_dashboard
 from tests.ui.dashboard.sample_snapshots import FakeWatch, with_missing_image
-from tests.ui.snapshot import _printed, read_screen, run_app, settle
+from tests.ui.snapshot import read_lines, read_screen, run_app, save_screenshot, settle
 
 
 class Results(BaseScreen):
     def body(self):
         yield Static(Content.assemble(("✓ good", "$success"), " plain ", ("✗ bad", "$error")))
+
+
+class Fields(BaseScreen):
+    def body(self):
+        yield OptionList("first", "second")
+        yield Input("XYZ")
+        yield Static("prose", id="prose")
+
+
+def read_style(app, text):
+    return next(segment.style for line in read_lines(app) for segment in line if text in segment.text)
 
 
 async def test_q_quits():
@@ -57,13 +68,39 @@ def test_a_chosen_theme_stays_until_the_setting_changes():
     assert [BevelApp(Results(), theme=setting).theme for setting in ("nord", "dracula")] == ["light", "dracula"]
 
 
-async def test_without_colour_a_failure_is_the_brightest_text(monkeypatch):
+async def test_without_colour_only_a_failure_is_bold(monkeypatch):
     monkeypatch.setenv("NO_COLOR", "1")
     async with run_app(BevelApp(Results()), (80, 24)) as pilot:
-        styles = {segment.text.strip(): segment.style for segment in _printed(pilot.app)._record_buffer}
-    greys = [styles[text].color.triplet.red for text in ("✓ good", "plain", "✗ bad")]
-    assert greys == sorted(set(greys))
-    assert styles["✗ bad"].bold
+        assert [read_style(pilot.app, text).bold for text in ("✓ good", "plain", "✗ bad")] == [False, False, True]
+
+
+async def test_without_colour_cursors_and_selections_are_visible_and_the_mouse_works(monkeypatch):
+    monkeypatch.setenv("NO_COLOR", "1")
+    app = BevelApp(Fields())
+    async with run_app(app, (80, 24)) as pilot:
+        await pilot.click(OptionList, offset=(4, 2))
+        await settle(pilot)
+        assert [read_style(app, text).reverse for text in ("first", "second")] == [False, True]
+        app.screen.query_one(Input).cursor_blink = False
+        await pilot.press("tab", "home", "shift+right")
+        await settle(pilot)
+        assert [read_style(app, text).underline for text in ("first", "second")] == [False, True]
+        assert [read_style(app, text).reverse for text in "XYZ"] == [True, True, False]
+        assert [read_style(app, text).underline for text in "XY"] == [False, True]
+        await pilot.triple_click("#prose")
+        await settle(pilot)
+        assert read_style(app, "prose").reverse
+
+
+async def test_without_colour_no_tab_or_dialog_of_the_dashboard_is_painted(monkeypatch):
+    monkeypatch.setenv("NO_COLOR", "1")
+    async with open_dashboard(FakeWatch(with_missing_image())) as (pilot, _):
+        for key in ("1", "2", "3", "4", "5", "question_mark"):
+            await pilot.press(key)
+            await settle(pilot)
+            save_screenshot(pilot.app, f"no-color-{key}")
+            styles = {segment.style for line in read_lines(pilot.app) for segment in line if segment.style}
+            assert {(style.color, style.bgcolor) for style in styles} == {(None, None)}
 
 
 async def test_help_groups_the_keys_by_panel():

@@ -51,6 +51,7 @@ def test_textual_still_has_the_overridden_methods():
         (App, "._screen_resized("),
         (Screen.__init__, "self._compositor = "),
         (DataTable.clear, "self._clear_caches()"),
+        (LinuxDriver.stop_application_mode, "self.attrs_before"),
         (LinuxDriver, "self.run_input_thread()"),
         (LinuxDriver.start_application_mode, "WriterThread(self._file)"),
         (LinuxDriver.start_application_mode, "self._enable_mouse_support()"),
