@@ -72,9 +72,9 @@ def command(preset: str | None, kubeconfig: str | None, readonly: bool, probe: f
         probe=probe_interval,
         namespaces=namespaces,
     )
+    appearance = read_appearance()
     from bevel_tui.ui.app import BevelApp
 
-    appearance = read_appearance()
     with api.terminal_taken():
         first = build_screen(
             watching,

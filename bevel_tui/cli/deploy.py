@@ -138,6 +138,8 @@ async def _deploy_on_screen(
     Raises BevelError.
     """
     from bevel_tui.cli.common.network_screens import manage_deployed
+
+    appearance = read_appearance()
     from bevel_tui.ui.app import BevelApp
     from bevel_tui.ui.deployment.run_screen import DeployScreen
     from bevel_tui.ui.deployment.session import Deployment
@@ -152,7 +154,7 @@ async def _deploy_on_screen(
         rehearsal=options.sandbox,
         manage=manage_deployed,
     )
-    app = BevelApp(DeployScreen(deployment), **read_appearance())
+    app = BevelApp(DeployScreen(deployment), **appearance)
     code = await app.run_async()
     view = app.sessions[0].view
     return view.finished.exit_code if view.finished is not None else code or 0, view

@@ -120,6 +120,7 @@ async def _print_entry(network: Network, name: str, arguments: LedgerArguments) 
 
 
 def _open_screen(network: Network, arguments: LedgerArguments) -> int:
+    appearance = read_appearance()
     from bevel_tui.ui.app import BevelApp
     from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen
 
@@ -131,7 +132,7 @@ def _open_screen(network: Network, arguments: LedgerArguments) -> int:
         find_simulated=partial(_has_simulated_cluster, network, arguments.kubeconfig),
     )
     with api.terminal_taken():
-        return BevelApp(screen, **read_appearance()).run() or 0
+        return BevelApp(screen, **appearance).run() or 0
 
 
 async def _has_simulated_cluster(network: Network, kubeconfig: str | None) -> bool:

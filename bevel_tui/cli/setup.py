@@ -97,13 +97,13 @@ def _run_demo() -> int:
 
 def build_wizard(kubeconfig: str | None, output: Path | None, speed: float) -> tuple[BevelApp, Setup]:
     """Build the app with its home screen, and the wizard's state. Raises BevelError if the settings are invalid."""
+    appearance = read_appearance()
     from bevel_tui.clusters.kube.contexts import kubeconfig_paths
     from bevel_tui.ui.app import BevelApp
     from bevel_tui.ui.wizard.recent_presets import RecentPresets
     from bevel_tui.ui.wizard.session import Setup, has_contexts
     from bevel_tui.ui.wizard.start import StartScreen
 
-    appearance = read_appearance()
     setup = Setup(build_hooks(speed), kubeconfig, output, RecentPresets(), read_run_settings())
     paths = kubeconfig_paths(kubeconfig)
     has_kubeconfig = has_contexts(paths)

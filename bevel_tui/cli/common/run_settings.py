@@ -12,7 +12,7 @@ from typing import Any
 import click
 
 from bevel_tui.cli.common.command_names import COMMANDS
-from bevel_tui.cli.common.options import Duration
+from bevel_tui.cli.common.options import Duration, has_terminal
 from bevel_tui.records.errors import BevelError
 
 #: options that the settings file can set (`bevel_tui.settings.Settings`)
@@ -77,11 +77,20 @@ def require_valid_settings(ctx: click.Context) -> None:
 
 
 def read_appearance() -> dict[str, Any]:
-    """Return the theme and keymap as keyword arguments for the app.
+    """Return the theme, the keymap and the terminal's background as keyword arguments for the app.
 
+    Call this after any prompts, but before importing the screens, so that the terminal responds during the import.
     Raises BevelError if the settings file is invalid.
     """
-    return {name: value for name, value in _read_file().items() if name in ("theme", "keymap")}
+    from bevel_tui.ui.terminal_background import TerminalBackground
+
+    appearance = {name: value for name, value in _read_file().items() if name in ("theme", "keymap")}
+    background = TerminalBackground()
+    ctx = click.get_current_context(silent=True)
+    if "theme" not in appearance and ctx is not None and has_terminal():
+        ctx.call_on_close(background.close)
+        background.send_query()
+    return {**appearance, "background": background}
 
 
 def read_run_settings() -> dict[str, Any]:

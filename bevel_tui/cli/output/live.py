@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from rich.console import Console
 from rich.text import Text
 
+from bevel_tui.cli.output.colours import adapt_style
 from bevel_tui.cli.output.renderer import Renderer
 from bevel_tui.cli.output.transient_lines import TransientLines
 from bevel_tui.records.events import REMOVAL_LISTED, AnyEvent, Notice, RunFinished
@@ -103,4 +104,8 @@ class LiveView(Renderer):
 
 def text(lines: Sequence[Line]) -> Text:
     """Join the lines into a rich `Text`. No markup is parsed, so brackets in names are preserved."""
-    return Text("\n", no_wrap=True, overflow="crop", end="").join(Text.assemble(*line) for line in lines)
+    return Text("\n", no_wrap=True, overflow="crop", end="").join(map(_style_line, lines))
+
+
+def _style_line(line: Line) -> Text:
+    return Text.assemble(*((words, adapt_style(kind)) for words, kind in line))

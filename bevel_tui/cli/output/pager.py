@@ -57,8 +57,11 @@ def write_markdown(text: str) -> None:
         return
     from rich.console import Console
     from rich.markdown import Markdown
+    from rich.theme import Theme
 
     width = min(shutil.get_terminal_size().columns, 120)
     coloured = wants_colour("auto", sys.stdout, os.environ)
     console = Console(file=sys.stdout, width=width, force_terminal=coloured, no_color=not coloured, highlight=False)
-    console.print(Markdown(text, hyperlinks=False))
+    # Rich draws code on a dark background by default.
+    console.push_theme(Theme({"markdown.code": "bold", "markdown.code_block": "none"}))
+    console.print(Markdown(text, hyperlinks=False, code_theme="ansi_light"))

@@ -164,7 +164,9 @@ class TextStream:
         from rich.color import ColorSystem
         from rich.style import Style
 
-        return Style.parse(kind).render(text, color_system=ColorSystem.STANDARD)
+        from bevel_tui.cli.output.colours import adapt_style
+
+        return Style.parse(adapt_style(kind)).render(text, color_system=ColorSystem.EIGHT_BIT)
 
     def _discard_output(self) -> None:
         self.closed = True
