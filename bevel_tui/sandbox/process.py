@@ -20,10 +20,15 @@ from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from bevel_tui import locations
 from bevel_tui.clusters.kube.tls_buffers import shrink_tls_buffers
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.tasks import stop_tasks
+
+if TYPE_CHECKING:
+    from bevel_tui.sandbox.assembly import SandboxRuntime
 
 log = logging.getLogger(__name__)
 
@@ -45,7 +50,7 @@ class RunningSandbox:
     """A sandbox that is running in this process. Tests use `runtime` to inject faults."""
 
     kubeconfig: Path
-    runtime: object = field(repr=False)
+    runtime: SandboxRuntime = field(repr=False)
     clusters: dict[str, object] = field(repr=False, default_factory=dict)
 
 
@@ -86,7 +91,6 @@ async def serve(
     from bevel_tui.sandbox.ledgers.common.block_logger import log_blocks
     from bevel_tui.sandbox.simulated_platforms import load_block_logs
     from bevel_tui.sandbox.workloads.commands import run_command
-    from bevel_tui.tasks import stop_tasks
 
     shrink_tls_buffers()
     async with AsyncExitStack() as stack:
@@ -155,8 +159,6 @@ async def run_foreground(
             # where the loop does not support signals (Windows), Ctrl-C cancels this task, which also stops the sandbox
             with contextlib.suppress(NotImplementedError):
                 loop.add_signal_handler(number, end.set)
-    if follow_parent:
-        _follow_stdin(loop, end)
     specs = [ClusterSpec(context) for context in contexts]
     served = serve(
         specs,
@@ -169,18 +171,23 @@ async def run_foreground(
         logs_blocks=True,
     )
     async with served as running:
+        if follow_parent:
+            _follow_stdin(loop, end, running.runtime)
         ready(running.kubeconfig)
         await end.wait()
 
 
-def _follow_stdin(loop: asyncio.AbstractEventLoop, end: asyncio.Event) -> None:
-    """Set `end` when stdin is closed, which happens whenever the parent process exits."""
+def _follow_stdin(loop: asyncio.AbstractEventLoop, end: asyncio.Event, runtime: SandboxRuntime) -> None:
+    """Apply each speed that the parent process writes to stdin, and set `end` when it closes stdin or exits."""
 
     def handle_input() -> None:
         try:
             data = os.read(sys.stdin.fileno(), 4096)
         except OSError:
             data = b""
+        for speed in data.split():
+            runtime.world.clock.speed = float(speed)
+            runtime.descriptions.changed()
         if not data:
             loop.remove_reader(sys.stdin.fileno())
             end.set()
@@ -204,6 +211,11 @@ class SandboxHandle:
     def pid(self) -> int:
         """The child's process ID."""
         return self._process.pid
+
+    def set_speed(self, speed: float) -> None:
+        """Change the speed of simulated time. Waits that have already begun keep their length."""
+        if self._process.stdin is not None:
+            self._process.stdin.write(f"{speed}\n".encode())
 
     async def stop(self) -> None:
         """Stop the child process, wait for it to exit, and remove its kubeconfig."""
@@ -263,6 +275,11 @@ async def start(
             line = await asyncio.wait_for(process.stdout.readline(), START_SECONDS)
     except TimeoutError:
         error_message = f"The sandbox did not start within {START_SECONDS:.0f} s. The machine may be too busy."
+    except asyncio.CancelledError:
+        with contextlib.suppress(ProcessLookupError):
+            process.terminate()
+        await process.communicate()
+        raise
     path = line.decode().strip()
     if not path:
         with contextlib.suppress(ProcessLookupError):
@@ -271,3 +288,17 @@ async def start(
         lines = tuple(errors.decode(errors="replace").strip().splitlines()[-5:])
         raise BevelError(Code.SANDBOX, error_message, details=lines)
     return SandboxHandle(Path(path), process)
+
+
+@asynccontextmanager
+async def start_in_background(contexts: Sequence[str], *, speed: float) -> AsyncIterator[asyncio.Task[SandboxHandle]]:
+    """Run a sandbox for the duration of the context, and yield the task that waits for it to `start`."""
+    starting = asyncio.create_task(start(contexts, speed=speed))
+    try:
+        await asyncio.sleep(0)  # the task creates the process, which starts up even while the caller blocks the loop
+        yield starting
+    finally:
+        if not starting.done():
+            await stop_tasks(starting)
+        elif not starting.cancelled() and starting.exception() is None:
+            await starting.result().stop()

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.client_report import ClientReport
     from bevel_tui.views.network_state import StateName
 
-DemoMove = Literal["cut", "reconnect", "stop-node", "redeploy", "show-run", "show-dashboard"]
+DemoMove = Literal["cut", "reconnect", "stop-node", "redeploy", "show-run", "show-dashboard", "open-wizard"]
 
 
 @dataclass(slots=True)
@@ -28,7 +28,7 @@ class DemoProgress:
 
 
 class DemoGuide(NamedTuple):
-    """A step of the demo. `move` is what Ctrl+N does, or None if the current screen handles the key."""
+    """A step of the demo. `move` is what Ctrl+N does, or None if the user has to wait."""
 
     step: int
     text: str
@@ -36,23 +36,19 @@ class DemoGuide(NamedTuple):
 
     @property
     def banner(self) -> str:
-        return f"Demo {self.step}/5: {self.text}"
+        return f"Demo {self.step}/4: {self.text}"
 
 
-REVIEWING = DemoGuide(1, "Press Ctrl+N to deploy this network to simulated clusters.")
-ANSWERING = DemoGuide(1, "Change anything you like, then deploy from the Review step.")
-NOT_SIMULATED = DemoGuide(1, "To continue the demo, choose simulated clusters in the first step.")
-DEPLOYING = DemoGuide(2, "Deploying the network to simulated clusters.")
-DEPLOYING_UNSEEN = DemoGuide(2, "The deployment is still running. Press Ctrl+N to return to it.", "show-run")
-UNFINISHED = DemoGuide(2, "The deployment did not finish. Press Ctrl+N to resume it.", "redeploy")
+STARTING = DemoGuide(1, "Starting a Besu network on three simulated clusters.")
+UNFINISHED = DemoGuide(1, "The deployment did not finish. Press Ctrl+N to resume it.", "redeploy")
 _CUT_TEXTS = {
     "degraded": "The ledger survives without {}. Ctrl+N reconnects it.",
     "down": "The ledger has stopped without {}. Ctrl+N reconnects it.",
 }
 _WAITING_TEXTS = {
-    2: "Watch the network recover.",
-    3: "The cluster is connected again. Watch its nodes catch up.",
-    4: "The dashboard now checks that the network has recovered.",
+    1: "Watch the network recover.",
+    2: "The cluster is connected again. Watch its nodes catch up.",
+    3: "The dashboard now checks that the network has recovered.",
 }
 
 
@@ -64,26 +60,21 @@ def choose_guide(
     is_node_stopped: bool = False,
     is_checking_repair: bool = False,
     is_overdue: bool = False,
-    has_links: bool = True,
 ) -> DemoGuide:
     """Return the guide for a network that has been deployed.
 
-    `state` is None if no dashboard is open. `is_overdue` means that the network should have recovered by now, and
-    `has_links` means that the network spans several clusters.
+    `state` is None if no dashboard is open. `is_overdue` means that the network should have recovered by now.
     """
     if progress.firewall == "cut" and state is not None:
         text = _CUT_TEXTS.get(state, "A firewall has cut off {}. Watch the map.")
-        return DemoGuide(3, text.format(progress.isolated_cluster), "reconnect")
+        return DemoGuide(2, text.format(progress.isolated_cluster), "reconnect")
     if progress.is_stopping_nodes:
-        return DemoGuide(4, "A script is scaling nodes to 0. Watch the client.", "show-dashboard")
+        return DemoGuide(3, "A script is scaling nodes to 0. Watch the client.", "show-dashboard")
     step = _count_steps(progress)
     if has_active_run:
         return DemoGuide(step, "The demo continues when this run has finished.", "show-run")
-    if step == 2 and state is None:
-        return DemoGuide(2, "The network is up. Press Ctrl+N to open the dashboard.", "show-dashboard")
-    if step == 2 and state == "running":
-        text = "Press b to read the transactions, or Ctrl+N to break something."
-        return DemoGuide(2, text, "cut" if has_links else "stop-node")
+    if step == 1 and state == "running":
+        return DemoGuide(1, "The network is running. Press Ctrl+N to cut off a cluster.", "cut")
     if state is None:
         return DemoGuide(step, "Press Ctrl+N to return to the dashboard.", "show-dashboard")
     if state in ("asking", "deploying"):
@@ -98,14 +89,14 @@ def choose_guide(
     if state != "running" or is_checking_repair:
         return DemoGuide(step, _WAITING_TEXTS[step], "show-dashboard")
     if not progress.has_stopped_node:
-        return DemoGuide(3, "It has caught up. Press Ctrl+N for an outage that you can repair.", "stop-node")
-    return DemoGuide(5, "The network is healthy again. Press b for its blocks, or q to quit.")
+        return DemoGuide(2, "It has caught up. Press Ctrl+N for an outage that you can repair.", "stop-node")
+    return DemoGuide(4, "Repaired. Press Ctrl+N to set up your own network, or q to quit.", "open-wizard")
 
 
 def _count_steps(progress: DemoProgress) -> int:
     if progress.has_stopped_node:
-        return 4
-    return 2 if progress.firewall == "pending" else 3
+        return 3
+    return 1 if progress.firewall == "pending" else 2
 
 
 def describe_client(report: ClientReport) -> str:

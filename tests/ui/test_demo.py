@@ -6,9 +6,9 @@ import asyncio
 
 import pytest
 
-from bevel_tui.cli.demo import PRESET, build_app
-from bevel_tui.network.load import parse
+from bevel_tui.cli.demo import build_app, start_demo
 from tests.ui.deploy_user import DeployScreenUser
+from tests.ui.pseudo_terminal import run_in_pseudo_terminal
 from tests.ui.snapshot import run_app, save_screenshot
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
@@ -24,45 +24,60 @@ async def follow(user: DeployScreenUser, *steps: tuple[str, ...]) -> None:
 
 
 async def test_following_every_suggestion_ends_healthy():
-    app = build_app(parse(PRESET))
-    async with run_app(app, (80, 24)) as pilot:
+    async with start_demo() as demo, run_app(app := build_app(demo), (80, 24)) as pilot:
         user = DeployScreenUser(app, pilot)
         await follow(
             user,
-            ("", "Demo 1/5", "Ready to deploy"),
-            ("ctrl+n", "Demo 2/5", "Gateway", "◐"),
-            ("ctrl+c", "their data will be lost"),
-            ("n", "Press Ctrl+N to open the dashboard"),
-            ("ctrl+n", "Press b to read", "✓ Client is writing"),
+            ("", "Demo 1/4"),
+            ("", "The network is running", "✓ HEALTHY", "6/6 nodes", "✓ Client is writing"),
             ("b", "✓ transfer(0x"),
             ("ctrl+n", "The ledger survives", "DEGRADED", "✓ Client is writing"),
             ("ctrl+n", "It has caught up", "✓ HEALTHY", ", 0 failed"),
-            ("ctrl+n", "Demo 4/5", "DOWN", "3 of 6, needs 4", "✗ Client cannot write", "Undo manual changes"),
+            ("ctrl+n", "Demo 3/4", "DOWN", "3 of 6, needs 4", "✗ Client cannot write", "Undo manual changes"),
             ("a", "Helm reapplies", "Not now"),
-            ("y", "Demo 5/5", "✓ The repair of", "✓ HEALTHY", "6/6 nodes", "✓ Client is writing"),
+            ("y", "set up your own network", "✓ The repair of", "✓ HEALTHY", "6/6 nodes", "✓ Client is writing"),
         )
         await pilot.press("q")
     assert app.return_value == 0
+    assert not app.wants_wizard
     assert len(app.sessions) == 1
 
 
 @pytest.mark.repeated
 async def test_leaving_the_path_and_skipping_the_repair_ends_healthy():
-    app = build_app(parse(PRESET))
-    async with run_app(app, (140, 40)) as pilot:
+    async with start_demo() as demo, run_app(app := build_app(demo), (140, 40)) as pilot:
+        app.sessions[0].stop_now()
         user = DeployScreenUser(app, pilot)
         await follow(
             user,
-            ("", "Demo 1/5", "Ready to deploy"),
-            ("ctrl+n", "Demo 2/5", "steps done"),
-            ("p escape", "The deployment is still running"),  # paused, so that it cannot finish first
-            ("ctrl+n p", "Press Ctrl+N to open the dashboard"),
-            ("w", "6/6 nodes", "✓ HEALTHY"),
+            ("", "The deployment did not finish"),
+            ("ctrl+n", "The network is running"),
             ("ctrl+n escape", "return to the dashboard"),
             ("ctrl+n", "The ledger survives"),
-            ("ctrl+t y ctrl+n", "Demo 3/5"),  # the firewall is removed while the links are being tested
+            ("ctrl+t y ctrl+n", "Demo 2/4"),  # the firewall is removed while the links are being tested
         )
-        while app.guide.step < 5:
+        while not app.wants_wizard:
             app.action_next()
             await asyncio.sleep(1)
-        await follow(user, ("w", "Demo 5/5", "✓ HEALTHY", "6/6 nodes"))
+    assert app.return_value == 0
+
+
+def test_quitting_during_the_start_leaves_nothing_behind(tmp_path):
+    with run_in_pseudo_terminal(tmp_path, "demo") as terminal:
+        terminal.wait("Demo 1/4")
+        terminal.text("q")
+        assert terminal.ended() == 0
+    assert terminal.said("open the wizard") and not terminal.said("Traceback")
+    assert list(tmp_path.rglob("kubeconfig")) == []
+
+
+@pytest.mark.repeated
+def test_the_tour_returns_to_the_wizard_with_its_options(tmp_path):
+    (tmp_path / "mine.yaml").write_text("")
+    with run_in_pseudo_terminal(tmp_path, "setup", "--kubeconfig", "mine.yaml") as terminal:
+        terminal.wait("Take the tour")
+        terminal.keys("Down", "Down", "Enter")
+        for text in ("to cut off", "reconnects it", "It has caught up", "to undo it", "your own network"):
+            terminal.wait(text)
+            terminal.text("\x0e")
+        terminal.wait("New network", "mine.yaml")

@@ -19,7 +19,9 @@ GUIDES = [
 
 
 def test_the_demo_only_ends_with_a_healthy_network_after_the_repair():
-    ends = {(done.firewall, done.has_stopped_node, state) for done, state, guide in GUIDES if guide.step == 5}
+    ends = {
+        (done.firewall, done.has_stopped_node, state) for done, state, guide in GUIDES if guide.move == "open-wizard"
+    }
     assert ends == {("pending", True, "running"), ("removed", True, "running")}
 
 
@@ -32,12 +34,8 @@ def test_the_firewall_is_removed_before_anything_is_redeployed():
     assert moves == {"reconnect", "show-dashboard"}
 
 
-def test_a_single_cluster_gets_no_firewall():
-    assert choose_guide(DemoProgress(), "running", has_links=False).move == "stop-node"
-
-
 def test_the_demo_does_not_end_before_the_repair_is_verified():
-    assert choose_guide(DemoProgress("removed", True), "running", is_checking_repair=True).step == 4
+    assert choose_guide(DemoProgress("removed", True), "running", is_checking_repair=True).step == 3
 
 
 def test_a_recovering_network_is_only_redeployed_if_it_takes_too_long():

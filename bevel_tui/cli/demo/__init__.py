@@ -1,19 +1,25 @@
-"""`bevel-tui demo`: runs the real engine and screens against simulated clusters that stop when the command exits."""
+"""`bevel-tui demo`: runs the real engine and screens against simulated clusters that stop when the command exits.
+
+The network is deployed like any other, but the user is waiting for it. So the sandbox starts before this process
+imports the engine and the screens, and simulated time runs fast until the client starts.
+"""
 
 from __future__ import annotations
 
 import asyncio
-from typing import TYPE_CHECKING
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager
+from typing import TYPE_CHECKING, Any
 
 import click
 
-from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.run_settings import read_appearance
+from bevel_tui.cli.setup import run_wizard
 from bevel_tui.clusters.kube.tls_buffers import shrink_tls_buffers
 
 if TYPE_CHECKING:
-    from bevel_tui.network.model import Network
+    from bevel_tui.cli.demo.demo_network import DemoNetwork
     from bevel_tui.ui.demo import DemoApp
 
 #: A block needs four of the six validators, so the ledger survives the loss of any one cluster.
@@ -33,15 +39,13 @@ organizations:
   - {name: carrier, cluster: west, besu: {validators: 2, members: 0}}
   - {name: bank, cluster: north, besu: {validators: 2, members: 0}}
 """
-#: Speed up simulated time, so that the demo takes about a minute.
-SPEED = 5.0
-#: Seconds between rounds of checks. It is short so that the dashboard shows the recovery quickly.
-PROBE = 5.0
+_CONTEXTS = ("bevel-east", "bevel-west", "bevel-north")
+_DEPLOYMENT_SPEED = 100.0
 
 
 @click.command(cls=help_format.ClickCommand)
-def command() -> int:
-    """Deploy a network to three simulated clusters, see it survive the loss of one, and repair an outage.
+def command(open_wizard: Callable[[], int] = run_wizard) -> int:
+    """Watch a network on three simulated clusters survive the loss of one, and repair an outage.
 
     The demo needs no cluster, containers or Internet access. Without a terminal, it prints plain text.
 
@@ -49,38 +53,57 @@ def command() -> int:
     Examples:
       bevel-tui demo
     """
-    from bevel_tui.cli.demo.plain_text import print_demo, print_next_steps
-    from bevel_tui.cli.output.choose_renderer import results
-    from bevel_tui.network.load import parse
-
     shrink_tls_buffers()
     if not options.can_show_screens():
-        return asyncio.run(print_demo(parse(PRESET), SPEED))
+        return asyncio.run(_print_text())
+    code = asyncio.run(_show_screens(read_appearance()))
+    return open_wizard() if code is None else code
 
-    app = build_app(parse(PRESET))
-    with api.terminal_taken():
-        code = app.run()
+
+@asynccontextmanager
+async def start_demo() -> AsyncIterator[DemoNetwork]:
+    """Run the demo's clusters for the duration of the context, without waiting for them to start."""
+    from bevel_tui.sandbox.process import start_in_background
+
+    async with start_in_background(_CONTEXTS, speed=_DEPLOYMENT_SPEED) as sandbox:
+        from bevel_tui.cli.demo.demo_network import DemoNetwork
+
+        yield DemoNetwork(PRESET, sandbox)
+
+
+async def _print_text() -> int:
+    async with start_demo() as demo:
+        from bevel_tui.cli.demo.plain_text import print_demo
+
+        return await print_demo(demo)
+
+
+async def _show_screens(appearance: dict[str, Any]) -> int | None:
+    """Return the exit code, or None if the user continues with the wizard."""
+    async with start_demo() as demo:
+        from bevel_tui import api
+
+        app = build_app(demo, **appearance)
+        with api.terminal_taken():
+            code = await app.run_async()
+    if app.wants_wizard:
+        return None
+    from bevel_tui.cli.demo.plain_text import print_next_steps
+    from bevel_tui.cli.output.choose_renderer import results
+
     print_next_steps(results())
     return code or 0
 
 
-def build_app(network: Network) -> DemoApp:
-    """Build the app that shows the demo's screens. Raises BevelError if the settings are invalid."""
+def build_app(demo: DemoNetwork, **appearance: Any) -> DemoApp:
+    """Build the app that shows the demo's screens."""
     from bevel_tui.cli.dashboard import build_screen
-    from bevel_tui.cli.setup import build_hooks
-    from bevel_tui.sandbox import practice
     from bevel_tui.ui.demo import DemoApp
-    from bevel_tui.ui.wizard.session import Setup
+    from bevel_tui.ui.deployment.session import Deployment
 
     return DemoApp(
-        Setup(hooks=build_hooks(SPEED)._replace(demo=None)),
-        network,
-        sandbox=practice,
-        build_dashboard=lambda deployed, kubeconfig: build_screen(
-            api.watch([deployed], kubeconfig=kubeconfig, probe=PROBE),
-            kubeconfig=kubeconfig,
-            network=deployed.name,
-            rehearsal=True,
-        ),
-        **read_appearance(),
+        Deployment(network=demo.network, options=demo.options, clusters=demo.open_clusters, rehearsal=True),
+        demo,
+        lambda: build_screen(demo.watch(), kubeconfig=demo.kubeconfig, network=demo.network.name, rehearsal=True),
+        **appearance,
     )

@@ -1,0 +1,67 @@
+"""The demo's network, with its client and its faults, for both the screens and the plain text."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+from collections.abc import AsyncGenerator, AsyncIterator
+from contextlib import asynccontextmanager
+
+from bevel_tui import api
+from bevel_tui.clusters.helm import choose_driver, sdk_driver
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.network.load import parse
+from bevel_tui.network.model import Network
+from bevel_tui.operations.watch.watch import Watching
+from bevel_tui.records.client_report import ClientReport
+from bevel_tui.sandbox import practice
+from bevel_tui.sandbox.process import SandboxHandle
+
+#: The speed of simulated time once the network runs, at which a person can follow the blocks and the repair
+_SPEED = 5.0
+#: Seconds between rounds of checks. It is short so that the dashboard shows the recovery quickly.
+_PROBE_INTERVAL = 5.0
+#: Simulated hooks end at once, so more processes would cost more time to start than they save.
+_HELM_PROCESSES = 3
+
+
+class DemoNetwork:
+    """A network in a sandbox that may still be starting. Enter `open_clusters` before calling any other method."""
+
+    def __init__(self, preset: str, sandbox: asyncio.Task[SandboxHandle]) -> None:
+        self._sandbox = sandbox
+        self.network = parse(preset)
+        self.isolated_cluster = self.network.clusters[-1]
+        self.kubeconfig = ""
+        # The SDK reuses its processes, whereas a helm binary would start once for each release.
+        helm = "sdk" if sdk_driver.is_available() and choose_driver.VARIABLE not in os.environ else None
+        # `watch` checks the network as soon as it runs.
+        self.options = RunOptions(check=False, journal=False, helm=helm, helm_processes=_HELM_PROCESSES)
+
+    @asynccontextmanager
+    async def open_clusters(self, network: Network) -> AsyncIterator[tuple[Network, str]]:
+        """Wait for the clusters, as `Deployment.clusters` does. Raises BevelError if they cannot start."""
+        sandbox = await asyncio.shield(self._sandbox)
+        self.kubeconfig = str(sandbox.kubeconfig)
+        yield network, self.kubeconfig
+
+    async def start_client(self) -> None:
+        """Start the client of the deployed network, and slow down simulated time."""
+        await practice.start_client(self.network, self.kubeconfig)
+        self._sandbox.result().set_speed(_SPEED)
+
+    def follow_client(self) -> AsyncGenerator[ClientReport]:
+        """Yield a report for the client's latest write, and for each later one."""
+        return practice.follow_client(self.network, self.kubeconfig)
+
+    def watch(self) -> Watching:
+        """Return a new watch of the network."""
+        return api.watch([self.network], kubeconfig=self.kubeconfig, probe=_PROBE_INTERVAL)
+
+    async def set_partition(self, *, is_cut: bool) -> None:
+        """Cut off `isolated_cluster`, or reconnect it."""
+        await practice.set_partition(self.kubeconfig, is_cut=is_cut, isolated=self.isolated_cluster.context)
+
+    async def stop_ledger(self) -> None:
+        """Scale so many validators to 0 that the ledger stops."""
+        await practice.stop_ledger(self.network, self.kubeconfig)
