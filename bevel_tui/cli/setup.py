@@ -69,7 +69,7 @@ def run_wizard(*, kubeconfig: str | None = None, output: Path | None = None, spe
     with api.terminal_taken():
         code = app.run()
     if code == _TO_DEMO:
-        return _run_demo()
+        return _run_demo(lambda: run_wizard(kubeconfig=kubeconfig, output=output, speed=speed))
     if not is_served():
         _print_result(app, setup)
         _mention_drafts(setup)
@@ -84,15 +84,15 @@ def _mention_drafts(setup: Setup) -> None:
         print_text(text)
 
 
-def _run_demo() -> int:
-    """Run the `demo` command as if the user had typed it.
+def _run_demo(open_wizard: Callable[[], int]) -> int:
+    """Run the `demo` command and let it return to the wizard with the same options.
 
     The command is looked up by name to avoid a circular import.
     """
     root = click.get_current_context().find_root()
     demo = cast("click.Group", root.command).get_command(root, "demo")
     assert demo is not None  # noqa: S101 - it is one of the program's commands
-    return int(root.invoke(demo) or 0)
+    return int(root.invoke(demo, open_wizard=open_wizard) or 0)
 
 
 def build_wizard(kubeconfig: str | None, output: Path | None, speed: float) -> tuple[BevelApp, Setup]:
