@@ -32,7 +32,7 @@ def list_attributes(text):
 
 def set_theme(folder, theme):
     if theme:
-        path = folder / "xdg_config_home" / "bevel-tui" / "settings.yaml"
+        path = folder / "xdg_config_home" / "bevel-tui" / "config.yaml"
         path.parent.mkdir(parents=True)
         path.write_text(f"theme: {theme}\n")
 
