@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import json
 import re
+from pathlib import Path
 
 import pytest
+import yaml
 
 from bevel_tui.text.display.light_terminal import parse_colorfgbg
 from bevel_tui.ui.terminal_background import parse_response
@@ -15,6 +18,7 @@ QUERY = "\x1b]11;?\x07"
 WHITE = "\x1b]11;rgb:ffff/ffff/ffff\x1b\\"
 BLACK = "\x1b]11;rgb:0000/0000/0000\x07"
 BACKGROUNDS = {"light": "48;2;246;247;250", "dark": "48;2;18;21;28"}
+UNREADY_POD = Path(__file__).parents[1] / "diagnosis" / "fixtures" / "pod-probe" / "must.yaml"
 F1 = "\x1bOP"
 
 
@@ -85,13 +89,14 @@ def test_no_color_paints_nothing_and_shows_the_cursor_in_reverse_video(tmp_path)
 
 
 @pytest.mark.parametrize(
-    ("colorfgbg", "setting", "green"), [("0;15", None, "38;5;28"), ("0;15", "dark", "32"), ("", "light", "38;5;28")]
+    ("colorfgbg", "setting", "yellow"), [("0;15", None, "38;5;130"), ("0;15", "dark", "33"), ("", "light", "38;5;130")]
 )
-def test_commands_use_darker_colours_on_a_light_terminal(tmp_path, colorfgbg, setting, green):
+def test_commands_use_darker_colours_on_a_light_terminal(tmp_path, colorfgbg, setting, yellow):
     set_theme(tmp_path, setting)
-    with run_in_pseudo_terminal(tmp_path, "validate", "besu-haproxy", COLORFGBG=colorfgbg, PAGER="cat") as terminal:
-        assert terminal.ended() == 0
-    assert f"\x1b[{green}m" in terminal.written
+    (tmp_path / "pod.json").write_text(json.dumps(yaml.safe_load(UNREADY_POD.read_text())["snapshot"]))
+    with run_in_pseudo_terminal(tmp_path, "diagnose", "--snapshot", "pod.json", COLORFGBG=colorfgbg, PAGER="cat") as terminal:
+        terminal.ended()
+    assert f"\x1b[{yellow}m" in terminal.written
     assert QUERY not in terminal.written
 
 
