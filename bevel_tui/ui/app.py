@@ -161,7 +161,8 @@ class BevelApp(OrderedKeys):
             return
         self.set_reactive(App.theme, theme_name)
         self.set_class(True, f"-theme-{theme_name}", update=False)
-        self.update_classes({"-dark-mode": new_theme.dark, "-light-mode": not new_theme.dark}, update=False)
+        self.set_class(new_theme.dark, "-dark-mode", update=False)
+        self.set_class(not new_theme.dark, "-light-mode", update=False)
         self.stylesheet.set_variables(self.get_css_variables())
 
     def action_change_theme(self) -> None:

@@ -83,7 +83,7 @@ def test_no_color_paints_nothing_and_shows_the_cursor_in_reverse_video(tmp_path)
         reversed_text = "".join(re.findall(r"\x1b\[(?:\d;)*7m([^\x1b]*)", terminal.written))
         assert "New network" in reversed_text and "Import" not in reversed_text
         terminal.text("\x10")
-        terminal.wait("Screenshot")
+        terminal.wait("Show this help")
     assert list_attributes(terminal.written) <= set("012347")
     assert QUERY not in terminal.written
 
