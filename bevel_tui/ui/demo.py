@@ -185,7 +185,8 @@ class DemoApp(BevelApp):
                     self._progress.is_stopping_nodes = False
                 self._follow_fault(has_changed_links=False)
             case "redeploy":
-                await self.push_screen(DeployScreen(self._deployment))
+                options = replace(self._deployment.options, check=self._has_started)
+                await self.push_screen(DeployScreen(replace(self._deployment, options=options)))
             case "show-run":
                 self.show_run(next(session for session in self.sessions if session.running))
             case "show-dashboard":

@@ -80,4 +80,5 @@ def test_the_tour_returns_to_the_wizard_with_its_options(tmp_path):
         for text in ("to cut off", "reconnects it", "It has caught up", "to undo it", "your own network"):
             terminal.wait(text)
             terminal.text("\x0e")
-        terminal.wait("New network", "mine.yaml")
+        terminal.wait("New network")
+        assert not terminal.said("No kubeconfig")

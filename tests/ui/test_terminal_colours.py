@@ -94,7 +94,9 @@ def test_no_color_paints_nothing_and_shows_the_cursor_in_reverse_video(tmp_path)
 def test_commands_use_darker_colours_on_a_light_terminal(tmp_path, colorfgbg, setting, yellow):
     set_theme(tmp_path, setting)
     (tmp_path / "pod.json").write_text(json.dumps(yaml.safe_load(UNREADY_POD.read_text())["snapshot"]))
-    with run_in_pseudo_terminal(tmp_path, "diagnose", "--snapshot", "pod.json", COLORFGBG=colorfgbg, PAGER="cat") as terminal:
+    with run_in_pseudo_terminal(
+        tmp_path, "diagnose", "--snapshot", "pod.json", COLORFGBG=colorfgbg, PAGER="cat"
+    ) as terminal:
         terminal.ended()
     assert f"\x1b[{yellow}m" in terminal.written
     assert QUERY not in terminal.written
