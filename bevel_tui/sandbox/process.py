@@ -292,7 +292,10 @@ async def start(
 
 @asynccontextmanager
 async def start_in_background(contexts: Sequence[str], *, speed: float) -> AsyncIterator[asyncio.Task[SandboxHandle]]:
-    """Run a sandbox for the duration of the context, and yield the task that waits for it to `start`."""
+    """Run a sandbox for the duration of the context, and yield the task that waits for it to `start`.
+
+    If it has failed to start, leaving the context raises that BevelError.
+    """
     starting = asyncio.create_task(start(contexts, speed=speed))
     try:
         await asyncio.sleep(0)  # the task creates the process, which starts up even while the caller blocks the loop
@@ -300,5 +303,5 @@ async def start_in_background(contexts: Sequence[str], *, speed: float) -> Async
     finally:
         if not starting.done():
             await stop_tasks(starting)
-        elif not starting.cancelled() and starting.exception() is None:
+        elif not starting.cancelled():
             await starting.result().stop()

@@ -1,4 +1,4 @@
-"""Finds out whether the terminal has a light background, without ever waiting for it.
+"""Finds out whether the terminal has a light background, without delaying the first frame.
 
 Unless $COLORFGBG says so, a command sends the OSC 11 query before it imports Textual, and the response arrives during
 the import. Whatever has been read by then goes to the terminal driver, because it may include keys that were typed
@@ -25,6 +25,7 @@ PARTIAL_RESPONSE = re.compile(rb"\x1b\](1(1(;[rgba:/0-9a-fA-F]{0,24}\x1b?)?)?)?\
 _COLOUR = re.compile(rb"rgba?:([0-9a-f]{1,4})/([0-9a-f]{1,4})/([0-9a-f]{1,4})", re.IGNORECASE)
 #: Prefixes of $TERM for consoles that may print the query
 _CONSOLES = ("linux", "vt1", "vt2", "cons", "eterm")
+_CLOSE_TIMEOUT_SECONDS = 0.3
 
 
 def parse_response(data: bytes) -> bool | None:
@@ -76,5 +77,7 @@ class TerminalBackground:
         """Restore the terminal if no screen has opened, and discard the response so that the shell does not get it."""
         _, attributes = self.hand_over()
         if attributes is not None:
-            with suppress(termios.error):
+            with suppress(OSError, termios.error):
+                if self._is_light is None:  # the response may still be on its way
+                    select.select([sys.stdin], [], [], _CLOSE_TIMEOUT_SECONDS)
                 termios.tcsetattr(sys.stdin, termios.TCSAFLUSH, attributes)

@@ -39,6 +39,8 @@ if TYPE_CHECKING:
 #: An X10 mouse report, which terminals send after a reattach. Its last three bytes could be mistaken for keys.
 _OLD_MOUSE_REPORT = re.compile(rb"\x1b\[M...", re.DOTALL)
 _PARTIAL_MOUSE_REPORT = re.compile(rb"(\x1b\[(M.{0,2})?)?\Z", re.DOTALL)
+#: After this many pauses in the input (about a second), the rest of a response is no longer expected.
+_RESPONSE_PAUSES = 10
 
 
 def clear_table_caches(table: DataTable[Any]) -> None:
@@ -101,10 +103,14 @@ class InputReader:
         self._decoder = getincrementaldecoder("utf-8")("ignore")
         self._unfinished = b""
         self._partial_response = b""
+        self._pauses = 0
         self.has_old_mouse = False
 
     def read(self, data: bytes) -> Iterable[Message]:
         """Return the events in `data`. Empty data signals a pause, after which a lone Escape is treated as a key."""
+        self._pauses = 0 if data else self._pauses + 1
+        if self._pauses >= _RESPONSE_PAUSES:
+            self._partial_response = b""
         data = self._partial_response + data
         is_light = parse_response(data)
         data = RESPONSE.sub(b"", data)

@@ -117,6 +117,12 @@ def test_a_response_that_arrives_in_pieces_is_not_taken_for_keys():
         assert [event.key for event in events] == ["a", "b"]
 
 
+def test_a_truncated_response_does_not_swallow_later_keys():
+    reader = InputReader()
+    reads = [b"\x1b]11;rgb:ff", *[b""] * 10, b"a"]
+    assert [event.key for data in reads for event in reader.read(data)] == ["a"]
+
+
 def test_other_formats_are_understood_or_ignored():
     values = {"0;default;15": True, "0;7": True, "15;0": False, "7;8": False, "0;default": None, "0;234": None}
     assert {value: parse_colorfgbg(value) for value in values} == values
