@@ -93,7 +93,7 @@ async def answer_wizard(user: Recorder) -> None:
     await user.until(lambda: read_screen(user.app).count("● ready") == 3, "three ready clusters")
     await user.show(1.5, "3 of 3 selected", after="space down space down space")
     await user.show(1, "Hyperledger Besu", after="ctrl+n")
-    for step in ("step 3 of 6", "step 4 of 6", "step 5 of 6", "step 6 of 6"):
+    for step in ("step 3 of 5", "step 4 of 5", "step 5 of 5", "Permanent"):
         await user.press_keys("ctrl+n")
         await user.wait_for_text(step)
     await user.until(lambda: not user.app.activities.labels, "the end of the checks")

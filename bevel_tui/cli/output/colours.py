@@ -22,11 +22,11 @@ def adapt_style(style: str) -> str:
 
 @cache
 def _is_terminal_light() -> bool:
-    if locations.settings_file().exists():
+    # Screens paint their own background, so the theme may differ from the terminal's.
+    is_light = parse_colorfgbg(os.environ.get("COLORFGBG", ""))
+    if is_light is None and locations.settings_file().exists():
         from bevel_tui.settings import load
 
         with suppress(BevelError):  # that error may be the text that is being styled
-            theme = load().theme
-            if theme in ("light", "dark"):
-                return theme == "light"
-    return bool(parse_colorfgbg(os.environ.get("COLORFGBG", "")))
+            return load().theme == "light"
+    return bool(is_light)

@@ -255,7 +255,8 @@ class ReviewScreen(StepScreen):
             badge = (" ◐ Checking…       ", "reverse")
         losses = assess_network(self._forecast.network)
         outlook = (f"\n{glyph(losses.state)} {losses.sentence}", theme_style(style(losses.state)))
-        return Content.assemble(badge, (f"  {counts}.", "bold"), (warnings, "$warning"), outlook)
+        has_summary = self.app.size.height >= _MIN_HEIGHT_FOR_TAB
+        return Content.assemble(badge, (f"  {counts}.", "bold"), (warnings, "$warning"), "" if has_summary else outlook)
 
     def _compare_if_running(self) -> None:
         if not self.is_current:  # a deployment may be changing the clusters

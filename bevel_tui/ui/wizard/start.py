@@ -568,19 +568,15 @@ class StartScreen(BaseScreen):
         self.setup.begin()
         self._open_steps("clusters")
 
-    def rehearse(self, network: Network) -> None:
-        """Start simulated clusters for a network and open the review step."""
-        self._start_wizard("simulated", network)
-
     @activity("Preparing the clusters", group="open")
-    async def _start_wizard(self, source: Source, network: Network | None = None) -> None:
+    async def _start_wizard(self, source: Source) -> None:
         from bevel_tui.ui.widgets.dialog import show_errors
 
         with show_errors(self.app):
-            self.setup.begin(network)
+            self.setup.begin()
             with self._disable_list():
-                await self.setup.choose_source(source, self.setup.draft.contexts)
-            self._open_steps("clusters", *(["review"] if network is not None else []))
+                await self.setup.choose_source(source)
+            self._open_steps("clusters")
 
     def _list_imports(self) -> list[str]:
         can_restore = self.setup.hooks.dashboard is not None and self._has_clusters
