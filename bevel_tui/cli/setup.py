@@ -181,9 +181,9 @@ def build_hooks(speed: float) -> Hooks:
         rehearsal = setup.simulated is not None
         kubeconfig = setup.kubeconfig
 
-        def show_dashboard(app: Any) -> None:
+        def show_dashboard(app: Any, shown: Network | None = network) -> None:
             setup.use_sandbox(rehearsal)
-            dashboard(app, setup, None)
+            dashboard(app, setup, shown)
 
         async def manage(app: Any, session: Session, verb: str) -> None:
             setup.use_sandbox(rehearsal)
@@ -194,7 +194,7 @@ def build_hooks(speed: float) -> Hooks:
 
             if kubeconfig is not None:
                 await break_something(kubeconfig, next(turns))
-                show_dashboard(app)
+                show_dashboard(app, None)  # the fault may be in any network
                 app.notify(
                     "The cause appears in the dashboard within a few seconds. You can then press a to repair the fault.",
                     title="A fault was injected",

@@ -61,9 +61,10 @@ def _describe_restriction(network: Network) -> str:
     is_narrow = all(ip_network(cidr, strict=False).prefixlen > 1 for cidr in ranges)
     if ranges and is_narrow and not _list_foreign_gateways(network):
         return f"The load balancers are restricted to {join_names(ranges, most=3)}."
+    caveat = "" if getattr(network.platform, "node_allowlist", False) else " The P2P ports are open to any node."
     if network.exposure.rpc == "token":
-        return "JSON-RPC clients need a token."
-    return "The gateways do not expose JSON-RPC." if network.exposure.rpc == "none" else ""
+        return f"JSON-RPC clients need a token.{caveat}"
+    return f"The gateways do not expose JSON-RPC.{caveat}" if network.exposure.rpc == "none" else ""
 
 
 def _list_foreign_gateways(network: Network) -> list[str]:

@@ -2,10 +2,12 @@
 
 import pytest
 
+from bevel_tui.cli.setup import build_wizard
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.wizard.session import Hooks
 from bevel_tui.ui.wizard.step import create_step_screen
+from tests.ui.deploy_user import DeployScreenUser
 from tests.ui.snapshot import read_screen, run_app, settle
 from tests.ui.wizard import (
     DeployRequests,
@@ -139,3 +141,23 @@ async def test_the_open_access_of_a_trial_does_not_move_to_real_clusters(wizard)
     setup.submit(setup.draft.evaluate().network)
     await setup.choose_source("own", ["oslo", "lima"])
     assert setup.draft.reach == ""
+
+
+@pytest.mark.sandbox
+async def test_after_a_deployment_the_review_is_locked_current_and_next_to_home(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    app, _ = build_wizard(str(tmp_path / "no-kubeconfig"), None, 60)
+    async with run_app(app, (80, 24)) as pilot:
+        user = DeployScreenUser(app, pilot)
+        for key, text in (
+            ("enter", "2 of 3 selected"),
+            ("space", "1 of 3 selected"),
+            ("ctrl+r", "Ready to deploy"),
+            ("ctrl+n", "Access: Only pods in the cluster."),
+            ("y", "is deployed"),
+            ("escape", "Nothing would change"),
+            ("home", "Permanent and locked"),
+            ("escape", "Your networks"),
+        ):
+            await user.press_keys(key)
+            await user.wait_for_text(text)

@@ -41,6 +41,8 @@ ACCESS: YamlPath = (SWITCH, "reach")
 GATEWAY_CHOICE: YamlPath = (SWITCH, "gateway")
 #: Moves the organization with the given index to the front.
 FOUNDER_CHOICE: YamlPath = (SWITCH, "founder")
+#: the fields in a ledger's settings that list organizations by name
+MEMBER_LISTS = ("participants", "organizations")
 #: switch -> its possible answers; the first is the default, which leaves the section out of the preset
 SWITCHES: Mapping[str, tuple[str, ...]] = {
     "keys": ("secrets", "vault"),
@@ -636,7 +638,7 @@ def _find_member_lists(node: object) -> Iterator[list[str]]:
             yield from _find_member_lists(entry)
     elif isinstance(node, dict):
         for key, value in node.items():
-            if key in ("participants", "organizations") and isinstance(value, list):
+            if key in MEMBER_LISTS and isinstance(value, list):
                 yield value
             else:
                 yield from _find_member_lists(value)

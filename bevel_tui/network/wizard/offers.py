@@ -60,6 +60,8 @@ def offer_gateways(draft: Draft) -> Field:
         if refusal or name == "none" or not GATEWAYS[name].is_installable:
             continue
         details = f"Each cluster gets one load balancer. Open in your firewall: {ports}."
+        if draft.find_gateways(name):
+            details = "If bevel-tui installed the existing one for another network, they share it. Otherwise, it adds a new one."
         label = Label(f"Install {_SHORT_TITLES.get(name, title)}", sentence, title, details)
         if name == "ambassador":
             common["ambassador:emissary"] = label

@@ -12,7 +12,7 @@ from functools import partial
 
 from bevel_tui.network import schema
 from bevel_tui.network.wizard import offers, tables
-from bevel_tui.network.wizard.answers import GATEWAY_CHOICE, SWITCH, SWITCHES, Draft, place
+from bevel_tui.network.wizard.answers import GATEWAY_CHOICE, MEMBER_LISTS, SWITCH, SWITCHES, Draft, place
 from bevel_tui.network.wizard.fields import Field, field
 from bevel_tui.network.wizard.labels import find_question
 from bevel_tui.network.wizard.proposals import list_unused_settings, role_field
@@ -223,7 +223,11 @@ def entry(draft: Draft, root: YamlPath) -> FieldGroup:
     note = tables.ListTable(root[:-1]).noun
     if root[0] == "organizations":
         note += f" of {tables.name_entry(draft, root[:2])}"
-    return FieldGroup(tables.name_entry(draft, root) or note, tuple(tables.list_fields(root)), note)
+    names = ", ".join(draft.list_names("organizations"))
+    fields = [
+        replace(each, example=names) if each.path[-1] in MEMBER_LISTS else each for each in tables.list_fields(root)
+    ]
+    return FieldGroup(tables.name_entry(draft, root) or note, tuple(fields), note)
 
 
 def organization(draft: Draft, index: int) -> FieldGroup:

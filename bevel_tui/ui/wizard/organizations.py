@@ -162,6 +162,8 @@ class OrganizationsScreen(StepScreen):
         shown_paths = {row.field.path for row in self.query(FieldRow)}  # advanced settings are hidden by default
         hidden_problems = [p for p in self.draft.evaluate().at(root) if place(p) not in shown_paths]
         messages = [*map(draw_field_problem, hidden_problems), *self._list_other_errors(root)]
+        if (*root, "name") not in shown_paths:
+            messages.append(Content.styled("It is deployed, so you can't rename it.", "$text-muted"))
         note.display = bool(messages)
         note.update(messages[0] if messages else "")
         self.refresh_bindings()

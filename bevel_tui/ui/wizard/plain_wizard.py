@@ -37,7 +37,7 @@ from bevel_tui.ui.typed_path import read_typed_path
 from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, OFFERED_SANDBOX_CONTEXTS, SANDBOX_CONTEXTS, Setup
 from bevel_tui.views.findings.problems import format_error
 from bevel_tui.views.review import review_facts
-from bevel_tui.views.review.review_rows import HEADINGS, ReviewRow, ReviewTable, draw_row, measure_labels
+from bevel_tui.views.review.review_rows import ReviewRow, ReviewTable, draw_row, measure_labels
 
 #: A (value, label) pair
 Choice = tuple[str, str]
@@ -441,7 +441,7 @@ class PlainWizard:
             lines += wrap(canvas, f"{review_facts.describe_size(forecast)}.")
             lines += review_facts.draw_warnings(forecast, warnings, canvas)
         for group, members in groupby(rows, key=lambda row: row.group):
-            lines += wrap(canvas, HEADINGS[group])
+            lines += wrap(canvas, table.headings[group])
             for row in members:
                 lines += draw_row(row, measure_labels(rows), canvas)
         self.ask.write_line("\n".join(map(strip_styles, lines)))

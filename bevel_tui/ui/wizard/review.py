@@ -130,6 +130,8 @@ class ReviewScreen(StepScreen):
         self._compared: Network | None = None
         self._comparison: Preview | BevelError | None = None
         self._deploys_after_comparison = False
+        #: How many runs had ended when the comparison began. Each further one makes it outdated.
+        self._finished_runs = 0
         #: The network that the user has been asked to confirm. A cluster that responds late can change proposed names.
         self._offered: Network | None = None
 
@@ -180,6 +182,7 @@ class ReviewScreen(StepScreen):
                 self.notify(str(self.setup.saved), title="Reloaded the changed preset")
         if self.draft.evaluate() is not self._validation:
             self.show_answers()
+        self._compare_if_running()
 
     async def answered(self, path: YamlPath) -> None:
         """Refresh the whole screen after an answer has changed."""
@@ -192,7 +195,7 @@ class ReviewScreen(StepScreen):
         self._validation = self.draft.evaluate()
         self._lock_after_deployment()
         table = ReviewTable(self.draft, self._forecast, self.setup.running)
-        self._answers.show(table, is_running=self.setup.is_running)
+        self._answers.show(table)
         self.header.heading = "Edit" if self.setup.running else self.heading
         self.set_class(self.setup.running is not None, "-editing")
         self._compare_if_running()
@@ -262,8 +265,10 @@ class ReviewScreen(StepScreen):
         if not self.is_current:  # a deployment may be changing the clusters
             return
         network = self.draft.evaluate().network if self.setup.is_running else None
-        if network == self._compared:
+        finished_runs = sum(not run.running for run in cast("RunHost", self.app).sessions)
+        if (network, finished_runs) == (self._compared, self._finished_runs):
             return
+        self._finished_runs = finished_runs
         self._compared = network
         self._comparison = None
         self._deploys_after_comparison = False
@@ -330,7 +335,9 @@ class ReviewScreen(StepScreen):
         self.app.clear_notifications()
         if row.lock and not row.has_open_fields:
             key = self.get_key_label("edit_text")
-            self.notify(f"This needs a new ledger. To start over, press {key} and edit the preset.", title="Locked")
+            self.notify(
+                f"It is locked because {row.lock}. To start over with a new ledger, press {key} and edit the preset."
+            )
         elif row.key == MORE:
             self._answers.toggle_rare_rows()
         elif row.section == "review":
@@ -542,7 +549,11 @@ class ReviewScreen(StepScreen):
         if self._preview is not None:
             changes = self._draw_changes(_DIALOG_WIDTH).plain
             return [f"Changes to network {network.name} in these clusters:\n{places}", changes]
-        notes = ["\n".join(f"! {warning}" for warning in self._list_warnings(self._forecast))]
+        access = ReviewTable(self.draft, self._forecast).describe_access()
+        notes = [
+            f"Access: {access.text}.",
+            "\n".join(f"! {warning}" for warning in self._list_warnings(self._forecast)),
+        ]
         return [
             f"Network {network.name}: {review_facts.describe_size(self._forecast)}:\n{places}",
             *filter(None, notes),

@@ -15,7 +15,6 @@ from bevel_tui.ui.themes import join_lines
 from bevel_tui.ui.widgets.options import DescribedOptions
 from bevel_tui.views.review.review_rows import (
     HEADINGS,
-    RUNNING_HEADINGS,
     ReviewRow,
     ReviewTable,
     draw_row,
@@ -49,11 +48,11 @@ class ReviewList(DescribedOptions):
         option = self.highlighted_option
         return self._rows.get(option.id or "") if option else None
 
-    def show(self, table: ReviewTable, *, is_running: bool) -> None:
+    def show(self, table: ReviewTable) -> None:
         """Show the rows. The cursor stays on its row, unless there is a first error to move to."""
         had_errors = self.table is not None and self.table.rows[0].group == "errors"
         self.table = table
-        self._headings = RUNNING_HEADINGS if is_running else HEADINGS
+        self._headings = table.headings
         self._draw()
         if table.rows[0].group == "errors" and not had_errors:
             self.action_first()

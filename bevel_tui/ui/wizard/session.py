@@ -487,7 +487,7 @@ class Setup:
             return ""
         command = f"bevel-tui setup --kubeconfig {quoted(self.own_kubeconfig)}" if self.own_kubeconfig else "bevel-tui"
         kind = "a draft" if len(names) == 1 else "drafts"
-        return f"Your answers for {clean(join_names(names))} are saved as {kind}. To continue:\n  {command}"
+        return f"Your answers for {clean(join_names(list(dict.fromkeys(names))))} are saved as {kind}. To continue:\n  {command}"
 
     def unsaved(self) -> str | None:
         """Return a warning if quitting would lose the answers. All of the wizard's screens use this same message."""

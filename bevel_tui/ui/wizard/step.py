@@ -127,7 +127,8 @@ class StepScreen(BaseScreen):
 
     @property
     def is_outdated(self) -> bool:
-        return self._beginning != self.setup.restart_count
+        is_finished_step = self.setup.running is not None and not self.editing and self.section_id != "review"
+        return is_finished_step or self._beginning != self.setup.restart_count
 
     # ------------------------------------------------------------ content
 

@@ -27,15 +27,10 @@ from bevel_tui.views.review.plan_needs import describe_total
 RowGroup = Literal["errors", "permanent", "changeable", "file", "warnings"]
 HEADINGS: dict[RowGroup, str] = {
     "errors": "Fix these first",
-    "permanent": "Permanent: you can't change these after the deployment",
+    "permanent": "Permanent once deployed",
     "changeable": "You can change these later",
     "file": "Only in the preset file",
     "warnings": "Warnings",
-}
-RUNNING_HEADINGS: dict[RowGroup, str] = {
-    **HEADINGS,
-    "permanent": "Permanent and locked",
-    "changeable": "You can change these",
 }
 #: the key of the row that stands for the rare ones
 MORE = "more"
@@ -80,6 +75,12 @@ class ReviewTable:
         self._keys = {setting.field.path: key for key, setting in self._settings.items()}
         rows = [*self._list_problems(), *self._list_permanent(), *self._list_changeable(), *self._list_rare()]
         self.rows = _sort_rows(rows)
+        self.headings = dict(HEADINGS)
+        if running is not None:
+            self.headings |= {"permanent": "Permanent and locked", "changeable": "You can change these"}
+        if draft.platform not in self._texts["closed_ledgers"]:
+            additions = "organizations" if draft.gateway == "none" else "organizations and clusters"
+            self.headings["permanent"] += f" (but more {additions} can join)"
 
     def list_common(self) -> list[ReviewRow]:
         """Return the rows, with one that stands for the rare ones."""
@@ -154,10 +155,6 @@ class ReviewTable:
         has_open_fields = not all(map(self._running.find_lock, keys))
         return replace(row, group="permanent", lock=lock, has_open_fields=has_open_fields)
 
-    def _mark_permanent(self, row: ReviewRow) -> ReviewRow:
-        """Make the row of a list permanent, unless the network runs. Then it stays open, so that entries can be added."""
-        return replace(row, group="permanent") if self._running is None else row
-
     def _list_permanent_names(self) -> list[str]:
         by_ledger = self._texts.part("permanent_by_ledger").get(self._draft.platform, ())
         return [*self._texts["permanent"], *by_ledger]
@@ -197,8 +194,8 @@ class ReviewTable:
         if FOUNDER_CHOICE in self._keys:
             yield self._lock_row(self._describe_section("founder", self._show(FOUNDER_CHOICE)), FOUNDER_CHOICE)
             organizations = self._describe_table(tables.ORGANIZATIONS)
-            yield self._mark_permanent(replace(organizations, text=organizations.text + self._describe_kept_nodes()))
-        yield self._mark_permanent(self._describe_section("clusters", self._describe_clusters()))
+            yield replace(organizations, text=organizations.text + self._describe_kept_nodes(), group="permanent")
+        yield replace(self._describe_section("clusters", self._describe_clusters()), group="permanent")
         yield from self._list_domains()
         yield self._lock_row(self._describe_section("keys", self._show((SWITCH, "keys"))), (SWITCH, "keys"))
 
@@ -213,7 +210,7 @@ class ReviewTable:
         reason = self._texts.text("fixed_nodes", self._draft.platform)
         help_text = reason or explain_organizations(self._ledger.roles_field)
         row = replace(self._describe_table(tables.ORGANIZATIONS), key="nodes", label="Nodes", text=text, help=help_text)
-        return self._mark_permanent(row) if reason else row
+        return replace(row, group="permanent") if reason else row
 
     def _describe_kept_nodes(self) -> str:
         names = self._draft.list_names("organizations")
@@ -245,7 +242,7 @@ class ReviewTable:
 
     def _list_changeable(self) -> Iterator[ReviewRow]:
         draft = self._draft
-        yield self._describe_access()
+        yield self.describe_access()
         if draft.organizations:
             yield self._describe_nodes()
             yield from map(self._describe_table, tables.list_tables(draft)[1:])
@@ -266,7 +263,8 @@ class ReviewTable:
             size += f": {describe_total(review_facts.measure_clusters(self._forecast), is_short=True)}"
         yield self._describe_section("size", size)
 
-    def _describe_access(self) -> ReviewRow:
+    def describe_access(self) -> ReviewRow:
+        """Return the row that says who can connect. It is a warning if strangers can."""
         draft = self._draft
         if draft.gateway == "none":
             row = ReviewRow("access", "Access", "Only pods in the cluster", "gateway", SECTIONS["access"].sentence)
