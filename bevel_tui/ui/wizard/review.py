@@ -256,10 +256,11 @@ class ReviewScreen(StepScreen):
         badge = (" ✓ Ready to deploy ", "bold $background on $success")
         if self._is_checking:
             badge = (" ◐ Checking…       ", "reverse")
-        losses = assess_network(self._forecast.network)
-        outlook = (f"\n{glyph(losses.state)} {losses.sentence}", theme_style(style(losses.state)))
-        has_summary = self.app.size.height >= _MIN_HEIGHT_FOR_TAB
-        return Content.assemble(badge, (f"  {counts}.", "bold"), (warnings, "$warning"), "" if has_summary else outlook)
+        fact = (f"  {counts}.", "bold")
+        if self.app.size.height < _MIN_HEIGHT_FOR_TAB:  # otherwise the summary says this
+            losses = assess_network(self._forecast.network)
+            fact = (f" {glyph(losses.state)} {losses.sentence}", theme_style(style(losses.state)))
+        return Content.assemble(badge, fact, (warnings, "$warning"))
 
     def _compare_if_running(self) -> None:
         if not self.is_current:  # a deployment may be changing the clusters
