@@ -211,7 +211,6 @@ def _write_result(
 ) -> None:
     from bevel_tui.cli.output import short_summary
     from bevel_tui.cli.output.choose_renderer import results
-    from bevel_tui.cli.output.open_items import print_open_items
     from bevel_tui.clusters.local_networks import is_local
     from bevel_tui.views.deployment.next_steps import after, lines, suggest_for_open_items
 
@@ -224,15 +223,25 @@ def _write_result(
         checks=view.checks,
         network=None if options.sandbox else network,
     )
+    open_steps = {} if options.sandbox else suggest_for_open_items(network, preset_file, kubeconfig=kubeconfig)
     if options.output != "plain" and short_summary.is_short(view) and view.finished is not None:
         first_steps = (*suggest_path_export(), *steps[: 2 if is_local(network) else 1])
         short_summary.write(
-            results(colour=options.color), view, view.finished, first_steps, is_wide=options.output == "wide"
+            results(colour=options.color),
+            view,
+            view.finished,
+            first_steps,
+            is_wide=options.output == "wide",
+            open_steps=open_steps,
         )
     else:
-        write_summary(view, options.color, lines((*suggest_path_export(), *steps)), is_short=options.output != "plain")
-    commands = suggest_for_open_items(network, preset_file, kubeconfig=kubeconfig)
-    print_open_items(results(colour=options.color), view, {} if options.sandbox else commands)
+        write_summary(
+            view,
+            options.color,
+            lines((*suggest_path_export(), *steps)),
+            is_short=options.output != "plain",
+            open_steps=open_steps,
+        )
 
 
 @asynccontextmanager

@@ -121,7 +121,6 @@ def _print_result(app: BevelApp, setup: Setup) -> None:
     """Print the last run's result, its files and the next commands after the wizard has closed."""
     from bevel_tui.cli.output import short_summary
     from bevel_tui.cli.output.choose_renderer import results
-    from bevel_tui.cli.output.open_items import print_open_items
     from bevel_tui.cli.output.summary import closing
     from bevel_tui.views.deployment.next_steps import suggest_for_open_items
 
@@ -140,18 +139,19 @@ def _print_result(app: BevelApp, setup: Setup) -> None:
         return
     # A repair has no preset file, but the next steps after a rehearsal need one.
     steps = (last_rehearsal if is_repair and last_rehearsal else last).next_steps()
-    # After a rehearsal the addresses no longer work, so show all next steps instead of the short summary.
-    if last_rehearsal is None and short_summary.is_short(last.view) and last.view.finished is not None:
-        short_summary.write(results(), last.view, last.view.finished, steps[:1], saved=str(setup.saved or ""))
-    else:
-        closing(results(), last.view, preset=setup.saved, report=last.report, steps=steps)
+    open_steps = None
     # after the user has moved on to the dashboard, the items may have been settled there
     if last.deployed is not None and last.deployment is not None and not (last.deployment.rehearsal or last.is_past):
         network, run_options = last.deployed
         preset = str(setup.saved) if setup.saved else None
-        print_open_items(
-            results(), last.view, suggest_for_open_items(network, preset, kubeconfig=run_options.kubeconfig)
+        open_steps = suggest_for_open_items(network, preset, kubeconfig=run_options.kubeconfig)
+    # After a rehearsal the addresses no longer work, so show all next steps instead of the short summary.
+    if last_rehearsal is None and short_summary.is_short(last.view) and last.view.finished is not None:
+        short_summary.write(
+            results(), last.view, last.view.finished, steps[:1], saved=str(setup.saved or ""), open_steps=open_steps
         )
+    else:
+        closing(results(), last.view, preset=setup.saved, report=last.report, steps=steps, open_steps=open_steps)
     if last.deployment is not None and last.deployment.rehearsal:
         results().line(
             "The simulated clusters are gone. To use real ones, run bevel-tui and select them in the Clusters step."

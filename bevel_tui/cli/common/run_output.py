@@ -15,6 +15,7 @@ from bevel_tui.records.invocation import RETRY_OPTIONS, get_invocation
 from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
+    from bevel_tui.cli.output.open_items import OpenSteps
     from bevel_tui.records.events import AnyEvent
     from bevel_tui.views.deployment.next_steps import NextStep
     from bevel_tui.views.state import RunView
@@ -58,7 +59,14 @@ def print_warning(text: str) -> None:
     TextStream(sys.stderr).line(f"warning: {text}")
 
 
-def write_summary(view: RunView, color: str, next_steps: tuple[str, ...], *, is_short: bool = False) -> None:
+def write_summary(
+    view: RunView,
+    color: str,
+    next_steps: tuple[str, ...],
+    *,
+    is_short: bool = False,
+    open_steps: OpenSteps | None = None,
+) -> None:
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.cli.output.summary import write
     from bevel_tui.views.deployment.next_steps import NextStep, lines
@@ -66,4 +74,4 @@ def write_summary(view: RunView, color: str, next_steps: tuple[str, ...], *, is_
     is_interrupted = view.finished is not None and view.finished.outcome == "interrupted"
     if is_interrupted and not next_steps and get_invocation().subcommand in RETRY_OPTIONS:
         next_steps = lines([NextStep("Continue where this run stopped", retry_command().spell())])
-    write(results(colour=color), view, next_steps=next_steps, is_short=is_short)
+    write(results(colour=color), view, next_steps=next_steps, is_short=is_short, open_steps=open_steps)

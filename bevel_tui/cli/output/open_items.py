@@ -4,16 +4,22 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from bevel_tui.cli.output.short_summary import LABEL_WIDTH, draw_label
+from bevel_tui.cli.output.summary_labels import LABEL_WIDTH, draw_label
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.open_items import OpenAction
 from bevel_tui.views.deployment.next_steps import NextStep
 from bevel_tui.views.state import RunView
 
+#: the command that settles each kind of open item
+OpenSteps = Mapping[OpenAction, NextStep]
 
-def print_open_items(printer: TextStream, view: RunView, steps: Mapping[OpenAction, NextStep]) -> None:
-    """Print the open items of a finished run. `steps` is empty if the clusters were only simulated for this run."""
-    if view.finished is None:
+
+def print_open_items(printer: TextStream, view: RunView, steps: OpenSteps | None) -> None:
+    """Print the open items of a finished run, unless `steps` is None.
+
+    `steps` is empty if the clusters were only simulated for this run.
+    """
+    if view.finished is None or steps is None:
         return
     hang = LABEL_WIDTH + 2
     for number, item in enumerate(item for item in view.finished.open_items if item.state != "ok"):

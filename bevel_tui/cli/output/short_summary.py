@@ -14,11 +14,13 @@ from dataclasses import dataclass
 from bevel_tui.cli.output.addresses import list_main_addresses, name_target
 from bevel_tui.cli.output.changes import make_canvas
 from bevel_tui.cli.output.checks import format_check_counts
+from bevel_tui.cli.output.open_items import OpenSteps, print_open_items
 from bevel_tui.cli.output.summary import describe_verdict
+from bevel_tui.cli.output.summary_labels import LABEL_WIDTH, draw_label
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.checks import STATED_FACT
 from bevel_tui.records.events import EndpointSummary, RunFinished
-from bevel_tui.text.display.state_labels import Line, Span, glyph, plural
+from bevel_tui.text.display.state_labels import Line, glyph, plural
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment import next_steps
 from bevel_tui.views.deployment.address_access import describe_access
@@ -32,10 +34,9 @@ from bevel_tui.views.state import RunView
 
 #: Rows available for the lists, leaving space for the result and the next shell prompt.
 _ROWS = 18
-#: Rows to leave for each open item, which the caller prints below the summary.
+#: Rows to leave for each open item.
 _OPEN_ITEM_ROWS = 2
 _WIDTH = 80
-LABEL_WIDTH = 11
 #: Addresses are only omitted if the network has more organizations than this.
 _ADDRESSES = 8
 _ACTIONS = {
@@ -81,6 +82,7 @@ def write(
     *,
     saved: str = "",
     is_wide: bool = False,
+    open_steps: OpenSteps | None = None,
 ) -> None:
     """Print the short summary of a run that satisfies `is_short`. `saved` is the preset file that the wizard wrote."""
     shows_unchanged = is_wide or is_first_deployment(finished)
@@ -105,13 +107,15 @@ def write(
         _Section("Access", [access] if access and (shows_unchanged or _describe_changed_steps(view)) else []),
         _Section("Settled", settled if is_wide else []),
         _Section("Preset", [saved] if saved else []),
-        _Section("Next", [step.command for step in steps]),
     ]
+    next_section = _Section("Next", [step.command for step in steps])
     if not is_wide:
         open_count = len(finished.open_items) - len(settled)
-        _shorten(sections, _ROWS - _OPEN_ITEM_ROWS * open_count, addresses, changes)
+        _shorten([*sections, next_section], _ROWS - _OPEN_ITEM_ROWS * open_count, addresses, changes)
     printer.line(*describe_verdict(printer, view, finished))
     _print_sections(printer, sections)
+    print_open_items(printer, view, open_steps)
+    _print_sections(printer, [next_section])
 
 
 def write_removal_details(printer: TextStream, view: RunView, steps: Sequence[NextStep] = ()) -> None:
@@ -127,11 +131,6 @@ def write_removal_details(printer: TextStream, view: RunView, steps: Sequence[Ne
         _Section("Next", list(next_steps.lines(steps))),
     ]
     _print_sections(printer, sections)
-
-
-def draw_label(label: str) -> Span:
-    """Return the first column of a line in the summary."""
-    return label.ljust(LABEL_WIDTH), "bold"
 
 
 def _print_sections(printer: TextStream, sections: Sequence[_Section]) -> None:

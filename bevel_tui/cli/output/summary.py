@@ -10,6 +10,7 @@ from bevel_tui.cli.output import checks
 from bevel_tui.cli.output.changes import make_canvas
 from bevel_tui.cli.output.checks import format_check_counts
 from bevel_tui.cli.output.ledger_line import print_ledger_line
+from bevel_tui.cli.output.open_items import OpenSteps, print_open_items
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import EndpointSummary, RunFinished
 from bevel_tui.text.display.state_labels import Span, few, plural, word
@@ -29,7 +30,14 @@ from bevel_tui.views.run_parts import BAD, refused
 from bevel_tui.views.state import RunView
 
 
-def write(printer: TextStream, view: RunView, *, next_steps: Sequence[str] = (), is_short: bool = False) -> None:
+def write(
+    printer: TextStream,
+    view: RunView,
+    *,
+    next_steps: Sequence[str] = (),
+    is_short: bool = False,
+    open_steps: OpenSteps | None = None,
+) -> None:
     """Print the summary of a finished run, followed by the commands in `next_steps`.
 
     With `is_short`, only the failures are printed, and each cause appears once. Otherwise the summary includes every
@@ -49,6 +57,7 @@ def write(printer: TextStream, view: RunView, *, next_steps: Sequence[str] = (),
         printer.start_section(
             f"No new nodes were installed. {IGNORE_OPTION} A new organization can still change its domain."
         )
+    print_open_items(printer, view, open_steps)
     _print_next_steps(printer, next_steps)
 
 
@@ -75,13 +84,20 @@ def _print_everything(printer: TextStream, view: RunView, finished: RunFinished)
 
 
 def closing(
-    printer: TextStream, view: RunView, *, preset: Path | None, report: Path | None, steps: Sequence[NextStep] = ()
+    printer: TextStream,
+    view: RunView,
+    *,
+    preset: Path | None,
+    report: Path | None,
+    steps: Sequence[NextStep] = (),
+    open_steps: OpenSteps | None = None,
 ) -> None:
     """Print the result, the saved files and the next commands after the full-screen interface has closed."""
     write(printer, view, is_short=True)
     for name, path in (("Preset", preset), ("Report", report and report / "report.html")):
         if path is not None:
             printer.write_unwrapped((f"{name:<8}", "bold"), str(path))
+    print_open_items(printer, view, open_steps)
     _print_next_steps(printer, lines(steps))
 
 

@@ -142,6 +142,18 @@ def test_only_the_warning_that_the_ledger_line_states_is_omitted():
     assert [row for row in text.splitlines() if row.endswith("]")] == ["Warnings   a.test: odd [ledger-few-peers]"]
 
 
+def test_the_next_command_follows_the_open_items():
+    view = run_edit(open_items=(OpenItem(topic="backup", state="warning", text="No backup."),))
+    steps = [NextStep("Watch it", "bevel-tui dashboard")]
+    short, closing = io.StringIO(), io.StringIO()
+    short_summary.write(TextStream(short), view, view.finished, steps, open_steps={})
+    summary.closing(TextStream(closing), view, preset=None, report=None, steps=steps, open_steps={})
+    for stream in (short, closing):
+        *earlier, last = stream.getvalue().splitlines()
+        assert "Open       ! No backup." in earlier
+        assert "bevel-tui dashboard" in last
+
+
 def test_open_items_are_aligned_and_settled_ones_need_wide_output():
     backup = OpenItem(topic="backup", state="warning", text="No backup.", action="back-up")
     view = run_edit(open_items=(OpenItem(topic="access", state="ok", text="Closed."), backup))
