@@ -84,6 +84,13 @@ def test_the_restriction_is_claimed_only_for_the_present_organizations():
     ]
 
 
+@pytest.mark.parametrize("ledger", ["besu", "quorum"])
+@pytest.mark.parametrize(("before", "after"), [([], [TOKEN]), ([TOKEN], [])], ids=["added", "removed"])
+def test_switching_the_token_is_not_reported_as_a_correction(ledger, before, after):
+    proposal = propose_without_gamma(ledger, before, after)
+    assert list_sentences(proposal.effects, "corrections") == []
+
+
 def test_the_diagnosis_learns_from_the_record_who_stays_open():
     proposal = propose_without_gamma("besu", [], [TOKEN])
     facts = build_network_facts(proposal.network, dump(proposal.network), to_data(proposal.new_record))

@@ -154,7 +154,7 @@ def _decide_own_release(
         return replace(decision, located=compared.located, uncorrected=compared.uncorrected)
     if situation == "different" and compared.digest == records[-1].digest:  # the pods change, but not the digest
         decision = replace(decision, digest=None)
-    return _announce_corrections(decision)
+    return _announce_corrections(_omit_new_patches(proposal, step, decision))
 
 
 def _examine_unchanged(
@@ -182,6 +182,18 @@ def _examine_unchanged(
     if compared.uncorrected is not step and list_lost_jobs(proposal.running, step):
         return "different", "its Job must run again because the volume that stored its result was lost", False
     return "same", "", ready
+
+
+def _omit_new_patches(proposal: ReviewedProposal, step: ReleaseStep, decision: Decision) -> Decision:
+    """Remove the patches that an edit adds from the corrections, because the release has no older revision of them."""
+    if not decision.changes or not decision.corrections:
+        return decision
+    former = next((one for one in proposal.former_steps if one.id == step.id), None)
+    if not isinstance(former, ReleaseStep):
+        return decision
+    added = set(step.patches).difference(former.patches)
+    corrections = tuple(one for one in decision.corrections if one.name not in added)
+    return replace(decision, digest=None, corrections=corrections)
 
 
 def _announce_corrections(decision: Decision) -> Decision:
