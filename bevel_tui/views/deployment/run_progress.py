@@ -185,7 +185,11 @@ def _draw_with_badge(view: RunView, canvas: Canvas, *, purges: bool) -> list[Lin
     if network is not None:
         badge = network.draw_badge()
         if view.finished is not None and view.finished.outcome in _REASONS and network.action == RESUME:
-            sentence = f"{network.sentence}: {_REASONS[view.finished.outcome]}"
+            reason = _REASONS[view.finished.outcome]
+            if network.name == "waiting":  # the end of the run is not why it needs DNS records
+                sentence = f"{reason.capitalize()}. {network.sentence}"
+            else:
+                sentence = f"{network.sentence}: {reason}"
         elif network.name == "stopped":
             sentence = network.sentence
     return wrap_badge(canvas, badge, sentence)
