@@ -10,8 +10,10 @@ from __future__ import annotations
 import os
 import re
 import select
+import signal
 import sys
 import termios
+import threading
 import tty
 from contextlib import suppress
 from typing import Any
@@ -53,10 +55,20 @@ class TerminalBackground:
             return
         with suppress(OSError, termios.error):
             self._attributes = termios.tcgetattr(sys.stdin)
+            self._restore_on_sigterm()
             silent = termios.tcgetattr(sys.stdin)
             silent[tty.LFLAG] &= ~(termios.ECHO | termios.ICANON)
             termios.tcsetattr(sys.stdin, termios.TCSANOW, silent)
             os.write(sys.stdout.fileno(), QUERY)
+
+    def _restore_on_sigterm(self) -> None:
+        is_main_thread = threading.current_thread() is threading.main_thread()
+        if is_main_thread and signal.getsignal(signal.SIGTERM) == signal.SIG_DFL:
+            signal.signal(signal.SIGTERM, self._terminate)
+
+    def _terminate(self, number: int, _frame: object) -> None:
+        self.close()
+        signal.raise_signal(number)
 
     def is_light(self) -> bool:
         """Return whether the background is known to be light by now."""
@@ -68,6 +80,8 @@ class TerminalBackground:
 
     def hand_over(self) -> tuple[bytes, list[Any] | None]:
         """Return the input that was read and the terminal attributes to restore, which the caller now owns."""
+        if signal.getsignal(signal.SIGTERM) == self._terminate:  # the app only replaces the default handler
+            signal.signal(signal.SIGTERM, signal.SIG_DFL)
         state = self._input, self._attributes
         self._input = b""
         self._attributes = None

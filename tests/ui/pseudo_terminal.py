@@ -82,6 +82,9 @@ class PseudoTerminal:
         self._since = len(self._written)
         os.write(self._master, words.encode())
 
+    def terminate(self) -> None:
+        self._process.terminate()
+
     def ended(self) -> int:
         """How it ended."""
         end = time.monotonic() + TIMEOUT_SECONDS

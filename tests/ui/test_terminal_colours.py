@@ -69,6 +69,22 @@ def test_the_response_is_not_displayed_and_the_terminal_is_restored(tmp_path):
     assert "ffff" not in terminal.written
 
 
+def test_sigterm_during_the_imports_restores_the_terminal(tmp_path):
+    with open_home_screen(tmp_path) as terminal:
+        terminal.wait_for_control(QUERY)
+        terminal.terminate()
+        assert terminal.ended() != 0
+        assert terminal.is_echoing()
+
+
+def test_the_app_handles_sigterm_after_the_query(tmp_path):
+    with open_home_screen(tmp_path) as terminal:
+        terminal.wait("New network")
+        terminal.terminate()
+        assert terminal.ended() == 130
+        assert terminal.is_echoing()
+
+
 def test_the_first_frame_does_not_wait_for_a_late_response(tmp_path):
     with open_home_screen(tmp_path) as terminal:
         terminal.wait("New network")
