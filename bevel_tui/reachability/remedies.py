@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from bevel_tui.reachability.dns_records import records, zone_line
 from bevel_tui.reachability.gateway_addresses import find_address_problem, is_private
 from bevel_tui.reachability.protocols.streams import FailureKind
-from bevel_tui.records.commands import ShellCommand, kubectl
+from bevel_tui.records.commands import DIAGNOSE, ShellCommand, kubectl
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.steps import AddressStep, Endpoint
 
@@ -34,11 +34,11 @@ _PROBE_REMEDIES = {
     "route": "Check the gateway's routes: {run}. If none matches the host {host}, deploy again: release "
     "{release} creates it. If one does, another server is responding: check the load balancer's "
     "targets, and the EndpointSlices of the node's Service.",
-    "expired": "Replace the certificate; `bevel-tui diagnose` shows how. To inspect its Secret: {run}.",
+    "expired": "Replace the certificate; `{diagnose}` shows how. To inspect its Secret: {run}.",
     **dict.fromkeys(_UNTRUSTED, "Compare the certificate with the CA certificate in key {key}: {run}."),
     "old-protocol": "Enable TLS 1.2 or 1.3 on the component, or on the proxy in front of it. To check which server responds: {run}.",
     "answer": "Read the component's log: {run}.",
-    "no-peers": "Check whether a NetworkPolicy or a DNS outage isolates the node; `bevel-tui diagnose` shows both. "
+    "no-peers": "Check whether a NetworkPolicy or a DNS outage isolates the node; `{diagnose}` shows both. "
     "Then check whether the p2p ports of the other nodes can be reached, and whether this node has "
     "their addresses (static nodes, boot nodes) and the same genesis: {run}.",
     "halted": "If other nodes are getting new blocks, check this node's connections to them. Otherwise, check "
@@ -171,7 +171,7 @@ class Remedies:
         elif kind in _UNTRUSTED and not key:
             text = "Check the Secret that contains the component's certificate: {run}."
         remedy = Remedy(text, run).fill(
-            run=run, key=key, host=endpoint.host, port=endpoint.port, release=endpoint.release
+            run=run, diagnose=DIAGNOSE, key=key, host=endpoint.host, port=endpoint.port, release=endpoint.release
         )
         return remedy + " " + self.restart(endpoint) if kind == "no-peers" else remedy
 

@@ -11,6 +11,7 @@ from bevel_tui.diagnosis.health.evaluate import WORKS, evaluate_cluster_links, e
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.invocation import Invocation
 from bevel_tui.records.snapshot import ClusterSnapshot, ListedVoters, ProcessQueryResult
 from tests.diagnosis.ledger_snapshots import (
     BESU,
@@ -146,6 +147,14 @@ def test_a_silent_program_is_the_one_root_cause(node, answer):
     assert read_line(snapshot)[:2] == ("failed", answer)
     (root,) = diagnose(snapshot).roots
     assert root.code == "POD-HUNG" and node.partition("/")[2] in root.name
+
+
+def test_the_lines_remedy_keeps_the_users_options():
+    snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY, hung=["maker/orderer2"])
+    (line,) = list_ledger_lines(snapshot)
+    invocation = Invocation("check", options=(("--kubeconfig", "k"),), preset="pay.yaml")
+    expected = "To find the cause, run bevel-tui diagnose --preset pay.yaml --kubeconfig k."
+    assert line.advice.complete(invocation).text == expected
 
 
 def test_a_server_that_was_not_asked_is_unknown():

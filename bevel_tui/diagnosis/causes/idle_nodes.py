@@ -12,14 +12,16 @@ from bevel_tui.diagnosis.health.shares import Lapse
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
 from bevel_tui.diagnosis.rules.dependencies import locate_finding, parse_key
 from bevel_tui.diagnosis.rules.outages import OUTAGE, PARTITION
-from bevel_tui.records.commands import kubectl
+from bevel_tui.records.commands import CHECK, kubectl
 from bevel_tui.records.findings import Facts, FindingDraft
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 IDLE = "LEDGER-IDLE"
-_REMEDY = (
-    "The ledger cannot rely on this node, so repair it before you stop another. Test its connections with "
-    "`bevel-tui check`, and read its log:"
+_REMEDY = advise(
+    "The ledger cannot rely on this node, so repair it before you stop another. Test its connections with `",
+    CHECK,
+    "`, and read its log:",
 )
 
 

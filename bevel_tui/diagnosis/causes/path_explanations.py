@@ -18,6 +18,7 @@ from bevel_tui.diagnosis.remedies.resync_remedies import advise_on_corrupt_data
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, locate_finding
 from bevel_tui.diagnosis.rules.outages import OUTAGE
 from bevel_tui.diagnosis.rules.shortages import find_machine, is_machine_busy, list_limit_shares, list_volumes
+from bevel_tui.records.commands import CHECK
 from bevel_tui.records.findings import Clue, FindingDraft, list_causes
 from bevel_tui.records.remedy import Basis
 from bevel_tui.records.snapshot import Snapshot
@@ -25,7 +26,7 @@ from bevel_tui.text.enumerations import join_names
 
 #: maximum number of unrecognized log messages that a finding quotes
 _QUOTED_LOGS = 4
-_SUGGEST_TRACE = " To find out whether the load balancer, kube-proxy or the gateway is at fault, run `bevel-tui check`."
+_SUGGEST_TRACE = " To find out whether the load balancer, kube-proxy or the gateway is at fault, run `"
 
 
 def explain_paths(
@@ -122,7 +123,8 @@ def _list_exclusions(ledger: LedgerCauses, symptom: FindingDraft) -> Clue | None
     if busy:
         noun = "Kubernetes node" if len(busy) == 1 else "Kubernetes nodes"
         sentences.append(f"CPU is also exhausted on {noun} {join_names(busy, most=3)}.")
-    return Clue(" ".join(sentences), symptom.advice + _SUGGEST_TRACE if symptom.code == "NET-CLOSED" else "")
+    remedy = symptom.advice + _SUGGEST_TRACE + CHECK + "`." if symptom.code == "NET-CLOSED" else ""
+    return Clue(" ".join(sentences), remedy)
 
 
 def _examine_pods(pods: Sequence[PathPod]) -> Iterator[tuple[str, bool | None]]:

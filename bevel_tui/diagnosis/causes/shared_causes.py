@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 
 from bevel_tui.diagnosis.finding import ClusterItem, locate_cluster
 from bevel_tui.diagnosis.indexes import cache_in_snapshot, group_pairs
@@ -15,7 +16,7 @@ from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.object_fields import blame_node, has_ready_containers, list_mounted_objects
 from bevel_tui.diagnosis.rules.dependencies import locate_finding, parse_key
 from bevel_tui.records.checks import CheckResult, split_target
-from bevel_tui.records.commands import ShellCommand
+from bevel_tui.records.commands import CHECK, ShellCommand
 from bevel_tui.records.findings import FindingDraft, Severity
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot, object_key
@@ -82,15 +83,20 @@ def _summarize_hosts(snapshot: Snapshot, roots: list[FindingDraft]) -> Iterator[
         if not is_traced and hosts == {finding.name.partition(":")[0] for finding in members}:
             service = parse_key(cluster_name, f"Service/{gateway}")
             cause = f"All {len(hosts)} hostnames behind gateway {gateway} fail in the same way. {members[0].cause}"
-            first_step = "They share the public address and the gateway, so run `bevel-tui check` to test each hop. "
+            first_step = ("They share the public address and the gateway, so run `", CHECK, "` to test each hop. ")
             yield _summarize_group(members, service, cause, members[0].evidence[:2], first_step)
 
 
 def _summarize_group(
-    members: list[FindingDraft], shared: ClusterItem, cause: str, evidence: Iterable[str] = (), first_step: str = ""
+    members: list[FindingDraft],
+    shared: ClusterItem,
+    cause: str,
+    evidence: Iterable[str] = (),
+    first_step: tuple[str | ShellCommand, ...] = (),
 ) -> SharedCause:
     """Summarize `members` in one finding about their `shared` object, with the first member's remedy and command."""
-    remedy = first_step + members[0].advice
+    advice = members[0].advice
+    remedy = replace(advice, words=(*first_step, *advice.parts))
     severity = _find_severity(members)
     return shared.report("SHARED", cause, remedy, evidence=evidence, severity=severity), members
 
@@ -146,7 +152,7 @@ def _summarize_pods(cluster: ClusterSnapshot, findings: list[FindingDraft]) -> I
         shared = _find_shared_object(cluster, members)
         if shared:
             cause = f"{summary}, and all use {shared.kind} {shared.name}. {first.cause}"
-            yield _summarize_group(members, shared, cause, evidence, f"Check {shared.kind} {shared.name} first. ")
+            yield _summarize_group(members, shared, cause, evidence, (f"Check {shared.kind} {shared.name} first. ",))
         elif len(members) >= _MIN_WITHOUT_SHARED_OBJECT:
             yield _summarize_group(members, locate_cluster(cluster.cluster), f"{summary}. {first.cause}", evidence)
 

@@ -14,6 +14,8 @@ from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.request_errors import CHECK_CHAINCODE
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.records.checks import STATED_FACT, CheckResult
+from bevel_tui.records.commands import DIAGNOSE, bevel_tui_command
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 _CODE = "ledger-not-everywhere"
@@ -100,11 +102,17 @@ def _build_summary(health: Health, total: CheckResult) -> str:
 
 
 def _mark_failed(line: CheckResult, health: Health, network: NetworkFacts) -> CheckResult:
-    remedy = line.remedy or "To find the cause, run bevel-tui diagnose."
+    remedy = line.advice or advise("To find the cause, run ", DIAGNOSE, ".")
     if any(broken.link == "chaincode" for broken in health.broken_links):  # `diagnose` does not query chaincodes
-        remedy = f"To see whether the peer can connect to its chaincode server, run bevel-tui diagnose {network.name}. "
-        remedy += f"{CHECK_CHAINCODE} To list manual changes, run bevel-tui plan {network.name} --diff."
+        remedy = advise(
+            "To see whether the peer can connect to its chaincode server, run ",
+            bevel_tui_command(network.name, "diagnose"),
+            f". {CHECK_CHAINCODE} To list manual changes, run ",
+            bevel_tui_command(network.name, "plan --diff"),
+            ".",
+        )
     if health.is_joined and any(broken.link == "blocks" for broken in health.broken_links):
-        remedy = joined_chain.REMEDY
+        remedy = advise(joined_chain.REMEDY)
     evidence = (*dict.fromkeys(broken.error for broken in health.broken_links if broken.error), *line.evidence)
-    return line.model_copy(update={"status": "failed", "code": _CODE, "remedy": remedy, "evidence": evidence})
+    failed = line.model_copy(update={"status": "failed", "code": _CODE, "evidence": evidence})
+    return failed.with_advice(remedy, line.advice.command)

@@ -11,8 +11,9 @@ from bevel_tui.diagnosis.object_fields import list_stopped_name_servers
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
 from bevel_tui.diagnosis.rules.cluster_rules import report_name_server
 from bevel_tui.diagnosis.rules.network_policies import list_policies_blocking_dns
-from bevel_tui.records.commands import bevel_tui_command
+from bevel_tui.records.commands import CHECK, bevel_tui_command
 from bevel_tui.records.findings import Facts, FindingDraft
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 ISOLATED = "LEDGER-ISOLATED"
@@ -41,13 +42,15 @@ def _report_isolation(network: NetworkFacts, state: NodeState) -> FindingDraft:
     pod = ClusterItem(state.cluster, "Pod", state.node.namespace, state.pod)
     if state.has_received_block:
         cause = f"Node {state.node} has lost all its peers."
-        remedy = "Check the network policies and firewalls that apply to its pod. To test the connections, run:"
+        remedy = advise("Check the network policies and firewalls that apply to its pod. To test the connections, run:")
         command = bevel_tui_command(network.name, "check")
     else:
         cause = f"Node {state.node} has no peers, and has received no block since it started."
-        remedy = (
+        remedy = advise(
             "A node that starts while DNS is down can lose its peers' addresses. Restart its pod, which keeps its data. "
-            "If it still has no peers, test its connections with bevel-tui check."
+            "If it still has no peers, test its connections with ",
+            CHECK,
+            ".",
         )
         command = pod.kubectl("delete")
     evidence = [f"peers 0, height {figures.height}" for figures in state.figures]

@@ -29,9 +29,9 @@ from bevel_tui.reachability.channel_health import ChannelHealth, evaluate_channe
 from bevel_tui.reachability.gateway_addresses import UNUSABLE_ADDRESS
 from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
 from bevel_tui.records.checks import CheckResult, split_target
-from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
+from bevel_tui.records.commands import CHECK, ShellCommand, bevel_tui_command, kubectl
 from bevel_tui.records.findings import Clue, FindingDraft
-from bevel_tui.records.remedy import Basis, Remedy, make_remedy
+from bevel_tui.records.remedy import Basis, Remedy, advise, make_remedy
 from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, PlannedEndpoint, Snapshot, object_key
 from bevel_tui.records.trace import LOST, UNCONNECTED
 
@@ -101,10 +101,12 @@ _CONSENSUS = LazyRegex(r"(?i)round|view.?change|election|leader|primary|quorum|v
 _NEW_KEY = LazyRegex(r"(?i)\bgenerated (?:a )?new .{0,30}\bkey\b")
 #: unlike 502 or 503, which a gateway returns if no pod is ready
 _GATEWAY_TIMEOUT = 504
-_CHECK_BACKEND = (
-    "Run `bevel-tui check`, which also sends the request directly to the pod. "
+_CHECK_BACKEND = advise(
+    "Run `",
+    CHECK,
+    "`, which also sends the request directly to the pod. "
     "If the response is slow, check the pod's load, or raise the route's timeout. "
-    "If it is fast, check network policies and firewalls between the gateway and the pod."
+    "If it is fast, check network policies and firewalls between the gateway and the pod.",
 )
 _RESET_ROUNDS = (
     "If you are sure that the validators lost their quorum and are healthy again, restart them all at once, "
@@ -169,7 +171,7 @@ def _report_results(snapshot: Snapshot, code: str, subject: ClusterItem, results
         sentence, remedy = _explain_last_lines(last_lines, remedy, is_halted=code == "LEDGER-HEIGHT")
         cause = f"{cause} {sentence}"
     elif code == "LEDGER-PEERS":
-        remedy += " To test the connections from inside the clusters, run bevel-tui check."
+        remedy = remedy + " To test the connections from inside the clusters, run " + CHECK + "."
     return subject.report(
         code,
         cause,
@@ -208,7 +210,7 @@ def _refine_remedy(snapshot: Snapshot, finding: FindingDraft, result: CheckResul
         return Clue(remedy=restoration, basis=Basis.OBJECTS)
     if finding.facts.outcome == "silent" and _has_passed_elsewhere(snapshot, result):
         sentence = "Other hosts behind the gateway are responding."
-        return Clue(sentence, Remedy(_CHECK_BACKEND, kubectl(None, "get pods -A -o wide")), Basis.RELATED)
+        return Clue(sentence, make_remedy(_CHECK_BACKEND, kubectl(None, "get pods -A -o wide")), Basis.RELATED)
     return None
 
 

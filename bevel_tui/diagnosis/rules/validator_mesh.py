@@ -12,17 +12,19 @@ from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.platforms.common.quorums import MIN_CLUSTERS
-from bevel_tui.records.commands import kubectl
+from bevel_tui.records.commands import CHECK, kubectl
 from bevel_tui.records.findings import FindingDraft
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.enumerations import join_names
 
 #: in a larger network, a node reaches its peer limit before it is connected to all others
 _MAX_NODES = 25
-_REMEDY = (
-    "If a cluster has just returned, wait two minutes. Otherwise, test the connections between the clusters with "
-    "bevel-tui check. If they work, restart these validators one at a time, so that they read their list of peers "
-    "again. This warning pauses for a minute after each restart."
+_REMEDY = advise(
+    "If a cluster has just returned, wait two minutes. Otherwise, test the connections between the clusters with ",
+    CHECK,
+    ". If they work, restart these validators one at a time, so that they read their list of peers "
+    "again. This warning pauses for a minute after each restart.",
 )
 
 

@@ -15,16 +15,16 @@ from bevel_tui.reachability.dns_records import normalize_addresses
 from bevel_tui.reachability.protocols import certificates
 from bevel_tui.reachability.protocols.certificates import ServerCertificate
 from bevel_tui.reachability.routes.objects import RouteObjects, describe_host, host_of, read_host_pattern, secret_of
-from bevel_tui.records.commands import ShellCommand, kubectl
+from bevel_tui.records.commands import DIAGNOSE, ShellCommand, kubectl
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES, GATEWAYS
 from bevel_tui.records.gateways.routes import Backend, Route, advise_listener, covers_host, describe_refusal
 from bevel_tui.records.objects import JsonView, KubeObject, KubeService
-from bevel_tui.records.remedy import Remedy
+from bevel_tui.records.remedy import Remedy, advise
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.text.enumerations import join_names
 
-_REDEPLOY = (
-    "Deploy again to create a missing object. If it was modified, `bevel-tui diagnose` shows how to undo the change."
+_REDEPLOY = advise(
+    "Deploy again to create a missing object. If it was modified, `", DIAGNOSE, "` shows how to undo the change."
 )
 
 

@@ -17,9 +17,11 @@ from bevel_tui.diagnosis.recovery import find_change
 from bevel_tui.diagnosis.rules.outages import OUTAGE
 from bevel_tui.diagnosis.short_findings import get_short_cause, list_new_evidence
 from bevel_tui.kubernetes_objects.changed_objects import CREATED, DELETED, describe_fields, name_object
+from bevel_tui.records.commands import CHECK
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import KubeEvent, KubeObject, Pod, parse_time
 from bevel_tui.records.problem import Problem
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.snapshot import ChangedObject, Snapshot
 from bevel_tui.text.display.state_labels import plural
 from bevel_tui.text.enumerations import join_names
@@ -37,7 +39,7 @@ _SYMPTOM_KINDS = frozenset({"Ledger", "Host", "Service"})
 _LONGEST_NAMES = 45
 _WAIT = "Wait for the start to finish. If it takes more than three minutes, this page shows what is wrong."
 _NO_CAUSE = "No cause has been found yet."
-_KEEP_WATCHING = "If this persists, test every connection with `bevel-tui check`."
+_KEEP_WATCHING = advise("If this persists, test every connection with `", CHECK, "`.")
 _CLIENT_ANSWERS = {"yes": "can", "no": "cannot", "unknown": "may be unable to"}
 _MEMBER_ANSWERS = {"yes": "counts", "no": "is missing", "unknown": "could not be checked"}
 _MAX_EVENTS = 4
@@ -166,7 +168,7 @@ def _describe_unexplained(snapshot: Snapshot, health: Health, situation: Situati
     earlier_cause = incident.cause if incident and incident.onset == situation.onset else ""
     starting = [node for node in situation.nodes if node.name in situation.starting]
     link = ChainLink(f"unexplained/{situation.network}", "cause", "unknown", _NO_CAUSE, None, (situation.state.text,))
-    remedy = _KEEP_WATCHING
+    remedy = _KEEP_WATCHING.spell()
     if starting:
         sentence = f"Recovering: {_name_nodes(starting)} {'is' if len(starting) == 1 else 'are'} starting."
         link = replace(link, state="running", sentence=sentence, subject=starting[0].workload)
