@@ -24,16 +24,15 @@ OWN_WORKERS = {
 #: Event handlers and actions that only await widgets. Awaiting anything slower there would freeze the screen.
 AWAITING_HANDLERS = {
     "app": "action_interrupt action_quit on_unmount",
-    "clusters": "_show_fields action_use on_data_table_row_selected on_form_completed",
+    "clusters": "_show_fields action_use on_data_table_row_selected",
     "demo": "action_quit",
     "form": "on_more_toggled",
     "key_order": "action_act_like on_event",
     "organizations": "_edit_selected action_add action_move "
-    "action_remove action_spread action_tab on_form_completed on_mount on_tab_chosen",
-    "platform": "on_choice_changed",
-    "settings": "action_edit on_click",
+    "action_remove action_spread action_tab on_mount on_tab_chosen",
+    "review": "action_more",
     "start": "on_unmount",
-    "step": "action_more on_click",
+    "step": "action_more on_click on_form_accepted",
 }
 
 

@@ -221,7 +221,7 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
             await ann.steps("m", "E")
             await ann.wait_for_text("You can change these")
             await ann.steps("slash", *"beta", "space", *"members", "enter", "enter", "2", "enter")
-            await ann.wait_for_text("1 → 2", "is added")
+            await ann.wait_for_text("1 → 2", "+ beta/member-beta-2")
             await ann.steps("backspace")
             await ann.wait_for_text("Nothing would change")
             await ann.steps("escape", "escape")

@@ -105,7 +105,7 @@ def test_no_color_paints_nothing_and_shows_the_cursor_in_reverse_video(tmp_path)
 
 
 @pytest.mark.parametrize(
-    ("colorfgbg", "setting", "yellow"), [("0;15", None, "38;5;130"), ("0;15", "dark", "33"), ("", "light", "38;5;130")]
+    ("colorfgbg", "setting", "yellow"), [("0;15", None, "38;5;130"), ("15;0", "light", "33"), ("", "light", "38;5;130")]
 )
 def test_commands_use_darker_colours_on_a_light_terminal(tmp_path, colorfgbg, setting, yellow):
     set_theme(tmp_path, setting)

@@ -751,6 +751,7 @@ class MemoryPlan:
     network_name: str = "supply"
     id: str = "plan-1"
     platform: str = "besu"
+    endpoints: tuple = ()
 
     def critical_path(self) -> tuple[str, ...]:
         return ()

@@ -229,7 +229,8 @@ def test_a_stopped_chain_needs_a_new_block_to_end_its_outage():
     pages = besu_pages(per_cluster(5, 5), per_cluster(3, 3))
     ready = take_snapshot(describe_network(*BESU), pages)
     validators = [f"bank/validator-{number}" for number in (1, 2)]
-    watch = WatchedHistory(take_snapshot(describe_network(*BESU), pages, hung=validators), ready)
+    disconnected = besu_pages(per_cluster(3, 3), per_cluster(3, 3))  # validators that stay connected may only be slow
+    watch = WatchedHistory(take_snapshot(describe_network(*BESU), disconnected, hung=validators), ready)
     assert watch.situation.state.name == "unknown" and watch.situation.open_outage
     watch.play(replace(ready, ledgers=tuple(replace(one, height=24) for one in ready.ledgers)))
     assert watch.situation.open_outage is None
