@@ -351,7 +351,7 @@ class Notice(Event):
 
 #: `Notice.code`, and `StepFinished.code` of a skipped step: a cluster takes no part in the deployment
 CLUSTER_ABSENT = "cluster-absent"
-#: `StepFinished.code`: the step timed out while it was waiting for another step
+#: `StepFinished.code`: the step timed out while it was waiting for another step, or gave up because that one failed
 STEP_AWAITED = "step-awaited"
 #: `Notice.code`: a removal retained the volumes, keys and genesis
 DATA_KEPT = "data-kept"

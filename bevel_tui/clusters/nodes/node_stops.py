@@ -53,12 +53,13 @@ class StopReport:
     """A message for the user about stopping a node.
 
     Depending on `kind`, it explains why the stop has to wait, which services it pauses, or what bevel-tui has to
-    assume. For a wait, `awaited` describes what is being waited for.
+    assume. For a wait, `awaited` describes what is being waited for, and `missing` has the nodes that a quorum lacks.
     """
 
     kind: Literal["waits", "pauses", "assumes"]
     text: str
     awaited: str = ""
+    missing: tuple[LedgerNode, ...] = ()
 
 
 class StopRefusedError(BevelError):
@@ -387,7 +388,8 @@ class NodeStops:
             text = f"Waiting to stop {node}: {objection}."
             if text != reported_text:
                 limit = f"{timeout / 60:.0f} minutes" if timeout >= 120 else f"{timeout:.0f} seconds"
-                yield StopReport("waits", text, f"{join_names(objection.missing, most=2)}, for up to {limit}")
+                awaited = f"{join_names(objection.missing, most=2)}, for up to {limit}"
+                yield StopReport("waits", text, awaited, tuple(objection.missing))
                 reported_text = text
             await _pause_polling(loop.time() - began, check_stop)
         if rule is stop_rule.find_quorum_shortfall:

@@ -9,24 +9,29 @@ from __future__ import annotations
 import asyncio
 import graphlib
 from collections.abc import AsyncIterator, Collection, Sequence
+from functools import partial
 from itertools import pairwise
 
 from bevel_tui.clusters.nodes.node_stops import NodeStops, StopReport
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.network.stop_rule import is_stoppable
 from bevel_tui.operations.deploy.run.run_context import RunContext
-from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.operations.deploy.run.task_scheduler import DONE, RAN, Result
 from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.step_queries import Needs, add_dependent_ids, add_needed_ids, put_needs_first
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.commands import DIAGNOSE
-from bevel_tui.records.events import Notice, StepWaiting
+from bevel_tui.records.events import STEP_AWAITED, Notice, StepWaiting
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.tasks import gather_or_stop
 from bevel_tui.text.enumerations import join_names
+
+
+class _AwaitedNodesFailedError(Exception):
+    """The steps of all the nodes that a restart waits for have failed, so waiting longer would not help."""
 
 
 async def order_node_changes(ctx: RunContext, needs: Needs) -> Needs:
@@ -205,7 +210,7 @@ def _add_chain(needs: Needs, turns: Sequence[str], after: Needs) -> Needs:
 async def wait_for_turn(ctx: RunContext, step: ReleaseStep) -> Result | None:
     """Wait until it is safe to stop the release's node. Raises BevelError.
 
-    Return None on success, or the step's result if the run is stopped or times out first.
+    Return None on success, or the step's result if the run is stopped, times out or has given up on the missing nodes.
     """
     stops = ctx.schedule.stops
     if stops is None or not ctx.decisions[step.id].records:
@@ -213,17 +218,32 @@ async def wait_for_turn(ctx: RunContext, step: ReleaseStep) -> Result | None:
     node = stops.find_node(step.id)
     if node is None:
         return None
-    reasons: list[str] = []
+    waits: list[StopReport] = []
+    reports = stops.wait_for_turn(node, partial(_check_awaited_nodes, ctx, waits))
     try:
-        if await ctx.cancel.unless_stopped(_emit_reports(ctx, step.id, node, stops.wait_for_turn(node), reasons)):
+        if await ctx.cancel.unless_stopped(_emit_reports(ctx, step.id, node, reports, waits)):
             return None
+    except _AwaitedNodesFailedError:
+        names = join_names(waits[-1].missing)
+        return Result.failed(
+            f"{node} was not restarted, because the ledger cannot spare it without {names}.",
+            f"Repair {names}, then run the same command again.",
+            code=STEP_AWAITED,
+        )
     except asyncio.CancelledError:
         if not ctx.cancel.expired:
             raise
-    if ctx.cancel.expired and reasons:
+    if ctx.cancel.expired and waits:
         remedy = f"Bring the missing nodes back, then run the same command again. `{DIAGNOSE.spell()}` finds the cause."
-        return Result("timed-out", problem=Problem(f"the run reached its time limit. {reasons[-1]}", remedy))
+        return Result("timed-out", problem=Problem(f"the run reached its time limit. {waits[-1].text}", remedy))
     return Result("timed-out" if ctx.cancel.expired else "cancelled", "stopped while waiting to restart the node")
+
+
+def _check_awaited_nodes(ctx: RunContext, waits: Sequence[StopReport]) -> None:
+    missing_ids = {node.id for node in waits[-1].missing} if waits else set()
+    failed_ids = {step_id for step_id, result in ctx.progress.results.items() if result.outcome in RAN - DONE}
+    if missing_ids and missing_ids <= failed_ids:
+        raise _AwaitedNodesFailedError
 
 
 async def wait_for_removals(ctx: RunContext) -> None:
@@ -237,14 +257,14 @@ async def wait_for_removals(ctx: RunContext) -> None:
 
 
 async def _emit_reports(
-    ctx: RunContext, step_id: str | None, node: LedgerNode, reports: AsyncIterator[StopReport], reasons: list[str]
+    ctx: RunContext, step_id: str | None, node: LedgerNode, reports: AsyncIterator[StopReport], waits: list[StopReport]
 ) -> bool:
-    """Emit each report, collecting the reasons for waiting in `reasons`. Return True once the reports are exhausted."""
+    """Emit each report, collecting those about waiting in `waits`. Return True once the reports are exhausted."""
     async for report in reports:
         if report.kind != "pauses":  # pauses were already announced as effects
             ctx.emit(Notice(level="warning", step=step_id, cluster=node.cluster, text=report.text))
         if report.kind == "waits":
-            reasons.append(report.text)
+            waits.append(report)
             if step_id is not None:
                 ctx.emit(StepWaiting(step=step_id, cluster=node.cluster, waiting_for=(report.awaited,)))
     return True
