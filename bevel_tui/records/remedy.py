@@ -6,13 +6,18 @@ Each stage of a diagnosis can add a candidate to a finding, and `choose_remedy` 
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import re
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import IntEnum
 from string import Formatter
 
-from bevel_tui.records.commands import CommandAccess, ShellCommand
+from bevel_tui.records.commands import CommandAccess, ShellCommand, next_command
 from bevel_tui.records.invocation import Invocation, get_invocation
+
+#: Text such as the knowledge base's can name these commands in backticks, because they need only a network. `deploy` is
+#: left out, because with the user's file it would also apply edits that were never deployed.
+_NAMED_COMMAND = r"(?<=`)bevel-tui (certificates|check|close|connect|diagnose|dns|doctor|plan|renew|status)(?=`)"
 
 
 class Basis(IntEnum):
@@ -55,8 +60,9 @@ class Remedy:
         return replace(self, words=parts, command=self.command and self.command.bind(access))
 
     def complete(self, invocation: Invocation) -> Remedy:
-        """Return the remedy with the options of `invocation` in all of its commands."""
-        parts = tuple(part if isinstance(part, str) else part.complete(invocation) for part in self.parts)
+        """Return the remedy with the options of `invocation` in all of its commands, including those in backticks."""
+        pieces = _split_named_commands(self.parts)
+        parts = tuple(part if isinstance(part, str) else part.complete(invocation) for part in pieces)
         return replace(self, words=parts, command=self.command and self.command.complete(invocation))
 
     def spell(self) -> str:
@@ -103,6 +109,15 @@ class Explanation:
     def advise(self, advice: str | Remedy) -> Explanation:
         """Return a copy with other advice, but the same command."""
         return replace(self, remedy=make_remedy(advice, self.remedy.command))
+
+
+def _split_named_commands(parts: Sequence[str | ShellCommand]) -> Iterator[str | ShellCommand]:
+    for part in parts:
+        if isinstance(part, str):
+            for index, piece in enumerate(re.split(_NAMED_COMMAND, part)):
+                yield next_command(piece) if index % 2 else piece
+        else:
+            yield part
 
 
 def advise(*parts: str | ShellCommand) -> Remedy:

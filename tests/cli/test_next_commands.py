@@ -129,3 +129,21 @@ def test_a_retry_keeps_the_selection_before_the_network_is_found():
 def test_the_users_file_does_not_stand_for_another_network():
     invocation = Invocation("deploy", preset="a.yaml", cluster_kubeconfigs=(("east", "e"),), network="mine")
     assert bevel_tui_command("other", "destroy").complete(invocation).render() == "bevel-tui destroy other"
+
+
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [
+        (
+            "Run `bevel-tui renew`, then `bevel-tui check`.",
+            f"Run `bevel-tui renew {TARGET}`, then `bevel-tui check {TARGET}`.",
+        ),
+        ("Run `bevel-tui check other`.", "Run `bevel-tui check other`."),
+        ("`bevel-tui deploy` rejoins it.", "`bevel-tui deploy` rejoins it."),
+        ("bevel-tui checks it.", "bevel-tui checks it."),
+    ],
+)
+def test_a_command_that_advice_names_keeps_the_options(text, expected):
+    with running(DEPLOYMENT):
+        assert advise(text).spell() == advise(expected).spell() == expected
+        assert advise(text).text == text

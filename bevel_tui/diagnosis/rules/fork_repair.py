@@ -26,7 +26,7 @@ from bevel_tui.text.shell import quoted
 
 _NO_MAJORITY = (
     "No branch is known to have a majority of the nodes that produce blocks, so you have to choose the one to keep. Stop "
-    "all clients and back up all volumes (bevel-tui backup --volumes copy), because each branch may have the only copy of "
+    "all clients and back up all volumes ({backup}), because each branch may have the only copy of "
     "confirmed transactions. Then scale the nodes on the other branches to 0, delete their claims, and deploy. See "
     "docs/reference/forks.md."
 )
@@ -83,7 +83,9 @@ def advise_on_fork(snapshot: Snapshot, network: NetworkFacts, health: Health) ->
     by_channel = list_divergences(snapshot, network, health.nodes)
     minority = {divergence.node for divergences in by_channel.values() for divergence in divergences}
     if not all(_has_majority(network, health, *item, minority) for item in by_channel.items()):
-        return Remedy(_NO_MAJORITY)
+        return Remedy(_NO_MAJORITY).fill(
+            backup=bevel_tui_command(network.name, "backup --volumes copy --new-key branches.key")
+        )
     states = [state for state in health.nodes if state.node in minority]
     remedy = Remedy(
         f"Most of the nodes that produce blocks agree, so keep their branch, and let {_join_nodes(states)} download it. "

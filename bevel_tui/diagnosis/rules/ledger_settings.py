@@ -79,7 +79,7 @@ def summarize_differences(snapshot: Snapshot, network: NetworkFacts | None = Non
         others = sum(len(one.differences) for one in suspects[1:])
         more = f", and {others} more ledger setting{'s' if others > 1 else ''}" if others else ""
         command = _choose_remedy(each, first).command
-        repair = f"; to restore it, {f'run `{command.render()}`' if command else f'see {_MANUAL_PAGE}'}"
+        repair = f"; to restore it, {f'run `{command.spell()}`' if command else f'see {_MANUAL_PAGE}'}"
         details = ", ".join(filter(None, (values, origin)))
         return f"{name_place(first.channels, first.contract)} ({details}{repair}){more}"
     return ""

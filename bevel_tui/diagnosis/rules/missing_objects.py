@@ -37,7 +37,7 @@ _MISSING = LazyRegex(r'(?i)(?P<kind>secret|configmap) "(?P<name>[^"]+)" not foun
 _KEY = LazyRegex(r"(?i)couldn't find key (?P<key>\S+) in (?P<kind>Secret|ConfigMap) (?P<ref>\S+)")
 _KINDS = {"secret": "Secret", "configmap": "ConfigMap"}
 _DEPLOY_CREATOR = (
-    "Deploy the release that creates it (see `produces` in the output of bevel-tui plan). If it existed before, restore it from a backup "
+    "Deploy the release that creates it (see `produces` in the output of `bevel-tui plan`). If it existed before, restore it from a backup "
     "(bevel-tui restore)."
 )
 #: the remedy for a missing object outside the networks, which is not covered by their plans or backups

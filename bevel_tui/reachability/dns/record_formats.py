@@ -242,7 +242,7 @@ def render_annotation(
         document = quoted(json.dumps(patch, separators=(",", ":")))
         edits.append(("patch", "service", name, "--type", "json", "--patch", document))
     # the namespace is an argument, because it can be a shell variable, which must not be quoted
-    commands = [ShellCommand("kubectl", ("-n", namespace, *edit)).for_context(context).render() for edit in edits]
+    commands = [ShellCommand("kubectl", ("-n", namespace, *edit)).for_context(context).spell() for edit in edits]
     return "\n".join(commands) or (f"# Service {service} already has these names" if names else "")
 
 

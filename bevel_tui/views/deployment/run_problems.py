@@ -12,6 +12,7 @@ from bevel_tui.records.dns import DomainState
 from bevel_tui.records.events import STEP_AWAITED, DnsChange, DnsWaiting
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.problem import Problem
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.text.display.state_labels import Line, glyph, plural, style
 from bevel_tui.text.display.text_width import Canvas, draw_frame, wrap
 from bevel_tui.text.display.time_formats import duration
@@ -80,7 +81,7 @@ def list_step_problems(step: StepView, *, is_brief: bool = True) -> list[Problem
     is_explained |= step.kind == "links" and bool(step.findings)
     if step.state in BAD and not is_explained:
         remedy = step.remedy or (_CONTINUE if step.state == "timed-out" else "")
-        problems.append(Problem(step.reason or "The step failed.", remedy, places=(place,)))
+        problems.append(Problem(step.reason or "The step failed.", Remedy(remedy).spell(), places=(place,)))
     return problems
 
 
@@ -99,8 +100,7 @@ def _select_findings(step: StepView, *, is_brief: bool) -> list[Finding]:
     if is_brief and step.kind != "check" and others[0].code in _JOB_FAILURES:
         first, *rest = traced
         return [first.model_copy(update={"evidence": (*first.evidence, others[0].cause)}), *rest]
-    remedy = f"Repair the path first. If the step still fails: {others[0].remedy}"
-    return [*traced, others[0].model_copy(update={"remedy": remedy})]
+    return [*traced, others[0].with_advice("Repair the path first. If the step still fails: " + others[0].advice)]
 
 
 def list_run_problems(view: RunView, *, is_brief: bool = True) -> list[Problem]:

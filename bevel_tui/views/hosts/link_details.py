@@ -68,7 +68,7 @@ def explain_link(link: ClusterLink, canvas: Canvas) -> list[Line]:
 
 def _list_evidence(link: ClusterLink) -> Iterator[str]:
     if link.result is not None:
-        yield from filter(None, (link.result.summary, link.result.remedy))
+        yield from filter(None, (link.result.summary, link.result.advice.spell()))
     hosts = [row for row in link.rows if row.host and row.outcome]
     if hosts:
         yield f"{host_table.count_hostnames(hosts).passed} of {plural(len(hosts), 'hostname')} reached"

@@ -76,7 +76,7 @@ def _start_chain(snapshot: Snapshot, diagnosis: Diagnosis, cause: ExplainedCause
     root = cause.finding
     fix = describe_cause(diagnosis, roots)
     if root.facts.owner_command and root.advice.command:
-        fix = replace(fix, command=root.facts.owner_command.bind(root.advice.command.access).render(), effect="changes")
+        fix = replace(fix, command=root.facts.owner_command.bind(root.advice.command.access).spell(), effect="changes")
     sentence = fix.cause
     change = find_change(snapshot, root)
     time = convert_time(snapshot, root.cluster, parse_time(change.when)) if change else None

@@ -51,7 +51,7 @@ def _list_removal_commands(network: Network) -> Iterator[str]:
             namespace = namespace_of(network, organization)
             write = ShellCommand("jq", (f"'{edit}'",), pipe=kubectl(namespace, "replace -f -"))
             command = replace(kubectl(namespace, "get configmap besu-peers -o json"), pipe=write)
-            yield command.for_context(network.cluster(organization.cluster).context).render()
+            yield command.for_context(network.cluster(organization.cluster).context).spell()
 
 
 def is_ledger_compared(recorded_state: PermanentFacts) -> bool:
