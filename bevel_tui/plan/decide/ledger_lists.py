@@ -83,7 +83,9 @@ def _report_unverified(proposal: DraftProposal, recorded_state: Facts) -> tuple[
         f"The ledger could not be read beforehand, so these are not verified against the preset: "
         f"{join_names(list(names), most=4)}. Once the nodes respond, `status` shows any difference."
     )
-    return (Notice(level="warning" if _is_running(proposal.running) else "info", text=text, code=SETTINGS_UNVERIFIED),)
+    if _is_running(proposal.running):
+        return (Notice(level="warning", text=text, code=SETTINGS_UNVERIFIED),)
+    return (Notice(text=f"{text} Starting the network may undo manual changes to them.", code=SETTINGS_UNVERIFIED),)
 
 
 def keeps_ledger(effects: tuple[Effect, ...]) -> bool:
