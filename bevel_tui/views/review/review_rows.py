@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from typing import Literal
 
+from bevel_tui.network import schema
 from bevel_tui.network.wizard import questions, tables
 from bevel_tui.network.wizard.answers import ACCESS, FOUNDER_CHOICE, GATEWAY_CHOICE, SWITCH, Draft, place
 from bevel_tui.network.wizard.labels import explain_organizations, explain_term, name_field, read_review_texts
@@ -91,7 +92,7 @@ class ReviewTable:
 
     def search(self, pattern: str) -> list[ReviewRow]:
         """Return the rows and the single settings that match. Descriptions only count if no name or value does."""
-        rows = {row.key: row for row in self.rows}
+        rows = {row.key: replace(row, is_rare=False) for row in self.rows}  # or single settings would come first
         names = {key: f"{row.label} {row.text}" for key, row in rows.items()}
         descriptions = {key: row.help for key, row in rows.items()}
         row_keys = {(row.label, row.section): row.key for row in self.rows}
@@ -101,6 +102,8 @@ class ReviewTable:
             descriptions[row_key] = " ".join((descriptions.get(row_key, setting.field.help), *setting.field.choices))
         keys = [key for key, name in names.items() if is_match(name, pattern)]
         keys = keys or [key for key, name in names.items() if is_match(f"{name} {descriptions[key]}", pattern)]
+        # Some settings only exist after a choice, so lead to the row that has that choice.
+        keys = keys or [key for key in rows if key in SECTIONS and _has_preset_field(SECTIONS[key], pattern)]
         return _sort_rows(rows.get(key) or self._describe_setting(key) for key in keys)
 
     def undo_edits(self, row: ReviewRow) -> None:
@@ -316,6 +319,16 @@ class ReviewTable:
         row = replace(row, is_rare=self._draft.is_on_this_machine and not text)
         is_in_ledger = self._draft.by_address or self._draft.has_address_names
         return self._lock_row(row, asked[0].field.path) if is_in_ledger and not row.is_rare else row
+
+
+def _has_preset_field(section: questions.Section, pattern: str) -> bool:
+    """Return whether a field in the section's part of the preset matches, by its name or its description."""
+    for root in (section.id, *section.other_roots):
+        for part in schema.at((root,)) if root != "platform" else ():  # that includes the other ledgers
+            fields = part.part("properties")
+            if any(is_match(f"{root}.{name} {fields.text(name, 'description')}", pattern) for name in fields):
+                return True
+    return False
 
 
 def _sort_rows(rows: Iterable[ReviewRow]) -> list[ReviewRow]:

@@ -93,6 +93,19 @@ def test_the_search_finds_settings_without_a_row(words, section):
     assert ReviewTable(propose("fabric"), None).search(words)[0].section == section
 
 
+@pytest.mark.parametrize(
+    ("words", "key"),
+    [("source_ranges", "access"), ("address ranges", "access"), ("rpc_token", "access"), ("vault.ca", "keys")],
+)
+def test_the_search_leads_to_the_choice_that_a_setting_needs(words, key):
+    assert [row.key for row in ReviewTable(propose("besu", "everyone"), None).search(words)] == [key]
+
+
+@pytest.mark.parametrize("label", ["Version", "Images", "Scheduling"])
+def test_the_search_starts_with_the_row_of_that_name(label):
+    assert ReviewTable(propose("besu"), None).search(label.lower())[0].label == label
+
+
 def test_a_secret_that_was_typed_by_mistake_is_in_no_row():
     draft = propose("besu", "token")
     draft.set(("exposure", "rpc_token"), "hunter2")
