@@ -353,7 +353,8 @@ class PlainWizard:
         roots = tables.list_entries(draft, table)
         entries = [(str(number), tables.describe_entry(draft, root)) for number, root in enumerate(roots)]
         choices = [*((number, f"Change {name}") for number, name in entries), ("add", "Add one")]
-        if len(roots) > (table == tables.ORGANIZATIONS):
+        minimum = 1 if table == tables.ORGANIZATIONS else 0
+        if len(roots) > minimum:
             choices.append(("remove", "Remove one"))
         way = self.ask.choice(table.title, [*choices, _BACK], "back")
         if way == "remove":
@@ -407,9 +408,10 @@ class PlainWizard:
             saving = [("deploy", "Save the preset and deploy"), ("save", "Save the preset")]
             choices = [*saving, *choices, ("details", "Show the preset and what it needs")]
         choices.append(("leave", "Quit without saving"))
-        while (
-            way := self.ask.choice("What do you want to do next?", choices, choices[0][0])
-        ) == "details" and forecast:
+        while True:
+            way = self.ask.choice("What do you want to do next?", choices, choices[0][0])
+            if way != "details" or forecast is None:
+                break
             summary = review_facts.draw_summary(forecast, _make_canvas(), simulated=setup.is_simulated)
             self.ask.write_line("\n".join((setup.plain_text(), *map(strip_styles, summary), "")))
         if way == "leave":
@@ -434,16 +436,19 @@ class PlainWizard:
     def _write_review(self, table: ReviewTable, forecast: Forecast | None) -> None:
         canvas = _make_canvas()
         rows = table.list_common()
+        label_width = measure_labels(rows)
         lines: list[Line] = []
         if forecast is not None:
             simulated = self.setup.is_simulated
             warnings = review_facts.list_warnings(self.setup.draft, forecast, simulated=simulated, is_surveying=False)
+            in_rows = {problem.message for problem in self.setup.draft.evaluate().problems}
+            warnings = [warning for warning in warnings if warning not in in_rows]
             lines += wrap(canvas, f"{review_facts.describe_size(forecast)}.")
             lines += review_facts.draw_warnings(forecast, warnings, canvas)
         for group, members in groupby(rows, key=lambda row: row.group):
             lines += wrap(canvas, table.headings[group])
             for row in members:
-                lines += draw_row(row, measure_labels(rows), canvas)
+                lines += draw_row(row, label_width, canvas)
         self.ask.write_line("\n".join(map(strip_styles, lines)))
 
     def _save_preset(self) -> Path:
