@@ -244,6 +244,7 @@ async def _read_details(client: KubeClient, row: SurveyRow) -> SurveyRow:
     provider = providers.detect_provider(row.version, client.server, nodes or (), groups)
     gets_addresses = _has_simulated_balancer(description) or find_by_context(row.context) is not None
     facts = ClusterFacts(objects.get, provider, frozenset(groups), gets_addresses)
+    presets = _read_presets(inventories)
     return replace(
         _add_checks(_add_storage(_add_nodes(row, nodes), objects["StorageClass"]), facts),
         complete=True,
@@ -252,8 +253,8 @@ async def _read_details(client: KubeClient, row: SurveyRow) -> SurveyRow:
         missing_rights=None if missing_permissions is None else describe_needs(missing_permissions),
         gateways=None if services is None else providers.find_gateways(services, gateways or ()),
         external_dns=None if deployments is None else any(map(providers.is_external_dns, deployments)),
-        networks=tuple(sorted(_read_presets(inventories))),
-        organizations=_list_organizations(_read_presets(inventories).values()),
+        networks=tuple(sorted(presets)),
+        organizations=_list_organizations(presets.values()),
         simulated=description is not None,
         unread=tuple(note for note in unread if not note.startswith("optional")),
     )

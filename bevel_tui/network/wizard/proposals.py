@@ -281,13 +281,18 @@ def _propose_for_cluster(draft: Answers, index: int, key: str) -> object:
     return None
 
 
+def _propose_organization_name(draft: Answers, index: int) -> str:
+    """Avoid only deployed and earlier organizations, so that typing one name does not change those before it."""
+    taken = [name for row in _list_facts(draft) if row for name in row.organizations]
+    for earlier in range(index):
+        name = draft.find_answer(("organizations", earlier, "name"))
+        taken.append(organization_name(draft.platform, earlier, taken) if name is None else name)
+    return organization_name(draft.platform, index, taken)
+
+
 def _propose_for_organization(draft: Answers, index: int, key: str) -> object:
-    organizations = draft.organizations
-    if key == "name" and index < len(organizations):
-        # consider only earlier organizations, so that typing one name does not change the others
-        earlier_names = [draft.get(("organizations", i, "name")) for i in range(index)]
-        deployed_names = [name for row in _list_facts(draft) if row for name in row.organizations]
-        return organization_name(draft.platform, index, [*earlier_names, *deployed_names])
+    if key == "name" and index < len(draft.organizations):
+        return _propose_organization_name(draft, index)
     if key == "cluster" and draft.clusters:
         return draft.get(("clusters", index % len(draft.clusters), "name"))
     return None

@@ -34,7 +34,6 @@ class ReviewList(DescribedOptions):
         super().__init__(id="answers", compact=True)
         self.table: ReviewTable | None = None
         self._first_key = first_key
-        self._headings = HEADINGS
         self._pattern = ""
         self._is_expanded = False
         self._rows: dict[str, ReviewRow] = {}
@@ -52,7 +51,6 @@ class ReviewList(DescribedOptions):
         """Show the rows. The cursor stays on its row, unless there is a first error to move to."""
         had_errors = self.table is not None and self.table.rows[0].group == "errors"
         self.table = table
-        self._headings = table.headings
         self._draw()
         if table.rows[0].group == "errors" and not had_errors:
             self.action_first()
@@ -88,10 +86,11 @@ class ReviewList(DescribedOptions):
         self._drawn = []
         canvas = Canvas(max(20, (self.content_region.width or self.app.size.width - 2) - 1))
         label_width = measure_labels(rows)
+        headings = self.table.headings if self.table else HEADINGS
         options = []
         for index, row in enumerate(rows):
             if index == 0 or row.group != rows[index - 1].group:
-                options.append(Option(Content.styled(self._headings[row.group], "bold $primary"), disabled=True))
+                options.append(Option(Content.styled(headings[row.group], "bold $primary"), disabled=True))
                 self._drawn.append((None, ""))
             lines = draw_row(row, label_width, canvas)
             options.append(Option(join_lines(lines), id=row.key))

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
+from bevel_tui.network.wizard.answers import ACCESS
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.text.display.state_labels import clean
 from bevel_tui.text.enumerations import join_names
@@ -221,8 +222,8 @@ class Setup:
         if source == "local":
             contexts = contexts or LOCAL_CONTEXTS
             self.plan_local_clusters(contexts)
-        if source == "own" != previous_source and self.draft.reach == "everyone":
-            self.draft.set(("~", "reach"), None)  # a trial's access was not chosen for real clusters
+        if source == "own" and previous_source != "own" and self.draft.reach == "everyone":
+            self.draft.set(ACCESS, None)  # a trial's access was not chosen for real clusters
         self._selections[previous_source] = self.draft.contexts
         self.preselect(contexts)
 
@@ -424,7 +425,7 @@ class Setup:
         except (ValueError, LookupError, TypeError, AttributeError):
             self.begin()
             raise BevelError(Code.USAGE, "This draft is corrupt.", remedy="Delete it on the home screen.") from None
-        if stored.step in ("clusters", "platform", "gateway"):  # no version has asked about access by then
+        if stored.step in ("clusters", "platform", "gateway"):  # the user has not confirmed any access yet
             self.draft.asks_for_access = True
         self.draft_id = draft_id
         self._stored = stored

@@ -241,9 +241,9 @@ def _build_organization_row(
         state = "unknown"
     elif state == "ok":
         state = _evaluate_counts((ready, pods), releases, has_started=has_started)
-    if state != "failed" and _is_blocked(snapshot, cluster, place):
-        state = "warning" if evaluate_health(snapshot, find_network(snapshot, place)).is_only_syncing else "failed"
     health = evaluate_health(snapshot, find_network(snapshot, place))
+    if state != "failed" and _is_blocked(snapshot, cluster, place):
+        state = "warning" if health.is_only_syncing else "failed"
     pods += _count_missing_pods(cluster, place, health)
     counts = Counter(finding.severity for finding in own_findings)
     height, peers = summarize_metrics(list_node_metrics(snapshot, place))
