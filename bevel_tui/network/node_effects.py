@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from typing import Literal
 
 from bevel_tui.platforms.common.versions.data_versions import ImageChange, compare_images
-from bevel_tui.records.commands import next_command
+from bevel_tui.records.commands import BACK_UP_VOLUMES
 from bevel_tui.records.effects import Effect, Fact, make_effect
 from bevel_tui.text.enumerations import join_names
 
@@ -164,14 +164,14 @@ def _describe_image_change(
     if change.conversion and change.is_unknown:
         sentence = (
             f"changing {versions} may be irreversible, and the nodes may not start if it is a downgrade: "
-            f"{change.conversion}. First take a backup with volumes ({next_command('backup --volumes copy').spell()})"
+            f"{change.conversion}. First take a backup with volumes ({BACK_UP_VOLUMES.spell()})"
         )
         result = f"changed {versions}, which may be irreversible: {change.conversion}"
         return replace(make_effect(code, program, sentence, "warning", result=result), is_one_way=True)
     if change.conversion:
         sentence = (
             f"upgrading {versions} cannot be undone: {change.conversion}. "
-            f"Rolling back requires a backup with volumes ({next_command('backup --volumes copy').spell()})"
+            f"Rolling back requires a backup with volumes ({BACK_UP_VOLUMES.spell()})"
         )
         result = f"upgraded {versions}. Rolling back requires a backup with volumes from before the upgrade"
         return replace(make_effect(code, program, sentence, "warning", result=result), is_one_way=True)

@@ -13,7 +13,7 @@ from bevel_tui.reachability.ledger_agreement import list_protocol_results
 from bevel_tui.reachability.ledger_facts import read_facts
 from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command, next_command
+from bevel_tui.records.commands import ANY_PRESET, BACK_UP_VOLUMES, bevel_tui_command
 from bevel_tui.records.remedy import Remedy, advise
 from bevel_tui.records.snapshot import LedgerMetrics
 
@@ -31,7 +31,7 @@ _NODE_BEHIND = (
 )
 _FORK = advise(
     "This node may have the only copy of its blocks, so back up its volume before you restart or reconnect it (",
-    next_command("backup --volumes copy"),
+    BACK_UP_VOLUMES,
     "). To find the first block that differs and the steps to repair the fork, run: ",
     bevel_tui_command(ANY_PRESET, "diagnose"),
 )

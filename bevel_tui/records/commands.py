@@ -285,6 +285,7 @@ def retry_command(subcommand: str = "") -> ShellCommand:
 
 
 DEPLOY = bevel_tui_command(ANY_PRESET)
+BACK_UP_VOLUMES = next_command("backup --volumes copy --new-key volumes-key.txt")
 CHECK = next_command("check")
 DIAGNOSE = next_command("diagnose")
 STATUS = next_command("status")
