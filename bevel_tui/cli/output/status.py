@@ -173,6 +173,10 @@ def _print_changes(printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis
 def _print_next_steps(printer: TextStream, network: str, state: NetworkState, kubeconfig: str | None) -> None:
     if state.name == "waiting":
         _print_action(printer, network, _LIST_RECORDS, kubeconfig)
+    invocation = get_invocation()
+    if state.name == "unfinished" and (invocation.is_name or not invocation.preset):
+        # Resuming by name applies the stored preset, which may be what made the run fail.
+        printer.line("To deploy a corrected preset: ", (DEPLOY.without("--preset").spell(), "cyan"))
     _print_action(printer, network, state.action, kubeconfig)
     if state.name == "stopped":
         _print_action(printer, network, _PURGE, kubeconfig, "--purge-data")
