@@ -16,6 +16,7 @@ from bevel_tui.clusters.kube.tls_buffers import shrink_tls_buffers
 from bevel_tui.garbage_collection import collect_garbage_sooner
 from bevel_tui.records.commands import CHECK, DIAGNOSE
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.invocation import get_invocation, set_invocation
 from bevel_tui.records.remedy import advise
 
 if TYPE_CHECKING:
@@ -150,6 +151,8 @@ def build_screen(
         return RepairPreview(lines, skips_checks, start)
 
     def watch(network: Network) -> DashboardScreen:
+        # Suggested commands must not select the network of the command line, which may be another one.
+        set_invocation(get_invocation()._replace(preset="", is_name=False, cluster_kubeconfigs=(), network=""))
         new_watching = api.watch([network], kubeconfig=kubeconfig, probe=probe)
         return build_screen(
             new_watching,

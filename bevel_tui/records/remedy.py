@@ -15,9 +15,9 @@ from string import Formatter
 from bevel_tui.records.commands import CommandAccess, ShellCommand, next_command
 from bevel_tui.records.invocation import Invocation, get_invocation
 
-#: Text such as the knowledge base's can name these commands in backticks, because they need only a network. `deploy` is
-#: left out, because with the user's file it would also apply edits that were never deployed.
-_NAMED_COMMAND = r"(?<=`)bevel-tui (certificates|check|close|connect|diagnose|dns|doctor|plan|renew|status)(?=`)"
+#: Text such as the knowledge base's can name these commands in backticks, because they need only a network. `deploy` and
+#: `close` are left out, because with the user's file they would also apply edits that were never deployed.
+_NAMED_COMMAND = r"(?<=`)bevel-tui (certificates|check|connect|diagnose|dns|doctor|plan|renew|status)(?=`)"
 
 
 class Basis(IntEnum):
