@@ -106,6 +106,10 @@ def test_the_search_starts_with_the_row_of_that_name(label):
     assert ReviewTable(propose("besu"), None).search(label.lower())[0].label == label
 
 
+def test_the_storage_class_is_permanent():
+    assert {row.group for row in ReviewTable(propose("besu"), None).search("storageclass")} == {"permanent"}
+
+
 def test_a_secret_that_was_typed_by_mistake_is_in_no_row():
     draft = propose("besu", "token")
     draft.set(("exposure", "rpc_token"), "hunter2")
