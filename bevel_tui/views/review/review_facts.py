@@ -26,7 +26,7 @@ from bevel_tui.text.address_names import is_placeholder
 from bevel_tui.text.display.state_labels import Line, plural
 from bevel_tui.text.display.text_width import Canvas, wrap, wrap_fact
 from bevel_tui.views.drawing import Drawing, DrawnNode, name_role
-from bevel_tui.views.findings.problems import format_error
+from bevel_tui.views.findings.problems import draw_problem, format_error, from_error
 from bevel_tui.views.network_drawings import describe_draft
 from bevel_tui.views.review.confirmation_text import targets
 from bevel_tui.views.review.plan_needs import describe_total, draw_needs, list_cluster_warnings
@@ -176,6 +176,7 @@ def draw_warnings(forecast: Forecast, warnings: Iterable[str], canvas: Canvas) -
         if assess_network(forecast.network).state == "ok":
             remark = (f"{canvas.sign('ok')[0]}{losses.remark}", "green")
         paragraphs.insert(len(losses.warnings), remark)
+    lines: list[Line] = []
     if forecast.conflict is not None:
-        paragraphs[:0] = [(line, "red") for line in f"Error: {format_error(forecast.conflict)}".splitlines()]
-    return [line for paragraph in paragraphs for line in wrap(canvas, paragraph)]
+        lines += draw_problem(from_error(forecast.conflict), canvas)
+    return lines + [line for paragraph in paragraphs for line in wrap(canvas, paragraph)]

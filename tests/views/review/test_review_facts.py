@@ -106,4 +106,5 @@ async def test_a_conflict_with_another_network_is_shown_with_its_remedy(deployed
         setup.draft.set(("organizations", index, "name"), name)
     forecast = await setup.read_forecast(setup.draft.evaluate().network)
     lines = review_facts.draw_warnings(forecast, [], Canvas(1000))
+    assert strip_styles(lines[0]).endswith(f"[{forecast.conflict.code}]")
     assert forecast.conflict.remedy in "\n".join(map(strip_styles, lines))
