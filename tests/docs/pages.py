@@ -1,4 +1,4 @@
-"""Extract shell blocks, commands and file edits from the documentation."""
+"""Extract shell blocks, commands, file edits and anchors from the documentation."""
 
 from __future__ import annotations
 
@@ -6,15 +6,17 @@ import json
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
+from textwrap import dedent
 
 ROOT = Path(__file__).parents[2]
-PAGES = sorted([ROOT / "README.md", ROOT / "CONTRIBUTING.md", ROOT / "SECURITY.md", *(ROOT / "docs").rglob("*.md")])
+PAGES = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md")])
 _FENCE = re.compile(
-    r"^(?:<!-- (?P<mark>[^\n]*?) -->\n)?```(?P<kind>sh|console|bash)\n(?P<body>.*?)^```$", re.MULTILINE | re.DOTALL
+    r"^(?: *<!-- (?P<mark>[^\n]*?) -->\n)? *```(?P<kind>sh|console|bash)\n(?P<body>.*?)^ *```$", re.MULTILINE | re.DOTALL
 )
-_ANY_FENCE = re.compile(r"^```(?P<kind>\w*)\n.*?^```$", re.MULTILINE | re.DOTALL)
-_EDIT = re.compile(r'^<!-- edit (?P<file>\S+): (?P<old>".*?") -> (?P<new>".*?") -->$', re.MULTILINE)
+_ANY_FENCE = re.compile(r"^ *```(?P<kind>\w*)\n.*?^ *```$", re.MULTILINE | re.DOTALL)
+_EDIT = re.compile(r'^ *<!-- edit (?P<file>\S+): (?P<old>".*?") -> (?P<new>".*?") -->$', re.MULTILINE)
 #: a command in an indented code block
 _INDENTED = re.compile(r"^ {4}((?:bevel-tui|kubectl|helm|git|python|\.venv/bin/\S+)(?: .*)?)$", re.MULTILINE)
 #: a step of a CI job
@@ -68,10 +70,10 @@ class Command:
 
 
 def list_shell_blocks(page: Path) -> Iterator[Block]:
-    """Yield the page's shell blocks in order."""
+    """Yield the page's shell blocks in order, including those inside lists."""
     text = page.read_text(encoding="utf-8")
     for match in _FENCE.finditer(text):
-        yield Block(page, text.count("\n", 0, match.start()) + 1, match["mark"] or "", match["body"])
+        yield Block(page, text.count("\n", 0, match.start()) + 1, match["mark"] or "", dedent(match["body"]))
 
 
 def list_edits(page: Path) -> Iterator[Edit]:
@@ -108,6 +110,22 @@ def list_inline_commands(page: Path) -> list[Command]:
     """Return the commands that appear as inline code."""
     text = _ANY_FENCE.sub(lambda fence: re.sub(r"[^\n]", "", fence[0]), page.read_text(encoding="utf-8"))
     return [Command(page, text.count("\n", 0, m.start()) + 1, " ".join(m[1].split())) for m in _SPAN.finditer(text)]
+
+
+@cache
+def list_anchors(page: Path) -> set[str]:
+    """Return the page's explicit anchors, and those that GitHub gives its headings."""
+    text = _ANY_FENCE.sub("", page.read_text(encoding="utf-8"))
+    headings = re.findall(r"^#+ (.*)$", text, flags=re.MULTILINE)
+    anchors = {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
+    return anchors | set(re.findall(r'<a (?:id|name)="([^"]+)"', text))
+
+
+def is_existing_target(page: Path, target: str) -> bool:
+    """Return whether a relative link on `page` leads to a file and, if it has an anchor, to a heading."""
+    path, _, anchor = target.partition("#")
+    file = page.parent / path if path else page
+    return file.exists() and (not anchor or anchor in list_anchors(file))
 
 
 def bare(line: str) -> str:

@@ -12,23 +12,21 @@ from bevel_tui.network.fatal_losses import find_critical_clusters
 from bevel_tui.network.load import parse
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.registry import PLATFORMS
-from tests.docs.pages import PAGES, ROOT
+from tests.docs.pages import PAGES, ROOT, Command, is_existing_target, list_commands, list_shell_blocks
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))
 def test_links_resolve(page: Path) -> None:
     text = re.sub(r"```.*?```", "", page.read_text(encoding="utf-8"), flags=re.DOTALL)
-    for target in re.findall(r"\]\(([^)\s]+)\)", text):
-        if re.match(r"[a-z]+:", target):
-            continue
-        path, _, anchor = target.partition("#")
-        target_file = (page.parent / path) if path else page
-        assert target_file.exists(), f"{page.name}: {target}"
-        if anchor and target_file.suffix == ".md":
-            headings = re.findall(r"^#+ (.*)$", target_file.read_text(encoding="utf-8"), flags=re.MULTILINE)
-            anchors = {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
-            explicit = set(re.findall(r'<a (?:id|name)="([^"]+)"', target_file.read_text(encoding="utf-8")))
-            assert anchor in anchors | explicit, f"{page.name}: {target}"
+    targets = re.findall(r"\]\((?![a-z]+:)([^)\s]+)\)", text)
+    assert [target for target in targets if not is_existing_target(page, target)] == []
+
+
+def test_a_block_inside_a_list_is_found_once_with_its_mark(tmp_path: Path) -> None:
+    page = tmp_path / "page.md"
+    page.write_text("10. Look:\n\n    <!-- run -->\n    ```sh\n    bevel-tui status\n    ```\n")
+    assert [(block.mark, block.body) for block in list_shell_blocks(page)] == [("run", "bevel-tui status\n")]
+    assert list_commands(page) == [Command(page, 5, "bevel-tui status", "run")]
 
 
 def test_every_page_is_reachable_from_the_readme() -> None:
@@ -59,7 +57,7 @@ def test_the_network_in_the_readme_survives_the_loss_of_any_cluster() -> None:
     assert find_critical_clusters(parse_readme_preset()) == {}
 
 
-def test_ledger_table_in_the_readme_matches_the_platform_registry() -> None:
-    readme = (ROOT / "README.md").read_text(encoding="utf-8")
+def test_ledger_table_matches_the_platform_registry() -> None:
+    limits = (ROOT / "docs/limits.md").read_text(encoding="utf-8")
     rows = [f"| {record.title} | {record.tried_on} | {record.maintenance} |" for record in PLATFORMS.values()]
-    assert [row for row in rows if row not in readme] == []
+    assert [row for row in rows if row not in limits] == []
