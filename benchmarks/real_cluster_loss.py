@@ -12,6 +12,9 @@ nodes must agree on every block, and hold every confirmed transaction.
 
 With `--replace`, each cluster is then destroyed, and brought back from a backup of its keys. Use a network that you can lose.
 The requirements and the warning about `--folder` in real_disasters.py apply here too.
+
+Fabric's long pause starts when the connection to the lost orderer times out. The logs and the source suggest that an
+orderer then blocks for the 20 s of its next connection attempt, which has no setting in 2.5.16.
 """
 
 from __future__ import annotations

@@ -1,4 +1,9 @@
-"""Real control planes for tests. Without the built binary every test that asks for one is skipped, with one line."""
+"""Real control planes for tests. Without the built binary every test that asks for one is skipped, with one line.
+
+Use `start_planes("east", "west")` and `start_simulator(planes, domains=...)`. Each cluster listens on loopback, and has
+TLS, RBAC, an audit log, and the users admin, deployer, reader and simulator. `plane.mutations()` counts its requests.
+All clusters stop when pytest exits, even abnormally.
+"""
 
 from __future__ import annotations
 

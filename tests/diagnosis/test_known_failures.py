@@ -1,8 +1,9 @@
-"""docs/development/known-failures.md accounts for every known failure of Bevel, by codes that exist and words that lead to them."""
+"""Check that known_failures.toml covers every known failure of Bevel, with codes that its log lines lead to."""
 
 from __future__ import annotations
 
 import re
+import tomllib
 from itertools import chain
 from pathlib import Path
 
@@ -12,8 +13,7 @@ from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.rules.log_patterns import list_log_entries
 from tests.diagnosis.reported import REPORTED, evaluate
 
-PAGE = Path(__file__).parents[2] / "docs" / "development" / "known-failures.md"
-ROW = re.compile(r"^\| ([GFBICES]\d\d) \| (.+) \| (.+) \|$", re.MULTILINE)
+FAILURES = tomllib.loads(Path(__file__).with_name("known_failures.toml").read_text(encoding="utf-8"))
 CODE = re.compile(r"\b[A-Z][A-Z0-9]+(?:-[A-Z0-9]+)+\b|\b(?:QUOTA|LIMIT)\b")
 #: how many there are of each letter
 COUNTED = {"G": 36, "F": 25, "B": 18, "I": 10, "C": 11, "E": 8, "S": 9}
@@ -60,8 +60,7 @@ SAID: tuple[tuple[str, tuple[str, ...]], ...] = (
 
 def answers() -> dict[str, tuple[str, tuple[str, ...]]]:
     """Failure -> (its answer, the codes in it)."""
-    found = ROW.findall(PAGE.read_text(encoding="utf-8"))
-    return {number: (answer, tuple(CODE.findall(answer))) for number, _, answer in found}
+    return {number: (row["handling"], tuple(CODE.findall(row["handling"]))) for number, row in FAILURES.items()}
 
 
 def test_every_known_failure_is_accounted_for() -> None:
@@ -73,8 +72,8 @@ def test_every_known_failure_is_accounted_for() -> None:
         assert codes or not answer.startswith("reported"), number
 
 
-def test_every_code_on_the_page_is_one_of_the_catalogue() -> None:
-    named = set(CODE.findall(PAGE.read_text(encoding="utf-8"))) - {"FAILED-RETRYING"}
+def test_every_listed_code_is_in_the_catalogue() -> None:
+    named = {code for _, codes in answers().values() for code in codes}
     assert named <= set(BY_CODE), named - set(BY_CODE)
     assert len(named) > 60
 

@@ -1,4 +1,7 @@
-"""Under every fault of the sandbox, a first Fabric or Besu deployment names the cause before its time limit."""
+"""Under every fault of the sandbox, a first Fabric or Besu deployment names the cause before its time limit.
+
+A fault that cannot stop a first deployment needs an entry in `EXCEPTIONS`.
+"""
 
 from __future__ import annotations
 

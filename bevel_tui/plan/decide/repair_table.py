@@ -1,9 +1,15 @@
 """Compare an installed release with the plan, and look up the repair in a table.
 
-docs/development/repair.md explains the table, which follows two rules. First, hooks are always skipped when a release
-is uninstalled, because the pre-delete hooks in Bevel's charts delete keys. Second, an install hook that has not run yet
-must run. ``helm upgrade`` does not run install hooks, so a failed first installation is repeated on top of the existing
-objects. Helm adopts those objects because they have its annotations.
+Every run consults the table, so repeating a failed command repairs it.
+
+The table follows two rules. First, hooks are always skipped when a release is uninstalled, because the pre-delete hooks
+in Bevel's charts delete keys. Second, an install hook that has not run yet must run. ``helm upgrade`` does not run
+install hooks, so a failed first installation is repeated on top of the existing objects. Helm adopts those objects
+because they have its annotations, which preserves the keys, the genesis and the volumes.
+
+A release is *damaged* if an object in its `expects` is missing or being deleted, a Job without hooks has failed, or
+someone has scaled a workload to 0 or changed its image or command. A missing Job is no damage while the release's
+outputs exist, because running it again could create a second genesis. `steps.release_digests` defines *different*.
 """
 
 from __future__ import annotations

@@ -2,6 +2,9 @@
 
 The step waits for the cluster to come back and then starts over from the cluster's current state, because the outcome
 of the interrupted Helm operation or request is unknown.
+
+Only transient errors (`clusters.kube.api_errors`) are retried, and only while the run holds its Lease. A run that has
+not changed anything yet does not wait: it continues without the cluster, or exits with 3.
 """
 
 from __future__ import annotations

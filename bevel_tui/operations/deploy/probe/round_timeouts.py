@@ -3,6 +3,8 @@
 Without a quorum, validators double their timeout every round. Validators that come back start again at the first round,
 so catching up with the others takes longer than the outage itself. Restarting all validators resets the timers, and
 since the ledger is already halted, they can all restart at once.
+
+Besu's option for early round changes has no effect in 26.8.0, so bevel-tui does not set it.
 """
 
 from __future__ import annotations

@@ -15,6 +15,9 @@ F. When only intact voters resume, no other voter is running on lost data, even 
    model's assumption 7. Without it, no network could resume without one of its clusters.
 
     python -m tests.plan.decide.start_rules.node_histories 4    # four voters; this takes over five minutes
+
+CI checks every history for up to three voters, and a selection for four voters and for three that have changed. Only
+the examples in `test_second_ledger` cover how `ledger_copies` reads the evidence, lists the voters and plans transfers.
 """
 
 from __future__ import annotations
