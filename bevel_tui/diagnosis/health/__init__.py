@@ -8,6 +8,6 @@ that path. The measurements include TCP retransmissions from the pods' socket ta
 packet loss between clusters.
 
 A cause must fit all observations. `observations` turns checks, probe pods, relayed queries and logs into one type, and
-`reachability.trace.elimination` tests each suspect against them (docs/reference/diagnosis.md). To use new evidence, add
+`reachability.trace.elimination` tests each suspect against them. To use new evidence, add
 a source of observations.
 """

@@ -9,6 +9,11 @@ happens between them:
   keeps the orderers that it first read [fabric: internal/peer/node/start.go].
 
 Only unfinished updates are waited for (see `Update.is_awaited`).
+
+Consenters change one at a time, so every step leaves a working ledger. Those of a lost organization leave first.
+Otherwise, all additions precede the first removal. The whole `Orderer` group signs an addition, or with separate
+operators a majority and the new consenter's organization. An organization withdraws its own endpoints, and a majority
+removes its consenters.
 """
 
 from __future__ import annotations
