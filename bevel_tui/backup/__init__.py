@@ -5,4 +5,8 @@ The core never imports this part. `take_backups` and `restore` run the commands,
 
 The pods that read and fill volumes stay in the core, in `operations.volumes`, because a deployment copies chains with
 them.
+
+Peers and member nodes are saved before the voters, so that their copies are never ahead. A restore checks every archive
+before it changes anything. It fills a volume from a pod with the node's selector and tolerations, so that the volume is
+created where the node can run.
 """

@@ -3,5 +3,5 @@
 Before a voter starts on an empty or older volume, they ask whether a quorum could form without the newest block that
 any node holds. `classify_nodes` decides which nodes those are. All three are checked against a model
 (docs/development/testing.md). `recovery.ledger_copies` collects their facts, `recovery.second_ledger` words their
-refusals, and `steps.returning_nodes` turns their stages into waits (docs/reference/recovery.md).
+refusals, and `steps.returning_nodes` turns their stages into waits (docs/recovery.md).
 """
