@@ -1,4 +1,4 @@
-"""Lose clusters of a running network while clients write, recover as docs/backup.md says, and compare all blocks.
+"""Lose clusters of a running network while clients write, recover as docs/recovery.md says, and compare all blocks.
 
     .venv/bin/python benchmarks/real_disasters.py lost-orderers my-network.yaml --folder drill \\
         --replace './replace-cluster.sh {cluster}' --call 'assets CreateAsset {key} blue 5 Tom 100'

@@ -1,4 +1,4 @@
-"""Write the table of download hosts in docs/restricted-networks.md from the default chart sources."""
+"""Write the table of download hosts in docs/clusters.md from the default chart sources."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from urllib.parse import urlsplit
 from bevel_tui.clusters.helm.bevel_release import load_release
 from bevel_tui.gateways.chart_versions import CHARTS
 
-PAGE = Path(__file__).parents[1] / "docs/restricted-networks.md"
+PAGE = Path(__file__).parents[1] / "docs/clusters.md"
 _HEADER = "| chart | source | which refers to |\n|---|---|---|\n"
 _RELEASE_FILES = ("github.com", "release-assets.githubusercontent.com")
 #: the hosts that each source's index or redirects lead to; a new source needs an entry

@@ -192,7 +192,7 @@ def _refuse_source_folders(network: Network) -> None:
             Code.USAGE,
             f"An export does not build images, but {builds[0].subject} uses a source folder.",
             remedy="Build and push the image in your pipeline. In the chaincode, replace `source` and `registry` with "
-            "`external: {image: IMAGE}`. See docs/chaincode.md#your-own-image.",
+            "`external: {image: IMAGE}`. See docs/applications.md#your-own-image.",
         )
 
 

@@ -185,7 +185,7 @@ def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoi
             # Only for gateways without `START_WITHOUT_ADDRESS`.
             "publishService": {"enabled": cluster.gateway_address is None},
             # Configuration snippets in annotations would give the controller's permissions to anyone who can edit an
-            # Ingress. This does not cover `config-tcp-service` (docs/reference/gateways.md).
+            # Ingress. This does not cover `config-tcp-service` (docs/exposure.md#haproxy-configuration-snippets).
             "extraArgs": {
                 "disable-config-keywords": "*",
                 # Otherwise, 0.16 would also serve the cluster's Gateway API objects.

@@ -34,7 +34,7 @@ _FIRST_ON_JOINED_CHAIN = (
 )
 #: the changed field of the first organization -> what the user can do instead
 _FOUNDER_ADVICE = {
-    "cluster": "To keep the ledger, move its whole cluster instead (docs/reference/moving.md)",
+    "cluster": "To keep the ledger, move its whole cluster instead (docs/backup.md#move-to-another-cluster)",
     "domain": "To keep the ledger, keep this domain, and add an organization that has the new one as its `domain`",
     "namespace": "To keep the ledger, keep this namespace, and add an organization in the new one",
 }

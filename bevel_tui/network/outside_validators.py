@@ -48,7 +48,7 @@ def _check_rule_change(effect: Effect, recorded_state: PermanentFacts) -> Effect
         return replace(effect, kind="warning", code=OUTSIDE_VALIDATORS, reason=reason)
     reason = (
         f"{problem}. Vote them out, deploy the change, and vote them back in once their operators have applied the "
-        "new genesis (see docs/besu.md, section Validators outside the preset)"
+        "new genesis (see docs/besu.md#validators-outside-the-preset)"
     )
     return replace(effect, kind="never", name="", code=OUTSIDE_VALIDATORS, reason=reason)
 

@@ -276,7 +276,7 @@ def _explain_kept_ports(recorded_state: PermanentFacts, wanted: Network, change:
 
 def _explain_kept_token(recorded_state: PermanentFacts, wanted: Network, change: ChangedField) -> str | None:
     if change.after is None and wanted.exposure.rpc == "token":
-        return "the previous token remains valid until you delete its Secret and deploy again (docs/besu.md)"
+        return "the previous token remains valid until you delete its Secret and deploy again (docs/besu.md#restrict-json-rpc)"
     return None
 
 

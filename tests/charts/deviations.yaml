@@ -425,7 +425,7 @@ charts:
   - chart: bevel-storageclass
     within: [fabric-ca-server, besu-node, quorum-node, indy-node, corda-node, cenm, enterprise-node, substrate-node]
     facts: 0.3; F
-    reason: only in networks that [create StorageClasses](../scheduling.md#volumes)
+    reason: only in networks that create StorageClasses
   - chart: bevel-image-automation
     facts: "0.3"
     reason: >-

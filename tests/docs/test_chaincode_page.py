@@ -1,4 +1,4 @@
-"""Run the preset and commands in docs/chaincode.md on a simulated cluster, then redeploy with changed code."""
+"""Run the preset and commands in docs/applications.md on a simulated cluster, then redeploy with changed code."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from tests.sandbox.conftest import start_sandbox
 
 pytestmark = [pytest.mark.repeated, pytest.mark.sandbox]
 
-PAGE = Path(__file__).parents[2] / "docs" / "chaincode.md"
+PAGE = Path(__file__).parents[2] / "docs" / "applications.md"
 REST = """
 apiVersion: bevel-tui/v1
 kind: Network
@@ -74,11 +74,7 @@ async def test_a_folder_is_deployed_called_and_changed(
     preset.write_text(re.findall(r"```yaml\n(.*?)```", PAGE.read_text(), re.DOTALL)[0] + REST)
     async with start_sandbox(tmp_path, "east") as box:
         monkeypatch.setenv("KUBECONFIG", str(box.kubeconfig))
-        outputs = [
-            await type_command(command.text, capfd)
-            for command in list_commands(PAGE)
-            if "--registry" not in command.text
-        ]
+        outputs = [await type_command(command.text, capfd) for command in list_commands(PAGE) if command.mark == "test"]
         assert all("sandbox" in output.lower() for output in outputs[:4]), "each result says that no code ran"
         channels = box.world.ledger(Ledgers).channels
         assert channels["trade"].batch == {"timeout": "500ms", "max_message_count": 50}
@@ -116,9 +112,7 @@ async def test_a_folder_is_deployed_called_and_changed(
 
         (source / "main.go").write_text("package main\n// changed\n")
         preset.write_text(preset.read_text().replace("500ms", "1s").replace("example.com/team", "example.com/old"))
-        (deployment,) = (
-            one.text for one in list_commands(PAGE.with_name("applications.md")) if "--registry" in one.text
-        )
+        (deployment,) = (one.text for one in list_commands(PAGE) if "--registry" in one.text)
         output = await type_command(deployment.replace("my-network.yaml", preset.name), capfd)
         second = channels["audit"].committed["assets"]
         assert second.sequence == 2

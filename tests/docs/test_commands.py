@@ -30,7 +30,7 @@ NOT_HERE = {
     r"solc ": "a compiler: the stage has its output",
     r"bevel-tui contract .*--registry": "a Fabric network: tests/docs/test_chaincode_page.py runs it",
     r"bevel-tui adopt ": "a network that others deployed: tests/interop/adoption deploys some",
-    r"curl -s http://member-carrier|printf 'Authorization": "a name in the reader's own DNS",
+    r"printf 'Authorization": "a name in the reader's own DNS",
     r"kubectl .* port-forward |kubectl .* exec besu-node": "needs a running container",
     r"age-keygen |bevel-tui backup .*age1\.\.\.|bevel-tui restore ": (
         "needs the reader's key: tests/backup/test_backup_encryption.py and test_restore.py generate one"
@@ -50,7 +50,6 @@ NOT_HERE = {
     r"\(code=0; for file in backups/": "needs age, and the reader's key and backups",
     r"python -m tests\.diagnosis\.record ": "needs the fault that the reader has added, and writes to the clone",
     r"python -m bevel_tui\.diagnosis\.catalogue >": "for contributors; writes to the clone",
-    r"kubectl .* delete statefulset besu-node": "a joined chain's downgrade: tests/sequences/test_besu_partners.py",
     r"kubectl .* configmap outage |bevel-tui status fabric-three": "three clusters: tests/faults/test_cluster_outages.py",
     r"git (diff|pull)": "needs a Git clone",
     r"export KUBECONFIG=PATH": "tests/docs/test_tutorial.py",

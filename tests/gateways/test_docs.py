@@ -1,4 +1,4 @@
-"""docs/reference/gateways.md names the charts, versions and licences that are installed."""
+"""docs/gateways.md names the charts, versions and licences that are installed."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import get_args
 from bevel_tui.gateways import chart_versions as catalogue
 from bevel_tui.network.model import Gateway
 
-PAGE = (Path(__file__).parents[2] / "docs" / "reference" / "gateways.md").read_text(encoding="utf-8")
+PAGE = (Path(__file__).parents[2] / "docs" / "gateways.md").read_text(encoding="utf-8")
 ROWS = [row.split(" | ") for row in re.findall(r"^\| (`.*) \|$", PAGE, re.MULTILINE)]
 
 

@@ -1,4 +1,4 @@
-"""docs/reference/platforms.md: the gateways that work with each platform. Every combination is planned.
+"""The table in docs/gateways.md of the gateways that work with each platform. Every combination is planned.
 
 Regenerate: UPDATE_DOCS=1 .venv/bin/pytest tests/plan/test_matrix_doc.py
 """
@@ -6,6 +6,7 @@ Regenerate: UPDATE_DOCS=1 .venv/bin/pytest tests/plan/test_matrix_doc.py
 from __future__ import annotations
 
 import os
+import re
 from pathlib import Path
 from typing import Any
 
@@ -15,21 +16,10 @@ from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import format_path
 from tests.network.documents import BASES, build_network, with_values
 
-PAGE = Path(__file__).parents[2] / "docs" / "reference" / "platforms.md"
+PAGE = Path(__file__).parents[2] / "docs" / "gateways.md"
 HEAD = """\
-# Ledgers and gateways
-
-A gateway receives all connections to a cluster. `none` means that no gateway is installed.
-
 | ledger | within one cluster | over several clusters |
 |---|---|---|
-"""
-TAIL = """
-Keys can be stored in Kubernetes Secrets or in HashiCorp Vault with every combination.
-
-Without a gateway, the nodes of an Indy network use node ports.
-
-[How the gateways are set up](gateways.md)
 """
 
 
@@ -59,7 +49,7 @@ def cell(platform: str, gateway: str, vault: bool, clusters: int) -> str:
     return "ok"
 
 
-def page() -> str:
+def format_table() -> str:
     """A row for each platform with the gateways for which every cell is planned."""
     rows = []
     for platform in sorted(BASES):
@@ -68,15 +58,16 @@ def page() -> str:
             found = []
             for gateway in ("haproxy", "ambassador", "gateway-api", "istio", "none"):
                 answers = {cell(platform, gateway, vault, clusters) == "ok" for vault in (False, True)}
-                assert len(answers) == 1, "the page says that the store of keys makes no difference"
+                assert len(answers) == 1, "the table assumes that the store of keys makes no difference"
                 found += [f"`{gateway}`"] if answers == {True} else []
             possible.append(" or ".join(found))
         rows.append(f"| {PLATFORMS[platform].title} | {' | '.join(possible)} |")
-    return HEAD + "\n".join(rows) + "\n" + TAIL
+    return HEAD + "\n".join(rows) + "\n"
 
 
 def test_the_page_is_what_is_planned() -> None:
-    made = page()
+    made, count = re.subn(rf"{re.escape(HEAD)}(\|.*\n)*", format_table(), PAGE.read_text())
+    assert count == 1
     if os.environ.get("UPDATE_DOCS"):
         PAGE.write_text(made)
     assert PAGE.read_text() == made, "UPDATE_DOCS=1 .venv/bin/pytest tests/plan/test_matrix_doc.py"

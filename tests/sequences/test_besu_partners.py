@@ -107,9 +107,10 @@ async def test_losing_a_node_that_was_voted_in_needs_consent(operator: Operator)
 async def test_the_manual_steps_for_a_downgrade_keep_the_enodes(operator: Operator) -> None:
     operator.preset["pods"] = {"roles": {"member": {"env": {"BESU_TX_POOL": "SEQUENCED"}}}}
     edit_preset(operator, version="25.5.0")
-    await assert_refused(operator, "section Download a joined chain again")
-    page = (ROOT / "docs/reference/besu.md").read_text("utf-8")
-    for command in re.findall(r"^kubectl .*", page, re.MULTILINE):
+    await assert_refused(operator, "docs/besu.md#download-a-joined-chain-again")
+    page = (ROOT / "docs/besu.md").read_text("utf-8")
+    section = page.partition("# Download a joined chain again\n")[2].partition("\n#")[0]
+    for command in re.findall(r"^kubectl .*", section, re.MULTILINE):
         for organization in ("alpha", "beta"):
             await assert_succeeds(operator, command.replace("bevel-west", "east").replace("carrier", organization))
     assert "follows the chain" in await assert_succeeds(operator)

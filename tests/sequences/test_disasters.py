@@ -20,7 +20,7 @@ from tests.sequences.sequence_runner import check_sequence
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 REPEATED = pytest.mark.repeated
 MVCC_READ_CONFLICT = 11
-PAGES = [Path(__file__).parents[2] / "docs/reference" / name for name in ("recovery.md", "ledger.md")]
+PAGE = Path(__file__).parents[2] / "docs/recovery.md"
 
 
 @pytest.mark.parametrize(
@@ -39,7 +39,7 @@ def test_restoring_the_voters_does_not_fork_the_ledger(states, platform, cluster
 
 
 def run_documented_filters(last_kept: int) -> list[dict]:
-    lines = [line.strip() for page in PAGES for line in page.read_text().splitlines()]
+    lines = [line.strip() for line in PAGE.read_text().splitlines()]
     script = "\n".join(line for line in lines if line.startswith("jq "))
     output = subprocess.check_output(["/bin/sh", "-ec", script.replace("570", str(last_kept))], text=True)
     return [json.loads(line) for line in output.splitlines()]

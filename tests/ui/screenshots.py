@@ -26,14 +26,11 @@ RECORDING = FOLDER / "demo" / "recording.svg"
 #: snapshot -> the page of docs/ that shows it
 SHOWN = {
     "ledger-120x40": "applications.md",
-    "gateway-120x40": "wizard.md",
-    "review-120x40": "wizard.md",
-    "deploy-running-120x40": "reference/screens.md",
-    "deploy-done-120x40": "reference/screens.md",
-    "deploy-problem-120x40": "reference/screens.md",
-    "reach-done-120x40": "reference/reachability.md",
+    "gateway-120x40": "tutorial.md",
+    "review-120x40": "tutorial.md",
+    "reach-done-120x40": "troubleshooting.md",
     "dashboard-partition-120x40": "troubleshooting.md",
-    "adopt-preset-120x40": "reference/adopt.md",
+    "adopt-preset-120x40": "other-tools.md",
 }
 #: pixels of a cell
 WIDE, HIGH = 8.4, 17

@@ -19,11 +19,11 @@ VOTER_ROLES = ("orderer", "validator", "steward")
 _STATE_WARNINGS = {
     "wrong": (
         "In this backup, {peer} has the wrong state: most peers contradicted it. Its blocks and private data are usable, "
-        "but a peer that is restored from it must be rebuilt. See docs/reference/forks.md."
+        "but a peer that is restored from it must be rebuilt. See docs/recovery.md#a-peer-with-the-wrong-state."
     ),
     "differs": (
         "In this backup, the state of {peer} differs from that of another peer, and may be wrong. Keep the earlier "
-        "backups. See docs/reference/forks.md."
+        "backups. See docs/recovery.md#a-peer-with-the-wrong-state."
     ),
 }
 

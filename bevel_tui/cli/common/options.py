@@ -138,7 +138,7 @@ def _choose_single_preset(_ctx: click.Context, _parameter: click.Parameter, pres
     if len(set(presets)) > 1:
         raise click.UsageError(
             "--preset can only be given once, because presets are not merged. For several environments, use "
-            "--context and --domain (see docs/environments.md)."
+            "--context and --domain (see docs/production.md#environments)."
         )
     return presets[0] if presets else None
 

@@ -25,11 +25,11 @@ from bevel_tui.text.enumerations import join_names
 VALIDATORS = "validators"
 _VOTE_BACK = (
     "Unless a deployment is still adding the validator, have more than half of the validators vote for {addresses}. "
-    'See "Vote on a validator" in docs/reference/besu.md.'
+    "See docs/besu.md#vote-on-a-validator."
 )
 _START_OR_VOTE = (
     "Ask the owner of the new validator to start it. Once there are blocks again, it can be voted out. If no node has "
-    'its key, see "Vote on a validator" in docs/reference/besu.md.'
+    "its key, see docs/besu.md#vote-on-a-validator."
 )
 
 

@@ -161,7 +161,7 @@ def _advise_on_removal(snapshot: Snapshot, shape: LedgerShape, validators: Valid
     if command is None:
         text = (
             f"If no node has this address, more than half of the validators must vote to remove {seat.address}. Ask "
-            "their operators to do that, as described in docs/reference/besu.md. Otherwise, ask its owner to start "
+            "their operators to do that, as described in docs/besu.md#vote-on-a-validator. Otherwise, ask its owner to start "
             "the node."
         )
         return Remedy(text)

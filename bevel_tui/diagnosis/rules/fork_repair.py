@@ -28,7 +28,7 @@ _NO_MAJORITY = (
     "No branch is known to have a majority of the nodes that produce blocks, so you have to choose the one to keep. Stop "
     "all clients and back up all volumes ({backup}), because each branch may have the only copy of "
     "confirmed transactions. Then scale the nodes on the other branches to 0, delete their claims, and deploy. See "
-    "docs/reference/forks.md."
+    "docs/recovery.md#a-fork-without-a-majority."
 )
 _REPEAT_SEARCH = (
     "The earlier blocks that would confirm this did not arrive in time, so don't rebuild a peer yet. If that happens "
@@ -37,11 +37,11 @@ _REPEAT_SEARCH = (
 _NO_STATE_MAJORITY = (
     "No state is known to have a majority of the channel's peers, so find out which peer is wrong before you delete "
     "anything. Start any stopped peers, or add a peer, which validates all blocks again, and repeat the diagnosis. You can "
-    "also ask another operator for that block's commit hash. See docs/reference/forks.md."
+    "also ask another operator for that block's commit hash. See docs/recovery.md#a-peer-with-the-wrong-state."
 )
 _NO_SOURCE = (
     "The peer must be rebuilt, but no orderer is known to have all of its blocks. Keep its volumes, get the orderers "
-    "working, and repeat the diagnosis. See docs/reference/forks.md."
+    "working, and repeat the diagnosis. See docs/recovery.md#a-peer-with-the-wrong-state."
 )
 _NO_STATE_EVIDENCE = (
     "This snapshot lacks the peer's commit hashes and validation codes, so only its counters suggest this. Run `bevel-tui "
@@ -154,7 +154,7 @@ def _list_steps(
         backup = f"backup {selection} --volumes copy --folder saved --new-key {key_file}"
         backups.append(bevel_tui_command(network.name, backup))
         deletions.append(kubectl(node.namespace, f"delete pvc {' '.join(claims)}").bind(access))
-    remedy = Remedy("\nStop the nodes and save their volumes (see docs/reference/forks.md):")
+    remedy = Remedy("\nStop the nodes and save their volumes (see docs/recovery.md):")
     for command in (*stops, *backups):
         remedy = remedy + "\n  " + command
     remedy += "\nOnly when you have verified the copies, delete the claims and deploy:"

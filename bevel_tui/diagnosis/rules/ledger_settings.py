@@ -29,7 +29,7 @@ LEDGER_CHANGED = "LEDGER-CHANGED"
 LEDGER_SETTING = "LEDGER-SETTING"
 #: the kind of these findings. A setting lies in no cluster, and its name starts with that of its network
 SETTING = "Setting"
-_MANUAL_PAGE = "docs/reference/ledger-configuration.md"
+_MANUAL_PAGE = "docs/troubleshooting.md#someone-changed-the-network-by-hand"
 _UNDO = f"Undo the change with the ledger's own tools ({_MANUAL_PAGE})."
 _MAY_HAVE_LEAKED = "A revoked key may have leaked, so ask who revoked it before you undo that."
 

@@ -80,7 +80,7 @@ _LOST_PEERS = (
 _STOP_ORDERERS = (
     "Stop all clients and the orderers now: new blocks fork the channel, and orderers cannot fetch blocks from peers. "
     "If you have newer orderer volumes, restore those. Otherwise, list the transactions that only the peers have, save "
-    "the peers' volumes, and restore copies that are no newer than the orderers'. See docs/reference/recovery.md."
+    "the peers' volumes, and restore copies that are no newer than the orderers'. See docs/recovery.md#fabric-peers-that-are-ahead."
 )
 #: for each kind of broken link: the finding code, the remedy and the bevel-tui subcommand to suggest
 _LINK_REMEDIES = {

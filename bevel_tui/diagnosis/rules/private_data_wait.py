@@ -18,7 +18,7 @@ _MIN_LAG = 10
 _REMEDY = (
     "Keep the peer's volumes, which may have the only copy of older private data. If another member of the collection is "
     "down, bring it back. After a recovery, deploy again, which lets the peer skip the wait. Otherwise, see "
-    "docs/private-data.md."
+    "docs/recovery.md#a-peer-is-stuck-waiting-for-private-data."
 )
 
 

@@ -186,7 +186,8 @@ def _check_statuses(reading: YamlImport) -> None:
     for node in statuses:
         if node.data == "delete":
             node.note(
-                "refused", "to remove an organization, remove it from the preset and deploy again (docs/day-two.md)"
+                "refused",
+                "to remove an organization, remove it from the preset and deploy again (docs/day-two.md#common-changes)",
             )
     for node in statuses:
         if node.data == "existing" and not reading.options.as_new:

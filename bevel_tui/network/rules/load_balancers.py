@@ -82,7 +82,7 @@ def check_annotations(network: Network) -> Iterator[PresetProblem]:
                 "balancer-may-be-public",
                 path,
                 f"if bevel-tui 0.3 or earlier installed the gateway of {cluster.name}, its load balancer may be public, because "
-                f'the built-in controller of EKS only reads {AWS_INTERNAL}: "true"; see docs/reference/cloud-providers.md',
+                f'the built-in controller of EKS only reads {AWS_INTERNAL}: "true"; see docs/clusters.md#load-balancers-on-eks',
             )
         keys = _find_proxy_headers(cluster.gateway_annotations)
         if keys:

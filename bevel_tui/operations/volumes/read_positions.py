@@ -62,7 +62,9 @@ async def read_chains(
             tell(f"{block} is unknown ({error})")
         if tear := positions[channel].tear:
             path, offset = tear
-            tell(f"the Raft log of channel {channel} is damaged from byte {offset} of {path} (docs/reference/forks.md)")
+            tell(
+                f"the Raft log of channel {channel} is damaged from byte {offset} of {path} (docs/recovery.md#a-damaged-raft-log)"
+            )
     return positions
 
 

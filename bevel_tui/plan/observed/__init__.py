@@ -3,7 +3,7 @@
 `ObservedState` distinguishes between a missing object, a forbidden read and no response.
 
 Clusters are identified by UID. Every command resolves a preset or a network name to clusters through `placement`.
-Conflicting records, such as those left by a restore drill or a move (docs/reference/moving.md), are never merged.
+Conflicting records, such as those left by a restore drill or a move (docs/backup.md), are never merged.
 
 The ledger's own member list, matched by key, takes precedence over the stored records (`ledger_members`). If a running
 ledger's list cannot be read, deleting a voter needs consent.

@@ -6,13 +6,13 @@ from bevel_tui.platforms.common.definition.diagnosis import RenewalAdvice
 
 #: a node's initial certificate, which is replaced when it registers [corda-node/templates/hooks-pre-install.yaml]
 UNUSED = ("node.crt",)
-_CAS = "the ledger stops working on that date; see Corda CAs in docs/reference/certificates.md"
-_NODE = "the node stops working on that date; see Corda CAs in docs/reference/certificates.md"
+_CAS = "the ledger stops working on that date; see docs/other-ledgers.md#corda-cas"
+_NODE = "the node stops working on that date; see docs/other-ledgers.md#corda-cas"
 NOT_RENEWED = {
     "rootcacert": _CAS,
     "rootcakeystore": _CAS,
     "doormankeystore": _CAS,
-    "nmskeystore": "network map updates stop on that date; see Corda CAs in docs/reference/certificates.md",
+    "nmskeystore": "network map updates stop on that date; see docs/other-ledgers.md#corda-cas",
     "nodekeystore.jks": _NODE,
     "sslkeystore.jks": _NODE,
 }
@@ -26,8 +26,8 @@ _DATABASE = RenewalAdvice(
     "after the other. Do not delete the Secret: it contains the network's root keys."
 )
 _KEYS = RenewalAdvice(
-    "Renew the network's CA and node certificates with the same keys before they expire (see Corda CAs in "
-    "docs/reference/certificates.md). A node cannot start or connect with an expired certificate. Do not delete the Secret: it contains ledger keys.",
+    "Renew the network's CA and node certificates with the same keys before they expire (see "
+    "docs/other-ledgers.md#corda-cas). A node cannot start or connect with an expired certificate. Do not delete the Secret: it contains ledger keys.",
     is_manual=True,
 )
 

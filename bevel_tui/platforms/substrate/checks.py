@@ -53,7 +53,7 @@ def _find_exposures(network: Network, organization: Organization, objects: Names
     if SUDO_KEY in KubeObject(objects.find("ConfigMap", GENESIS)).data:
         remedy = (
             f"The genesis Job does not run again, so move the seed phrase manually: store the data key {SUDO_KEY} in a Secret named "
-            f"{SUDO_SECRET}, remove it from the ConfigMap, and take a new backup. See docs/upgrade.md for the commands."
+            f"{SUDO_SECRET}, remove it from the ConfigMap, and take a new backup. See SECURITY.md#move-substrates-sudo-key for the commands."
         )
         summary = "the chain's sudo seed phrase can be read without access to Secrets"
         yield Problem(

@@ -446,7 +446,7 @@ def _explain_pod_connection(trace: PathTrace, alike: Sequence[PathTrace] = ()) -
     if facts.is_hairpin and facts.is_forwarded:
         remedy = (
             "Enable hairpin NAT (NAT loopback) on the router, so that it also forwards connections from inside. Or use split "
-            f"DNS: in the DNS of cluster {target}, resolve these names to the gateway's ClusterIP (docs/reference/reachability.md)."
+            f"DNS: in the DNS of cluster {target}, resolve these names to the gateway's ClusterIP (docs/gateways.md#hairpin)."
         )
     elif facts.is_hairpin:
         remedy = (

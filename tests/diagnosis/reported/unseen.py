@@ -5,8 +5,9 @@ from the program's wording where a report does not quote them. Objects, checks a
 and the words of a good answer are model-labelled.
 
 Rules have since been corrected for `s3-endpoint-policy-withholds-the-layers-of-ecr`, `ca-lost-its-sqlite-database-with-its-pod`,
-`pki-role-of-vault-does-not-allow-an-alternative-name` and `substrate-does-not-trust-the-origin-of-its-client`. docs/diagnosis-reference.md has
-the result without these corrections. For a new measurement, replace all faults with new ones.
+`pki-role-of-vault-does-not-allow-an-alternative-name` and `substrate-does-not-trust-the-origin-of-its-client`.
+docs/development/measurements.md#diagnosis has the result without these corrections.
+For a new measurement, replace all faults with new ones.
 """
 
 from __future__ import annotations

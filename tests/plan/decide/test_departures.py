@@ -141,7 +141,7 @@ def test_forgetting_the_founders_cluster_advises_a_restore(platform):
     assert effect.reason == (
         "the first organization cannot leave the ledger. To keep the ledger, keep alpha and cluster east in the preset, and "
         "restore its backup into a new cluster. Without a backup, the others can continue with `deploy --as` "
-        "(docs/cluster-loss.md)"
+        "(docs/recovery.md#the-first-organization-has-no-backup)"
     )
 
 
@@ -149,5 +149,5 @@ def test_losing_most_validators_advises_a_restore_instead_of_a_vote():
     proposal = deploy_world("besu").propose(make_network("besu", ["west", "north"]), forgotten=("west", "north"))
     (effect,) = (one.effect for one in proposal.refusals if one.effect.code == "too-few-voters")
     assert effect.reason.rpartition("; ")[2] == (
-        "keep beta and gamma in the preset, and restore enough of them from backups into new clusters (docs/backup.md)"
+        "keep beta and gamma in the preset, and restore enough of them from backups into new clusters (docs/recovery.md#a-cluster-is-lost)"
     )

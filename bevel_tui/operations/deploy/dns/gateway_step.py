@@ -119,7 +119,7 @@ async def assign_local_address(access: ConnectedCluster, service: Object) -> Non
 
 def _advise_ports(context: str, step: AddressStep, missing: tuple[int, ...]) -> str:
     if step.service.kind == "Gateway":
-        return "Ask the Gateway's owner to add a listener for each of these ports (docs/reference/gateways.md)."
+        return "Ask the Gateway's owner to add a listener for each of these ports (docs/gateways.md#gateway-api)."
     additions = [
         {"op": "add", "path": "/spec/ports/-", "value": {"name": f"tcp-{port}", "port": port}} for port in missing
     ]

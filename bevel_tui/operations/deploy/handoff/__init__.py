@@ -1,1 +1,1 @@
-"""Bundles of public material for operators who have no access to each other's clusters (see docs/handoff.md)."""
+"""Bundles of public material for operators who have no access to each other's clusters (see docs/partners.md)."""

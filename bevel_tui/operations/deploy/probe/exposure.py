@@ -34,7 +34,7 @@ _KINDS = {
 }
 _ADOPTED = (
     "bevel-tui does not change the values of an adopted organization. Restrict which sources can reach its gateway, and fix "
-    "the objects with the tool that deployed them. docs/reference/exposure.md lists the settings."
+    "the objects with the tool that deployed them. docs/exposure.md#secure-an-adopted-organization lists the settings."
 )
 
 

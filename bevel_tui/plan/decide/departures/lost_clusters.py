@@ -52,7 +52,7 @@ def _advise(
     if forgotten and LOST_QUORUM in effect.words:
         advice = (
             f"keep {join_names(forgotten)} in the preset, and restore enough of them from backups into new clusters "
-            "(docs/backup.md)"
+            "(docs/recovery.md#a-cluster-is-lost)"
         )
         return replace(effect, reason=effect.words[LOST_QUORUM] + advice)
     return effect
@@ -74,7 +74,7 @@ def _advise_on_founder(first: Organization) -> str:
     return (
         f"the first organization cannot leave the ledger. To keep the ledger, keep {first.name} and cluster "
         f"{first.cluster} in the preset, and restore its backup into a new cluster. Without a backup, the others can "
-        "continue with `deploy --as` (docs/cluster-loss.md)"
+        "continue with `deploy --as` (docs/recovery.md#the-first-organization-has-no-backup)"
     )
 
 

@@ -45,7 +45,7 @@ _EXPLANATIONS = {
     Standing.RETIRED: _Explanation(
         "Cluster {cluster} of network {network} has moved away from context {context}.",
         "Use the context of the new cluster. To move back, restore a new backup into this one, then deploy "
-        f"(docs/reference/moving.md).\n{_CLEAN_UP}",
+        f"(docs/backup.md#move-to-another-cluster).\n{_CLEAN_UP}",
     ),
     Standing.DROPPED: _Explanation(
         "Cluster {cluster} in context {context} is no longer part of network {network}.",
@@ -60,7 +60,7 @@ _EXPLANATIONS = {
 _CLEANED_UP = _Explanation(
     _EXPLANATIONS[Standing.RETIRED].problem,
     "Use the context of the new cluster. To move back, restore a new backup into this one, then deploy "
-    "(docs/reference/moving.md).\nTo use this cluster for something else under the name {network}, delete the record of "
+    "(docs/backup.md#move-to-another-cluster).\nTo use this cluster for something else under the name {network}, delete the record of "
     "the move: {delete_record}",
 )
 #: a deployment turns clusters with these standings into members

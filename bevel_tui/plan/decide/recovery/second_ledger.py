@@ -76,7 +76,7 @@ def announce_starts(proposal: PlannedProposal, starts: VoterStarts) -> list[Effe
         if verdict.danger:
             sentence = (
                 f"{name} may continue without the newer blocks of {_join_nodes(verdict.holders)}. "
-                "A node that has such blocks cannot follow the ledger (docs/reference/recovery.md)"
+                "A node that has such blocks cannot follow the ledger (docs/recovery.md#unknown-heights)"
             )
             effects.append(make_effect(OLDER_VOLUME, name, sentence, "warning"))
     return effects
@@ -237,11 +237,9 @@ def _advise_on_holders(proposal: PlannedProposal, verdict: StartVerdict) -> str:
             f"Ask the operators of {_join_nodes(foreign)} whether they have blocks after block {verdict.block}."
         )
     if is_sole_validator:
-        advice.append(
-            "If bevel-tui cannot copy the newest blocks, see docs/reference/recovery.md, section Copy the chain manually."
-        )
+        advice.append("If bevel-tui cannot copy the newest blocks, see docs/recovery.md#copy-the-chain-manually.")
     else:
-        advice.append("See docs/reference/recovery.md for the steps.")
+        advice.append("See docs/recovery.md#if-the-recovery-stops for the steps.")
     return "\n".join(advice)
 
 

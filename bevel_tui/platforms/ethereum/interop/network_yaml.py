@@ -72,7 +72,7 @@ def read(reading: YamlImport) -> ImportedPlatform:
 
 _JOIN_NOT_SUPPORTED = (
     "this file joins a running network, but a preset describes a whole network; import the file for the whole "
-    "network, then add the organization to the preset (docs/day-two.md)"
+    "network, then add the organization to the preset (docs/day-two.md#common-changes)"
 )
 
 

@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 
 from bevel_tui.platforms.fabric.configuration import channel_settings as fields
 from bevel_tui.platforms.fabric.configuration.channel_settings import ChannelConfig, ChannelSetting, parse_quantity
-from bevel_tui.platforms.fabric.configuration.preset_differences import MANUAL_PAGE
+from bevel_tui.platforms.fabric.configuration.preset_differences import UNDO_SECTION
 from bevel_tui.platforms.fabric.definitions.policies import IMPLICIT_RULES, list_named_msps, parse_policy
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, find_msp_id, list_custom_msp_ids
 from bevel_tui.records.ledger_configuration import AffectedStage, BlockingSetting
@@ -28,8 +28,8 @@ _CLIENT_POLICIES: tuple[tuple[str, str, AffectedStage, str], ...] = (
     ("", "/Channel/Writers", "submit", "the orderers reject the transactions"),
     ("gateway/CommitStatus", "Readers", "deliver", "the peers refuse to confirm the commits"),
 )
-CORRECT = f"Correct the setting with a channel update ({MANUAL_PAGE}#undo-a-change)."
-_PERMANENT = f"Fabric applies this setting to channel updates too, so it may be permanent ({MANUAL_PAGE}#changes-that-cannot-be-undone)."
+CORRECT = f"Correct the setting with a channel update ({UNDO_SECTION})."
+_PERMANENT = "Fabric applies this setting to channel updates too, so it may be permanent (docs/fabric.md#changes-that-cannot-be-undone)."
 
 
 def list_channel_blockers(network: Network, channel: str, config: ChannelConfig) -> list[BlockingSetting]:

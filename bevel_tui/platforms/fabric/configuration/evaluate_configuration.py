@@ -16,7 +16,7 @@ from bevel_tui.platforms.fabric.configuration.blocking_settings import (
 from bevel_tui.platforms.fabric.configuration.channel_settings import ChannelConfig, decode_config, split_items
 from bevel_tui.platforms.fabric.configuration.definition_settings import list_definition_settings, list_preset_settings
 from bevel_tui.platforms.fabric.configuration.preset_differences import (
-    MANUAL_PAGE,
+    UNDO_SECTION,
     ChannelDifference,
     compare_channel,
     compare_definition,
@@ -46,7 +46,7 @@ _BATCH_FIELDS = {
     fields.MAX_MESSAGES: "max_messages",
     fields.PREFERRED_BYTES: "preferred_kib",
 }
-_OVERRIDE_SECTION = f"{MANUAL_PAGE}#reconnect-peers-that-know-no-orderer"
+_OVERRIDE_SECTION = "docs/fabric.md#reconnect-peers-that-know-no-orderer"
 _OVERRIDE = f"Give the peers an address override in the preset, and deploy ({_OVERRIDE_SECTION})."
 _OVERRIDE_AND_DEPLOY = (
     "Give the peers an address override in the preset, and deploy. The deployment restores the endpoints, and the "
@@ -143,7 +143,7 @@ def _advise_undo(channel: str, settings: Sequence[SettingChange], previous_block
     if harmful and all(setting.field in _BATCH_FIELDS for setting in harmful):
         names = " and ".join(f"`batch.{_BATCH_FIELDS[setting.field]}`" for setting in harmful)
         return f"Set {names} for channel {channel} in the preset, and deploy."
-    return f"Submit a channel update that restores the values of block {previous_block} ({MANUAL_PAGE}#undo-a-change)."
+    return f"Submit a channel update that restores the values of block {previous_block} ({UNDO_SECTION})."
 
 
 def _name_earlier_block(blocking: BlockingSetting, changes: Sequence[LedgerChange]) -> BlockingSetting:

@@ -34,16 +34,16 @@ from bevel_tui.records.ledger_configuration import MEMBERS, PresetDifference
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.text.enumerations import join_names
 
-MANUAL_PAGE = "docs/reference/ledger-configuration.md"
+UNDO_SECTION = "docs/fabric.md#undo-a-change"
 _PORTS = {"peer": 7051, "orderer": 7050}
 _NOT_ALONE = (
     "A deployment does not restore it, because it does not manage the whole network. Agree on the value with the other "
-    f"administrators, and set it with Fabric's tools ({MANUAL_PAGE})."
+    f"administrators, and set it with Fabric's tools ({UNDO_SECTION})."
 )
-_NO_GATEWAY_SERVICE = f"A deployment cannot restore it on Fabric 2.2. Set it with Fabric's tools ({MANUAL_PAGE})."
+_NO_GATEWAY_SERVICE = f"A deployment cannot restore it on Fabric 2.2. Set it with Fabric's tools ({UNDO_SECTION})."
 _OTHER_CONSENTERS = (
     "A deployment does not restore it while the channel has consenters that are not in the preset. Correct or remove "
-    f"those with Fabric's tools first ({MANUAL_PAGE})."
+    f"those with Fabric's tools first ({UNDO_SECTION})."
 )
 _EXTRA_COLLECTION = (
     "Fabric cannot remove a collection. Add it to the chaincode's `collections` in the preset, and deploy."

@@ -3,4 +3,7 @@
 An endorsement plan does not test chaincode servers, CouchDB or the orderers, and lists a dead peer for about 25
 seconds, so each process is queried too. Only `check` and deployments call the chaincodes, because a call to a broken
 one can keep a peer from committing for five minutes.
+
+Only `check` and deployments query chaincodes. A single query to one that never registers stops a Fabric 2.5.16 peer
+from committing for at least 55 s, even if the query's deadline is 3 s.
 """

@@ -22,7 +22,7 @@ _SENTENCES = {
     "stop": "the peers of {partners} get no blocks and cannot submit transactions while the orderers are stopped",
     "purge": "the peers of {partners} lose these orderers permanently, but keep their copies of the ledger",
     "restore": "the peers of {partners} may have blocks and membership changes that this backup is missing. If the "
-    "orderers lose those blocks, these peers must stop before the orderers start (docs/reference/recovery.md)",
+    "orderers lose those blocks, these peers must stop before the orderers start (docs/recovery.md#fabric-peers-that-are-ahead)",
     "export": "an export cannot admit {partners}, because an admission depends on the channel's recorded history",
 }
 

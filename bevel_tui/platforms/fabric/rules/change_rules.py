@@ -201,11 +201,11 @@ def _describe_unsigned(recorded_state: PermanentFacts, unsigned: UnsignedUpdate)
     if update.joins:
         reason = (
             f"{update.orderer or name} cannot join: {shortfall}. The others use other tools, or left "
-            "without a channel update. Collect their signatures (docs/fabric-tools.md), or create another channel"
+            "without a channel update. Collect their signatures (docs/fabric.md#change-a-channel-policy), or create another channel"
         )
         yield _make_refusal(channel, "too-few-signers", voters, f"with {update.orderer or name}", reason)
     elif update.partner:
-        sentence = f"{name} cannot be removed from channel {channel}: {shortfall}. Collect the signatures by hand (docs/fabric-tools.md)"
+        sentence = f"{name} cannot be removed from channel {channel}: {shortfall}. Collect the signatures by hand (docs/fabric.md#change-a-channel-policy)"
         yield make_effect("too-few-signers", channel, sentence, "never")
     elif name not in recorded_state.joined and recorded_state.is_complete:
         return  # the organization left in an earlier run

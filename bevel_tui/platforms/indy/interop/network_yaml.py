@@ -31,7 +31,7 @@ def read(reading: YamlImport) -> ImportedPlatform:
         state.note(
             "refused",
             "this file extends a running pool. Import the file that was used to create the pool, then add the organization to the preset "
-            "(docs/day-two.md)",
+            "(docs/day-two.md#common-changes)",
         )
     for organization in reading.organizations:
         _read_organization(part, organization)

@@ -34,7 +34,7 @@ _ERROR_TYPES = {
 }
 #: Besu disables its pool while it is more than this many blocks behind [Synchronizer.DEFAULT_IN_SYNC_TOLERANCE].
 _IN_SYNC_TOLERANCE = 5
-#: The first version of Besu that counts transactions [CHANGELOG.md].
+#: The first version of Besu that counts transactions [besu: CHANGELOG.md].
 _COUNTER_SINCE = (24, 6, 0)
 
 
