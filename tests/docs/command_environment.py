@@ -134,7 +134,7 @@ class CommandEnvironment:
             return self._until_interrupted(arguments, "kubeconfig")
         if "--watch" in arguments:
             return self._until_interrupted(arguments, "Checks: ")
-        deploys = arguments[0].startswith("-") or arguments[0] == "deploy"
+        deploys = arguments[0].startswith("-") or arguments[0] in {"deploy", "close"}
         if (deploys or arguments[0] == "destroy") and not {"--yes", "--sandbox"} & set(arguments):
             return self._answered(arguments)
         return self._here(arguments, monkeypatch, capture)

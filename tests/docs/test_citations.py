@@ -18,7 +18,7 @@ FOLDERS = ("bevel_tui", "presets", "examples", "tools", "benchmarks", ".ci", ".g
 #: paths in JSON output, exported READMEs, users' presets and the wheel
 RELEASED_PATHS = ("docs/reference/diagnoses.md", "docs/exposure.md", "docs/preset.schema.json", "docs/bevel-tui.1")
 
-_UPSTREAM = re.compile(r"https?://\S+|\[[\w./-]+:\s[^\]\"]*\]")
+_UPSTREAM = re.compile(r"https?://\S+|\[[\w./-]+:\s[^\]]*\]")
 _CITATION = re.compile(r"\b(?:docs/[\w/.-]+\.(?:md|json|1)|(?:SECURITY|CONTRIBUTING|CHANGELOG)\.md)\b(?:#[\w-]+)?")
 _APPENDED_ANCHOR = re.compile(r"\}#[a-z]+-[a-z-]+")
 
