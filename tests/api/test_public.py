@@ -16,7 +16,7 @@ from bevel_tui import api
 from bevel_tui.sandbox.process import ClusterSpec, serve
 
 ROOT = Path(__file__).parents[2]
-PAGE = (ROOT / "docs" / "reference" / "api.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs" / "reference" / "scripting.md").read_text(encoding="utf-8").partition("\n## Python API\n")[2]
 
 
 def test_the_page_lists_every_function() -> None:
