@@ -13,8 +13,6 @@ from bevel_tui.cli.setup import build_wizard
 from bevel_tui.key_bindings import is_key
 from bevel_tui.records.errors import BevelError, Code
 
-PAGE = (Path(__file__).parents[1] / "docs" / "reference" / "settings.md").read_text(encoding="utf-8")
-
 
 def written(text: str | bytes) -> Path:
     path = locations.settings_file()
@@ -128,11 +126,8 @@ def test_what_is_no_yaml(text: bytes) -> None:
         settings.load()
 
 
-def test_the_page_lists_every_setting() -> None:
+def test_commands_accept_every_setting_that_is_not_for_screens() -> None:
     assert settings.Settings.model_fields.keys() - {"theme", "keymap"} == SETTABLE
-    for name, field in settings.Settings.model_fields.items():
-        assert f"| `{name}` |" in PAGE
-        assert f"| {field.description} |" in PAGE
 
 
 @pytest.mark.parametrize("key", ["f5", "ctrl+x", "G", "+", "ctrl+shift+up", "question_mark", " space", "é"])

@@ -207,7 +207,7 @@ class Gateway(Model):
 
     type: GatewayName = Field(
         description="`haproxy` and `gateway-api` (an existing Gateway) support Fabric, Besu and GoQuorum. "
-        "`ambassador` supports every platform except Fabric. `none` is for a single cluster."
+        "`ambassador` supports every platform except Fabric. `none` is for a single cluster. `istio` is not supported."
     )
     edition: Literal["emissary", "edge-stack"] = Field(
         "emissary",
@@ -236,7 +236,8 @@ class ExternalDns(Model):
     """Installs external-dns in each cluster that uses the `external-dns` mode. You must create the Secret that contains its credentials."""
 
     provider: Literal["aws", "azure", "google", "digitalocean", "cloudflare", "rfc2136"] = Field(
-        description="Name that external-dns uses for the DNS provider."
+        description="Name that external-dns uses for the DNS provider. `digitalocean` is refused, because external-dns "
+        "has removed it."
     )
     credentials: Name | None = Field(
         None,

@@ -183,12 +183,13 @@ RESOURCE_FIELDS = {"main": "resources", "database": "database_resources", "sidec
 
 
 class RoleSettings(PodSettings):
-    """Settings for the pods of one role."""
+    """Settings for the pods of one role. The role `transaction-manager` is Tessera."""
 
     env: Variables = Field(
         {},
         description="Environment variables for the role's main container, as strings or secret references. Changing them "
-        "restarts the pods, one node at a time. You cannot set variables that bevel-tui relies on.",
+        "restarts the pods, one node at a time. You cannot set variables that bevel-tui relies on. Not available for "
+        "the `job` role.",
     )
     values: dict[str, Any] = Field(
         {},

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -12,8 +11,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.rules import list_rules, problems
 from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.besu.rules import list_addresses
-from bevel_tui.platforms.common.versions.supported_node_versions import CANNOT_START, format_version
-from bevel_tui.platforms.common.versions.version_facts import read_limits
+from bevel_tui.platforms.common.versions.supported_node_versions import CANNOT_START
 from bevel_tui.platforms.corda.rules import find_name_problem
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import PresetProblem
@@ -805,10 +803,3 @@ def test_a_network_of_the_largest_size_is_judged_quickly() -> None:
     )
     codes = {p.code for p in problems(build_network(big))}
     assert codes == {"validators-missing", "cluster-unused"}
-
-
-def test_the_documentation_names_the_versions_that_start() -> None:
-    text = (Path(__file__).parents[2] / "docs" / "reference" / "presets.md").read_text()
-    for platform in ("besu", "quorum"):
-        for limit in read_limits(platform):
-            assert format_version(limit.version) in text

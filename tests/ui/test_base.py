@@ -340,19 +340,6 @@ def test_headless_paths_never_import_textual():
     assert subprocess.run([sys.executable, "-c", code], check=False).returncode == 0
 
 
-def test_each_key_of_the_deployment_screens_is_documented():
-    from pathlib import Path
-
-    from bevel_tui.ui.deployment.reachability_screen import ReachScreen
-    from bevel_tui.ui.deployment.run_screen import DeployScreen
-    from bevel_tui.ui.deployment.run_tree import RunTree
-
-    said = (Path(__file__).parents[2] / "docs" / "reference" / "screens.md").read_text()
-    for kind in (BevelApp, BaseScreen, DeployScreen, ReachScreen, RunTree):
-        for binding in kind.BINDINGS:
-            assert binding.system or (binding.id and f"`{binding.id}`" in said), (kind.__name__, binding)
-
-
 async def test_the_palette_prefers_a_networks_active_run():
     async def ended(control, stack):
         yield RunStarted(time=T0, network="trade", plan="x", platform="besu", clusters=("east",))

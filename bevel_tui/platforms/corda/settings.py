@@ -68,7 +68,8 @@ class CordaEnterprise(PlatformSettings):
 class CordaRoles(Model):
     """An organization's nodes in a Corda or Corda Enterprise network.
 
-    The first organization also runs the network services.
+    The first organization also runs the network services. `subject` is the legal name of the first node, and must
+    include the O, L and C attributes. For the other nodes, an OU attribute is added.
     """
 
     notaries: Annotated[int, Field(ge=0, le=9)] = Field(

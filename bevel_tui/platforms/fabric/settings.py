@@ -399,8 +399,8 @@ class FabricRoles(Model):
     msp_id: Annotated[str, Field(max_length=64, pattern=r"^[A-Za-z][A-Za-z0-9]*$", examples=["Org1MSP"])] | None = (
         Field(
             None,
-            description="The organization's ID in channels, policies and chaincodes. Default: its name followed by `MSP`. "
-            "You cannot change it later.",
+            description="The organization's ID in channels, policies and chaincodes, such as `Org1MSP`. "
+            "Default: its name followed by `MSP`. You cannot change it later.",
         )
     )
     cli: bool = Field(False, description="Whether to run a pod with Fabric's command-line tools.")

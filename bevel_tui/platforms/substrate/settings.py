@@ -17,12 +17,15 @@ class Substrate(PlatformSettings):
     type: Literal["substrate"]
     version: ImageTag = Field("v4.3.1", description="Image tag for ghcr.io/inteli-poc/dscp-node.")
     chain: Annotated[str, Field(pattern=r"^[a-z]([-a-z0-9]*[a-z0-9])?$", max_length=40)] = Field(
-        "inteli", description="Name of the chain."
+        "inteli", description="Name of the chain: lower-case letters, digits and hyphens, starting with a letter."
     )
 
 
 class SubstrateRoles(Model):
-    """An organization's Substrate nodes. All nodes connect to the first organization's first validator."""
+    """An organization's Substrate nodes. All nodes connect to the first organization's first validator.
+
+    An organization with validators or IPFS nodes also needs a member node.
+    """
 
     validators: Annotated[int, Field(ge=0, le=100)] = Field(
         0,

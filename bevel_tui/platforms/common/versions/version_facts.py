@@ -126,7 +126,7 @@ def read_limits(platform: str) -> tuple[Limit, ...]:
     """Return the limits on which versions of a platform can start."""
     return tuple(
         Limit(limit["side"], split_version(limit["version"]), limit["reason"], limit.get("only_with"))
-        for limit in _load_facts()[platform].get("limits", ())
+        for limit in _load_facts().get(platform, {}).get("limits", ())
     )
 
 
