@@ -45,7 +45,7 @@ DNS_WORDS = {
 
 
 def to_json(plan: Plan) -> str:
-    """Return the plan as indented JSON with a final newline. docs/reference/plan.md describes the keys."""
+    """Return the plan as indented JSON with a final newline. docs/reference/scripting.md#plan has the keys."""
     document = {
         "network": plan.network_name,
         "id": plan.id,

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from bevel_tui.reachability.check_kind import category_of
+from bevel_tui.text.manual_links import link_citations
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,7 +88,7 @@ def page() -> str:
         "The default is 60, or 180 for Besu and GoQuorum,",
         "whose nodes can take that long to start. Each attempt has a timeout of `probe.timeout` (5 s). All checks run in parallel.",
     ]
-    return "\n".join(lines)
+    return link_citations("\n".join(lines))
 
 
 if __name__ == "__main__":

@@ -29,7 +29,7 @@ class CheckResult(AdvisedRecord, BaseModel):
     - `phases`: the duration of each phase, in seconds (resolve, connect, tls, first-byte).
     - `vantage`: ``here``, or the cluster whose probe pod ran the check. `cluster`: the cluster whose names and
       gateway were checked.
-    - `trace`: for a failed request, the result of repeating it at each hop (docs/reference/reachability.md).
+    - `trace`: for a failed request, the result of repeating it at each hop (docs/reference/scripting.md).
     - `checked_at`: when the check finished, in seconds since the epoch, or null if that was not recorded.
     - `address`: the address of the target's host that a handshake or request used. Empty for other checks.
     """

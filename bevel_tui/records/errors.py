@@ -14,7 +14,7 @@ from bevel_tui.records.remedy import Remedy, advise, make_remedy
 
 
 class ExitCode(IntEnum):
-    """Exit codes of commands. Scripts depend on these numbers; docs/reference/exit-codes.md explains them."""
+    """Exit codes of commands. Scripts depend on these numbers (docs/reference/scripting.md#exit-codes)."""
 
     OK = 0  #: success, even if checks reported warnings
     FAILED = 1  #: the deployment failed

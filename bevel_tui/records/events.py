@@ -147,7 +147,7 @@ class StepStalled(Event):
 class StepFinished(Event):
     """The step has finished. `unchanged` means that no changes were needed.
 
-    `duration` is in seconds. `code` is an error code ([Exit codes](exit-codes.md)). If a removal skipped the release
+    `duration` is in seconds. `code` is an error code (docs/reference/changes.md). If a removal skipped the release
     because another tool such as Flux manages it, `kept_by` is the name of that tool. A step that was
     skipped because its cluster takes no part in the run has the code `cluster-absent`. One that timed out while it
     was only waiting for another step has the code `step-awaited`.
@@ -449,7 +449,7 @@ class RunFinished(Event):
     #: one sentence, followed by details on separate lines
     error: str | None = None
     remedy: str | None = None
-    #: the error code (docs/reference/exit-codes.md) if the failure was not caused by a step
+    #: the error code (docs/reference/changes.md) if the failure was not caused by a step
     code: str | None = None
     #: whether the network was fully deployed before this run
     was_deployed: bool = False

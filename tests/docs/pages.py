@@ -13,7 +13,8 @@ from textwrap import dedent
 ROOT = Path(__file__).parents[2]
 PAGES = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md")])
 _FENCE = re.compile(
-    r"^(?: *<!-- (?P<mark>[^\n]*?) -->\n)? *```(?P<kind>sh|console|bash)\n(?P<body>.*?)^ *```$", re.MULTILINE | re.DOTALL
+    r"^(?: *<!-- (?P<mark>[^\n]*?) -->\n)? *```(?P<kind>sh|console|bash)\n(?P<body>.*?)^ *```$",
+    re.MULTILINE | re.DOTALL,
 )
 _ANY_FENCE = re.compile(r"^ *```(?P<kind>\w*)\n.*?^ *```$", re.MULTILINE | re.DOTALL)
 _EDIT = re.compile(r'^ *<!-- edit (?P<file>\S+): (?P<old>".*?") -> (?P<new>".*?") -->$', re.MULTILINE)

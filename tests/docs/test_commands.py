@@ -27,7 +27,7 @@ NOT_HERE = {
     r"kubectl .*(corda-passwords|fabric-passwords|substrate-genesis|substrate-sudo)": "needs a ledger other than Besu",
     r"kubectl .*dns-credentials --from-file": "a file with the reader's credentials",
     r"\.venv/bin/python client\.py": "the environment is not installed: tests/explorer/test_sandbox.py runs both commands",
-    r"bevel-tui images ": "it downloads the real charts",
+    r"bevel-tui images ": "it downloads the real charts: tests/operations/deploy/test_needed_images.py",
     r"solc ": "a compiler: the stage has its output",
     r"bevel-tui contract .*--registry": "a Fabric network: tests/docs/test_chaincode_page.py runs it",
     r"bevel-tui adopt ": "a network that others deployed: tests/interop/adoption deploys some",

@@ -223,7 +223,7 @@ def to_json(
     indent: int | None = 2,
     explanation: CauseList | None = None,
 ) -> str:
-    """Return the JSON document described in docs/reference/reachability.md, on one line if `indent` is None."""
+    """Return the JSON document described in docs/reference/scripting.md, on one line if `indent` is None."""
     counts = Counter(result.status for result in results)
     document = {
         "version": JSON_VERSION,

@@ -19,6 +19,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.node_traits import NodeDifference
 from bevel_tui.records.open_items import OpenItem
+from bevel_tui.text.manual_links import link_citations
 
 _HEAD = """\
 # Events
@@ -61,8 +62,8 @@ def document() -> str:
     ):
         parts.append(f"## {part.__name__}\n\n{_docstring_of(part)}\n\n{_fields_table(part.model_fields)}")
     parts.append(f"## NodeDifference\n\n{inspect.getdoc(NodeDifference)}\n")
-    parts.append("## PathTrace\n\nThe [reachability reference](reachability.md#traces) lists the fields of a trace.")
-    return "\n".join(parts).rstrip() + "\n"
+    parts.append("## PathTrace\n\nFor its fields, see docs/reference/scripting.md#status-diagnose-and-check.")
+    return link_citations("\n".join(parts).rstrip() + "\n")
 
 
 def event_types() -> tuple[type[events.Event], ...]:
