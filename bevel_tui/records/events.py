@@ -149,7 +149,7 @@ class StepFinished(Event):
 
     `duration` is in seconds. `code` is an error code (docs/reference/changes.md). If a removal skipped the release
     because another tool such as Flux manages it, `kept_by` is the name of that tool. A step that was
-    skipped because its cluster takes no part in the run has the code `cluster-absent`. One that timed out while it
+    skipped because its cluster takes no part in the run has the code `cluster-absent`. One that gave up while it
     was only waiting for another step has the code `step-awaited`.
     """
 
