@@ -69,9 +69,7 @@ def why_not(command: Command) -> str | None:
     if command.mark.partition(",")[0] in RUN_ELSEWHERE:
         return f"block marked {command.mark}"
     if command.page.name == "recovery.md":
-        return (
-            "needs a lost cluster: tests/sequences/test_busy_backups.py follows the steps, except for the manual copy"
-        )
+        return "needs a loss: tests/docs/test_runbook.py follows the main sections"
     if command.mark == "fabric":
         return "needs Fabric's own programs and real nodes"
     return next((reason for pattern, reason in NOT_HERE.items() if re.match(pattern, command.text)), None)
