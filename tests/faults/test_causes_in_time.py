@@ -10,6 +10,7 @@ import pytest
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.sandbox.faults.catalogue import BY_NAME
 from tests.faults.first_runs import start_clusters
+from tests.marks import repeat_except
 from tests.virtual_clock import run_in_virtual_time
 
 TIME_LIMIT = 150
@@ -60,13 +61,26 @@ OTHER_WORDS = {
 #: The faults that need more than the smallest network, which has one cluster.
 BESU_NETWORKS = {"partition": "two-clusters", "one-way": "two-clusters", "starved": "validators"}
 FABRIC_NETWORKS = {"partition": "fabric", "one-way": "fabric"}
+#: Without `--all`, Fabric gets every fault and Besu only these: one for each place at which a run can stop, and those
+#: that are found through the ledger's own connections. The others stop Besu at the same places with other messages.
+ALWAYS_WITH_BESU = (
+    "image-missing", "crash", "init-crash", "secret-missing", "mount-key", "no-memory", "provisioner", "volume-lost",
+    "api-down", "rights", "no-storage-class", "namespace-stuck", "quota", "webhook-denies", "load-balancer",
+    "record-wrong", "partition", "one-way", "forwarder-down", "forwarder-wrong-port", "forwarder-proxy-protocol",
+    "node-port-blocked", "pod-network-split", "hung", "starved",
+)  # fmt: skip
 
 _EXCEPTED = {entry for entries in EXCEPTIONS.values() for entry in entries}
 CASES = [(name, ledger) for name in BY_NAME for ledger in LEDGERS if _EXCEPTED.isdisjoint({name, f"{name}/{ledger}"})]
+ALWAYS = [(name, ledger) for name, ledger in CASES if ledger == "fabric" or name in ALWAYS_WITH_BESU]
 
 
 def test_tables_name_only_existing_faults():
     assert {entry.partition("/")[0] for entry in (*_EXCEPTED, *OTHER_CODES, *OTHER_WORDS)} <= BY_NAME.keys()
+
+
+def test_every_fault_always_runs_with_some_ledger():
+    assert set(ALWAYS_WITH_BESU) <= {name for name, _ in ALWAYS} == {name for name, _ in CASES}
 
 
 def names_cause(event, fault, ledger):
@@ -79,7 +93,7 @@ def names_cause(event, fault, ledger):
 
 
 @pytest.mark.sandbox
-@pytest.mark.parametrize(("fault", "ledger"), CASES)
+@pytest.mark.parametrize(("fault", "ledger"), repeat_except(CASES, *ALWAYS))
 def test_first_deployment_names_the_cause(tmp_path, fault, ledger):
     network = BESU_NETWORKS.get(fault, "gateway") if ledger == "besu" else FABRIC_NETWORKS.get(fault, "small-fabric")
     cancel = Cancellation()
