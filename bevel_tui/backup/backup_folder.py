@@ -265,7 +265,11 @@ async def restore_files(backup: Backup, options: RestoreOptions, *, tell: Tell, 
         await restore_volumes.check_cluster(backup, context, kubeconfig, storage_class, allowed)
     damaged = await check_archives.find_damaged_archives(backup, folder, options.identities, warn)
     created = await restore(backup, context, kubeconfig, options.vault, allowed, warn)
-    tell(f"{created} of {len(backup.objects) + len(backup.vault)} objects were created; the others already exist.")
+    total = len(backup.objects) + len(backup.vault)
+    if created == total:
+        tell(f"All {total} objects were created.")
+    else:
+        tell(f"{created} of {total} objects were created; the others already exist.")
     _warn_about_gaps(backup, warn)
     if backup.volumes:
         filled = await restore_volumes.restore(
