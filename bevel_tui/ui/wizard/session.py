@@ -10,7 +10,6 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
-from bevel_tui.network.wizard.answers import ACCESS
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.text.display.state_labels import clean
 from bevel_tui.text.enumerations import join_names
@@ -209,6 +208,8 @@ class Setup:
 
         Raise BevelError if the simulated clusters fail to start.
         """
+        from bevel_tui.network.wizard.answers import ACCESS
+
         previous_source = self.source
         contexts = contexts or self._selections.get(source, ())
         if source == "simulated":
