@@ -70,7 +70,7 @@ def find_first_appearance(phrase: str) -> float:
 
 
 def test_the_recording_reaches_the_outage_and_its_repair_in_its_first_half() -> None:
-    story = ("survives the loss of any one cluster", "steps done", "Client is writing", "DOWN", "The repair of")
+    story = ("keeps running without any one cluster", "steps done", "Client is writing", "DOWN", "The repair of")
     review, deployment, traffic, outage, repair = map(find_first_appearance, story)
     assert review < deployment < traffic < outage < repair < 0.5
     assert outage <= find_first_appearance("Client cannot write") < repair
