@@ -324,7 +324,9 @@ class ReviewTable:
 def _has_preset_field(section: questions.Section, pattern: str) -> bool:
     """Return whether a field in the section's part of the preset matches, by its name or its description."""
     for root in (section.id, *section.other_roots):
-        for part in schema.at((root,)) if root != "platform" else ():  # that includes the other ledgers
+        if root == "platform":  # its schema also has the other ledgers' fields
+            continue
+        for part in schema.at((root,)):
             fields = part.part("properties")
             if any(is_match(f"{root}.{name} {fields.text(name, 'description')}", pattern) for name in fields):
                 return True
