@@ -282,7 +282,7 @@ def _propose_for_cluster(draft: Answers, index: int, key: str) -> object:
 
 
 def _propose_organization_name(draft: Answers, index: int) -> str:
-    """Avoid only deployed and earlier organizations, so that typing one name does not change those before it."""
+    """Propose an unused name. Later organizations are ignored, so that renaming one does not change earlier ones."""
     taken = [name for row in _list_facts(draft) if row for name in row.organizations]
     for earlier in range(index):
         name = draft.find_answer(("organizations", earlier, "name"))
