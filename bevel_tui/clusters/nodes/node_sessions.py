@@ -134,10 +134,10 @@ class ForwardedSession:
             if error.status == 403:
                 detail = f"you need permission to forward ports in namespace {namespace}"
                 raise NotAskedError("forbidden", detail, is_about_port=True) from None
-            raise NotAskedError("unreachable", error.message, is_about_port=True) from None
+            raise NotAskedError("cluster-error", error.message, is_about_port=True) from None
         except OSError:
             detail = f"the cluster did not forward a port within {self.seconds:g} s"
-            raise NotAskedError("unreachable", detail, is_about_port=True) from None
+            raise NotAskedError("cluster-error", detail, is_about_port=True) from None
         return Target("localhost", local_port, "127.0.0.1", Dialer(), self.seconds)
 
     async def _get_secret(self, name: str) -> dict[str, bytes]:
@@ -149,9 +149,9 @@ class ForwardedSession:
             if error.status == 403:
                 detail = f"you need permission to get Secrets in namespace {namespace}"
                 raise NotAskedError("forbidden", detail) from None
-            raise NotAskedError("unreachable", error.message) from None
+            raise NotAskedError("cluster-error", error.message) from None
         except OSError:
-            raise NotAskedError("unreachable", f"the cluster did not respond within {self.seconds:g} s") from None
+            raise NotAskedError("cluster-error", f"the cluster did not respond within {self.seconds:g} s") from None
         if not secret.data:
             raise NotAskedError("missing", f"Secret {name} is missing from namespace {namespace}")
         return {key: base64.b64decode(value) for key, value in secret.data.items()}

@@ -25,7 +25,8 @@ _Shared = TypeVar("_Shared")
 class NotAskedError(Exception):
     """A node cannot be asked. The message completes the sentence "It was not tested, because ...".
 
-    `reason` is ``forbidden``, ``missing`` (a Secret), ``unusable`` (its content), or ``unreachable``.
+    `reason` is ``forbidden``, ``missing`` (a Secret), ``unusable`` (its content), or ``cluster-error`` (any other
+    failure of the API server). None of them says anything about the node.
     """
 
     def __init__(self, reason: str, detail: str, *, is_about_port: bool = False) -> None:

@@ -104,7 +104,7 @@ class _ChannelClient:
             try:
                 signer = await read_valid_signer(self.session, name)
             except NotAskedError as error:
-                if error.reason == "unreachable":
+                if error.reason == "cluster-error":
                     raise
                 obstacles.append(error)
                 continue
