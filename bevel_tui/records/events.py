@@ -451,7 +451,7 @@ class RunFinished(Event):
     remedy: str | None = None
     #: the error code (docs/reference/changes.md) if the failure was not caused by a step
     code: str | None = None
-    #: whether the network was fully deployed before this run
+    #: whether an earlier deployment had finished, and its nodes were still installed when this run began
     was_deployed: bool = False
     #: after a first deployment: what to settle before relying on the network
     open_items: tuple[OpenItem, ...] = ()

@@ -8,6 +8,7 @@ from functools import partial
 
 from bevel_tui.network.history import RecordedState
 from bevel_tui.network.model import Network, Organization
+from bevel_tui.network.services import list_ledger_nodes
 from bevel_tui.plan.decide.absence.missed_changes import find_last_states, restore_last_steps
 from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.keys import lost_keys
@@ -61,8 +62,28 @@ def find_last_deployment(proposal: DraftProposal, stored: RecordedState) -> tupl
         tried_steps=tuple(select_reachable(list_added_steps(steps, newest_steps), running.clusters)),
         losses=lost_keys.find_losses(proposal, record, steps) if command.goal.uses_data else (),
         is_installed=command.goal.runs_preset and lost_keys.is_deployed(running, steps),
+        was_deployed=command.goal.runs_preset and _is_still_deployed(running, record, steps),
     )
     return last, notices
+
+
+def _is_still_deployed(running: ObservedState, record: RecordedState, steps: Sequence[Step]) -> bool:
+    """Return whether a deployment has finished, and the network has not been stopped or lost since.
+
+    Helm alone cannot tell, because it calls a release deployed whether or not its pods start.
+    """
+    histories = stored_records.select_current(running.records.values())
+    if record.is_complete or not any(stored_records.is_unfinished(history.founding) for history in histories):
+        return lost_keys.is_deployed(running, steps)
+    # To protect the ledger, `completed` is also set when a first deployment is repeated after it installed everything.
+    if record.completed is None or stored_records.TRANSACTION in running.pending_checks.values():
+        return False
+    nodes = {(node.organization, node.release) for node in list_ledger_nodes(record.completed)}
+    if record.attempted is not None:  # the failed edit may have removed the others
+        nodes &= {(node.organization, node.release) for node in list_ledger_nodes(record.attempted)}
+    releases = [step for step in select_releases(steps) if (step.organization, step.release) in nodes]
+    revisions = apply_to_each(running.revisions, filter(running.is_own, releases))
+    return bool(revisions) and all(revisions)
 
 
 def _add_current_facts(proposal: DraftProposal, record: RecordedState, steps: tuple[Step, ...]) -> RecordedState:

@@ -55,11 +55,13 @@ class LastDeployment:
     tried_steps: tuple[Step, ...]
     #: whether all of its ledger releases are deployed
     is_installed: bool
+    #: whether a deployment has ever finished and its nodes are still installed, even if a later edit has failed
+    was_deployed: bool
     #: keys that are recorded but missing from the clusters
     losses: tuple[Effect, ...]
 
 
-NOT_DEPLOYED = LastDeployment(record=None, steps=(), tried_steps=(), is_installed=False, losses=())
+NOT_DEPLOYED = LastDeployment(record=None, steps=(), tried_steps=(), is_installed=False, was_deployed=False, losses=())
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

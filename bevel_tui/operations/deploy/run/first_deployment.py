@@ -18,7 +18,7 @@ def list_items_after(proposal: Proposal) -> tuple[OpenItem, ...]:
         return ()
     records = proposal.running.records.values()
     owed_first_checks = any(TRANSACTION in (record.pending_checks, record.failed_checks) for record in records)
-    if proposal.last.is_installed and not owed_first_checks:
+    if proposal.last.was_deployed and not owed_first_checks:
         return ()
     backed_up = {organization for record in records for organization in record.backups}
     returning = _list_returning_organizations(proposal)

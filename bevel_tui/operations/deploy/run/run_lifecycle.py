@@ -344,7 +344,7 @@ class Run:
                 error=ending.message,
                 remedy=ending.remedy,
                 code=ending.code,
-                was_deployed=self.proposal.last.is_installed,
+                was_deployed=self.proposal.last.was_deployed,
                 open_items=list_items_after(self.proposal) if ending.outcome == "ok" else (),
             )
         )

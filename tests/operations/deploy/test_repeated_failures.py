@@ -1,0 +1,39 @@
+"""Repeating a failed run does not change whether the network counts as deployed."""
+
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.sandbox.faults.inject import activate_fault
+from tests.deployed import with_deployed_copy
+from tests.operations.deploy.test_change_list import edit_network
+
+
+async def fail_deployment(deployed, network):
+    finished = [event async for event in api.deploy(network, deployed.options)][-1]
+    assert (finished.outcome, finished.code) == ("failed", None), finished
+    return finished.was_deployed
+
+
+async def destroy(deployed, network, **options):
+    events = [event async for event in api.destroy(network, replace(deployed.options, **options))]
+    assert events[-1].outcome == "ok"
+
+
+@with_deployed_copy("besu-haproxy")
+async def test_a_network_that_never_ran_is_not_still_deployed(deployed):
+    await destroy(deployed, deployed.network, purge_data=True)
+    await activate_fault(deployed.sandbox.runtime.world, deployed.sandbox.clusters, "image-missing:*:26.11.99")
+    missing = edit_network(deployed.network, {"platform.version": "26.11.99"})
+    assert [await fail_deployment(deployed, missing) for _ in range(3)] == [False, False, False]
+
+
+@pytest.mark.repeated
+@with_deployed_copy("fabric-one-cluster")
+async def test_a_failed_addition_leaves_the_network_deployed_until_it_is_stopped(deployed):
+    await activate_fault(deployed.sandbox.runtime.world, deployed.sandbox.clusters, "image-missing:*peer1*")
+    larger = edit_network(deployed.network, {"organization.fabric.peers": 2})
+    assert [await fail_deployment(deployed, larger) for _ in range(2)] == [True, True]
+    await destroy(deployed, larger)
+    assert not await fail_deployment(deployed, larger)
