@@ -40,6 +40,9 @@ class RecordedState(PermanentFacts):
     has_created: bool = True
     #: whether facts that are missing from the record were recovered from the nodes; not stored
     is_recovered: bool = field(default=False, compare=False)
+    #: whether `completed` is only a first deployment that installed its releases and then failed. Its ledger may have
+    #: started, so it gets the same protection
+    is_presumed: bool = field(default=False, compare=False)
     #: raised by each deployment that changes the network while a cluster is away, so that its older record loses
     generation: int = field(default=0, compare=False)
 
@@ -49,6 +52,11 @@ class RecordedState(PermanentFacts):
         if self.is_begun:
             return "begun"
         return "complete" if self.is_complete else "settled"
+
+    @property
+    def has_finished(self) -> bool:
+        """Whether the record shows that any deployment of the network has finished."""
+        return self.is_complete or (self.completed is not None and not self.is_presumed)
 
     @classmethod
     def of(cls, network: Network, taken: TakenPorts | None = None) -> RecordedState:
@@ -60,18 +68,19 @@ class RecordedState(PermanentFacts):
         """Return the recorded state after a complete deployment of `network`. See `assign_permanent_ports` for `taken`."""
         return replace(predict_facts(self, network, taken), is_begun=False)
 
-    def as_begun(self, former: RecordedState | None, *, was_deployed: bool = True) -> RecordedState:
+    def as_begun(
+        self, former: RecordedState | None, *, was_installed: bool = True, was_deployed: bool = True
+    ) -> RecordedState:
         """Return the provisional record that a run stores before its first step.
 
-        `former` is the record that the run found, after `settle`. `was_deployed` indicates whether the releases in
-        `former` were installed. It is a parameter because earlier versions did not record this.
+        `former` is the record that the run found, after `settle`. The flags are those of `LastDeployment`. They are
+        parameters because earlier versions did not record whether a deployment had finished.
         """
         if former is None or former.founding != self.founding:
             return replace(self, is_begun=True, is_complete=False)
-        has_run = was_deployed or former.is_complete
-        return replace(
-            self, is_begun=True, is_complete=False, completed=former.deployed if has_run else former.completed
-        )
+        completed = former.deployed if was_installed or former.is_complete else former.completed
+        is_presumed = not (was_deployed or former.has_finished)
+        return replace(self, is_begun=True, is_complete=False, completed=completed, is_presumed=is_presumed)
 
     def settle(self, releases: Mapping[str, Installed], stage: Stage = "settled") -> RecordedState:
         """Reconcile the record with what actually happened.
@@ -147,6 +156,8 @@ CREATED_KEY = "created.json"
 #: ConfigMap keys for `RecordedState.stage` and `RecordedState.completed`; earlier versions stored only what they had planned
 STAGE_KEY = "stage"
 COMPLETED_KEY = "completed.yaml"
+#: ConfigMap key that only exists while `RecordedState.is_presumed` applies to `completed`
+PRESUMED_KEY = "presumed"
 #: ConfigMap keys for `RecordedState.generation`, and for `pending` with `last_states`. Both are omitted while empty
 GENERATION_KEY = "generation"
 PENDING_KEY = "pending.json"
@@ -174,6 +185,7 @@ def to_data(recorded_state: RecordedState) -> dict[str, str]:
         **({CREATED_KEY: _to_json(sorted(recorded_state.created))} if recorded_state.has_created else {}),
         STAGE_KEY: recorded_state.stage,
         **({} if recorded_state.completed is None else {COMPLETED_KEY: dump_record(recorded_state.completed)}),
+        **({PRESUMED_KEY: "true"} if recorded_state.completed and recorded_state.is_presumed else {}),
         **({GENERATION_KEY: str(recorded_state.generation)} if recorded_state.generation else {}),
         **({PENDING_KEY: _dump_pending(recorded_state)} if recorded_state.pending else {}),
         **_EMPTY,
@@ -218,6 +230,7 @@ def of_data(data: Mapping[str, str], applied: Network | None = None) -> Recorded
         is_begun=data.get(STAGE_KEY) not in {"settled", "complete"},
         is_complete=data.get(STAGE_KEY) == "complete",
         completed=completed and resolve_defaults(completed, founding, founding),
+        is_presumed=PRESUMED_KEY in data,
         pending={name: tuple(map(str, entry["steps"])) for name, entry in pending.items()},
         last_states=last_states,
         generation=int(data.get(GENERATION_KEY) or 0),

@@ -75,10 +75,9 @@ def _is_still_deployed(running: ObservedState, record: RecordedState, steps: Seq
     histories = stored_records.select_current(running.records.values())
     if record.is_complete or not any(stored_records.is_unfinished(history.founding) for history in histories):
         return lost_keys.is_deployed(running, steps)
-    # To protect the ledger, `completed` is also set when a first deployment is repeated after it installed everything.
-    if record.completed is None or stored_records.TRANSACTION in running.pending_checks.values():
+    if not record.has_finished:
         return False
-    nodes = {(node.organization, node.release) for node in list_ledger_nodes(record.completed)}
+    nodes = {(node.organization, node.release) for node in list_ledger_nodes(record.deployed)}
     if record.attempted is not None:  # the failed edit may have removed the others
         nodes &= {(node.organization, node.release) for node in list_ledger_nodes(record.attempted)}
     releases = [step for step in select_releases(steps) if (step.organization, step.release) in nodes]

@@ -10,8 +10,8 @@ from tests.deployed import with_deployed_copy
 from tests.operations.deploy.test_change_list import edit_network
 
 
-async def fail_deployment(deployed, network):
-    finished = [event async for event in api.deploy(network, deployed.options)][-1]
+async def fail_deployment(deployed, network, **options):
+    finished = [event async for event in api.deploy(network, replace(deployed.options, **options))][-1]
     assert (finished.outcome, finished.code) == ("failed", None), finished
     return finished.was_deployed
 
@@ -26,7 +26,13 @@ async def test_a_network_that_never_ran_is_not_still_deployed(deployed):
     await destroy(deployed, deployed.network, purge_data=True)
     await activate_fault(deployed.sandbox.runtime.world, deployed.sandbox.clusters, "image-missing:*:26.11.99")
     missing = edit_network(deployed.network, {"platform.version": "26.11.99"})
-    assert [await fail_deployment(deployed, missing) for _ in range(3)] == [False, False, False]
+    assert [await fail_deployment(deployed, missing, check=False) for _ in range(3)] == [False, False, False]
+    corrected = edit_network(deployed.network, {"platform.version": "26.11.2"})
+    runs = [[event async for event in api.deploy(corrected, deployed.options)][-1] for _ in range(2)]
+    assert [(run.outcome, run.was_deployed, bool(run.open_items)) for run in runs] == [
+        ("ok", False, True),
+        ("ok", True, False),
+    ]
 
 
 @pytest.mark.repeated

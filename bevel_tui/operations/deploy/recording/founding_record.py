@@ -60,7 +60,8 @@ def build_initial_record(proposal: Proposal, running: ObservedState, *, is_chang
     if _supersedes_records(proposal):
         # With the time, the number also exceeds that of a run which was killed before it reached these clusters.
         state = replace(state, generation=max(state.generation + 1, int(running.time)))
-    return FoundingRecord(state.as_begun(previous, was_deployed=proposal.last.is_installed), keys)
+    begun = state.as_begun(previous, was_installed=proposal.last.is_installed, was_deployed=proposal.last.was_deployed)
+    return FoundingRecord(begun, keys)
 
 
 def _supersedes_records(proposal: Proposal) -> bool:
