@@ -62,14 +62,16 @@ async def deploy_clusters(deployed, network, *selected, **options):
     return {step.partition("/")[0] for step in changed}
 
 
-async def resume_without(deployed, network, cluster):
+async def resume_without(deployed, network, cluster, postponed=()):
     await stop(deployed, network)
     async with simulate_outage(deployed, cluster):
         snapshot = await api.snapshot([network], kubeconfig=deployed.options.kubeconfig)
         state = evaluate_networks(snapshot, api.diagnose(snapshot))[network.name]
         assert state.text == f"The ledger data is retained, but {cluster} cannot be read and may still run nodes"
         assert await deploy_clusters(deployed, network) == {"east", "west", "north"} - {cluster}
-    assert await deploy_clusters(deployed, network) == {cluster}
+    changed, _ = await deploy_successfully(deployed, network)
+    assert f"{cluster}/gateway" in changed
+    assert {step for step in changed if not step.startswith(f"{cluster}/")} == set(postponed)
     assert not (await preview(deployed, network)).changes
 
 
@@ -115,7 +117,7 @@ async def test_a_later_member_without_orderers_resumes_without_the_founder(deplo
     wanted = add_insurer(deployed.network, fabric={"orderers": 0, "peers": 1})
     wanted = edit(wanted, ("platform.channels.1", {"name": "claims"}), ("platform.chaincodes.0.channel", "orders"))
     await deploy_successfully(deployed, wanted)
-    await resume_without(deployed, wanted, "east")
+    await resume_without(deployed, wanted, "east", postponed=["west/insurer-net/approve-assets"])
 
 
 @pytest.mark.repeated
