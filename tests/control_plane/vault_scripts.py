@@ -16,6 +16,9 @@ from typing import Literal
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
 _ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
+#: Scripts take real time, while the kubelet's back-off is accelerated. If logins could overlap the script that sets
+#: Vault up, a Job would use up its attempts before that script ends.
+_ONE_AT_A_TIME = asyncio.Lock()
 
 
 async def run_vault_script(port: int, context: PodContext, what: Literal["manage", "login"]) -> None:
@@ -23,6 +26,11 @@ async def run_vault_script(port: int, context: PodContext, what: Literal["manage
 
     `manage`: the whole script. `login`: only the function with which all other scripts begin.
     """
+    async with _ONE_AT_A_TIME:
+        await _run_script(port, context, what)
+
+
+async def _run_script(port: int, context: PodContext, what: Literal["manage", "login"]) -> None:
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
         files = {**context.files, **await _account(context)}
