@@ -94,7 +94,7 @@ async def test_restored_organization_joins_its_channel_and_chaincode_again(tmp_p
         last = events[-1]
         assert isinstance(last, RunFinished) and last.exit_code == 0, last
         for name in ("orderer1", "orderer2", "orderer3"):
-            reason = "so that the Raft leader no longer expects the blocks that orderer-carrier-1 lost"
+            reason = "so that the Raft leader no longer expects blocks that orderer-carrier-1 may have lost"
             assert f"Restarting {name} {reason}" in texts(events)
         again = await deploy(wanted, kubeconfig)
         assert not [event for event in again if isinstance(event, ReleaseApplied)]
@@ -129,4 +129,4 @@ async def test_orderer_returns_with_an_older_copy_of_its_volume(tmp_path):
         await api.restore_volumes(backup, "bevel-west", tmp_path, [str(KEY).encode()], kubeconfig=kubeconfig)
         events = await deploy(wanted, kubeconfig)
     assert events[-1].exit_code == 0, texts(events)
-    assert "the Raft leader no longer expects the blocks that orderer-carrier-1 lost" in texts(events)
+    assert "the Raft leader no longer expects blocks that orderer-carrier-1 may have lost" in texts(events)

@@ -38,8 +38,8 @@ async def restart_other_nodes(ctx: RunContext, nodes: OrderersWithLostBlocks, st
         unmanaged_names = [node.release for node in nodes.others if not node.managed]
         if unmanaged_names:
             text = (
-                f"{names} lost blocks that the Raft leader expects it to have. If it crashes, ask the other "
-                f"operators to restart {', '.join(unmanaged_names)}, one at a time."
+                f"{names} may have lost blocks that the Raft leader expects it to have. If it crashes, ask the "
+                f"other operators to restart {', '.join(unmanaged_names)}, one at a time."
             )
             ctx.warn(step, text)
         for other_node in nodes.others:
@@ -70,7 +70,7 @@ async def _restart_node(ctx: RunContext, step: ReleaseStep, other_node: ReleaseS
     pods = await read_pods(node)
     if not pods:
         return None
-    text = f"Restarting {node.name} so that the Raft leader no longer expects the blocks that {names} lost."
+    text = f"Restarting {node.name} so that the Raft leader no longer expects blocks that {names} may have lost."
     ctx.emit(Notice(step=step.id, cluster=other_node.cluster, text=text))
     previous_uids = await delete_pods(node.access, pods)
     pod_names = [pod.name for pod in map(Pod, pods)]
