@@ -391,7 +391,7 @@ class Probe(Model):
     )
     image: Text = Field(
         "ghcr.io/hyperledger/bevel-alpine:latest",
-        description="Image for the probe pod. It must contain sh, curl and openssl. Default: an image that the ledger's Jobs also use.",
+        description="Image for the probe pod and for copying volumes. BusyBox, curl and openssl are enough for both. Default: an image that the ledger's Jobs also use.",
     )
 
 
