@@ -10,6 +10,7 @@ import copy
 from random import Random
 from typing import Any
 
+from bevel_tui.network.model import Network
 from tests.platforms.besu.partners import AUDITOR
 from tests.sequences.commands import deploy_edit
 from tests.sequences.operations import Operation, register
@@ -129,6 +130,14 @@ def edit_preset(preset: dict[str, Any], path: str, value: Any) -> dict[str, Any]
         for cluster in document["clusters"]:
             cluster["domain"] = f"{cluster['context']}.example.test"
     return document
+
+
+def edit_network(network: Network, edits: dict[str, Any]) -> Network:
+    """A copy of the network with new values, by the paths of `edit_preset`."""
+    preset = network.model_dump(mode="json", by_alias=True, exclude_unset=True)
+    for path, value in edits.items():
+        preset = edit_preset(preset, path, value)
+    return Network.model_validate(preset)
 
 
 def _set_field(path: str) -> Operation:

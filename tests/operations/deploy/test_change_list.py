@@ -7,19 +7,11 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui import api
-from bevel_tui.network.model import Network
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.views.deployment.run_changes import list_row_states
 from bevel_tui.views.state import RunView
 from tests.deployed import with_deployed_copy
-from tests.sequences.changes import edit_preset
-
-
-def edit_network(network, edits):
-    preset = network.model_dump(mode="json", by_alias=True, exclude_unset=True)
-    for path, value in edits.items():
-        preset = edit_preset(preset, path, value)
-    return Network.model_validate(preset)
+from tests.sequences.changes import edit_network
 
 
 async def deploy_as_previewed(network, options):

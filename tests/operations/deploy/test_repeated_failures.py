@@ -7,7 +7,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.sandbox.faults.inject import activate_fault
 from tests.deployed import with_deployed_copy
-from tests.operations.deploy.test_change_list import edit_network
+from tests.sequences.changes import edit_network
 
 
 async def fail_deployment(deployed, network, **options):
