@@ -110,7 +110,7 @@ def test_failed_job_is_traced_to_the_other_cluster(tmp_path):
     [
         repeated((), {"names": "*.east.example.test"}, ("west", "east", "dns"), id="dns"),
         repeated((), {"paths": "127.101.2.*:* refused"}, ("west", "west", "address"), id="hairpin"),
-        repeated(("forwarder-down:east",), {}, ("here", "east", "address"), id="load-balancer"),
+        repeated(("forwarder-down:east",), {}, ("east", "east", "address"), id="load-balancer"),
         repeated(("crash:joinchannel*",), {}, None, id="working-path"),
     ],
 )

@@ -24,7 +24,8 @@ async def test_peers_connect_though_records_come_late(testbed: FaultTestbed) -> 
         if event.type == "step-finished" and event.step.endswith("/genesis"):
             asyncio.get_running_loop().call_later(15, troubles.heal, "late")
 
-    events = await testbed.deploy(when=create_records_late)
+    # Otherwise the link test would hold back the genesis until the records exist.
+    events = await testbed.deploy(when=create_records_late, ignore_links=True)
     assert read_outcome(events)[0] == 0, read_outcome(events)
     ledger = testbed.ledger
     assert {len(ledger.peers(node)) for node in ledger.nodes()} == {5}
