@@ -604,8 +604,15 @@ async def test_entering_a_genesis_asks_for_enodes_instead_of_a_consensus(monkeyp
 THREE_CLUSTERS = [ready_context(f"kind-{name}", simulated=True) for name in ("east", "west", "north")]
 
 
-@pytest.mark.parametrize("size", [(80, 24), pytest.param((140, 40), marks=pytest.mark.repeated)])
-async def test_the_drawing_says_what_the_loss_of_each_cluster_does(monkeypatch, tmp_path, size) -> None:
+@pytest.mark.parametrize(
+    ("size", "verdict"),
+    [
+        ((80, 24), "✓ The ledger keeps running without any one cluster."),
+        pytest.param((140, 40), "✓ The ledger survives the loss of any one cluster.", marks=pytest.mark.repeated),
+    ],
+    ids=["80x24", "140x40"],
+)
+async def test_the_drawing_says_what_the_loss_of_each_cluster_does(monkeypatch, tmp_path, size, verdict) -> None:
     app, _setup = open_wizard(monkeypatch, tmp_path, THREE_CLUSTERS)
     async with run_app(app, size) as pilot:
 
@@ -624,7 +631,7 @@ async def test_the_drawing_says_what_the_loss_of_each_cluster_does(monkeypatch, 
         assert_shows(pilot, "Losing east stops the ledger.")
         await press(pilot, "backspace", "ctrl+n")
         await settle(pilot)
-        assert_shows(pilot, "✓ The ledger keeps running without any one cluster.", "each keeps an orderer")
+        assert_shows(pilot, verdict, "each keeps an orderer")
 
 
 async def test_next_and_skip_take_the_highlighted_answer(monkeypatch, tmp_path) -> None:

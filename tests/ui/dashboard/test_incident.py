@@ -166,16 +166,19 @@ async def test_a_wide_page_follows_the_log_of_the_failing_container():
 @pytest.mark.repeated
 async def test_the_story_and_fix_of_every_real_fault_fit_a_small_terminal():
     fake_watch = FakeWatch(healthy())
-    hidden = []
+    hidden, without_cause = [], []
     async with open_dashboard(fake_watch, (80, 24)) as (pilot, source):
         for revision, path in enumerate(sorted(REAL.glob("*.json.gz")), start=2):
             fake_watch.queue.put_nowait(load(path))
             await wait_until_drawn(pilot, source, revision)
             story = pilot.app.screen.query_one("#story")
             folded = len(source.list_chains()) - 1
-            if story.line_count - folded > story.size.height:
+            if not source.list_chains():
+                without_cause.append(path.name)
+            elif story.line_count - folded > story.size.height:
                 hidden.append(f"{path.name}\n{read_screen(pilot.app)}")
     assert not hidden, "\n".join(hidden)
+    assert without_cause == ["fabric-harmless-changes.json.gz"]
 
 
 async def test_a_new_block_during_an_outage_withdraws_the_fix_and_queries_the_nodes_once():
