@@ -32,9 +32,9 @@ class PseudoTerminal:
         self._written = ""
         self._since = 0
 
-    def wait(self, *words: str) -> None:
+    def wait(self, *words: str, wait_timeout: float = TIMEOUT_SECONDS) -> None:
         """Until all of this was written after the last key."""
-        end = time.monotonic() + TIMEOUT_SECONDS
+        end = time.monotonic() + wait_timeout
         while True:
             said = " ".join(_CONTROL.sub(" ", self._written[self._since :]).split())
             if all(word in said for word in words):

@@ -78,7 +78,7 @@ def test_the_tour_returns_to_the_wizard_with_its_options(tmp_path):
         terminal.wait("Take the tour")
         terminal.keys("Down", "Down", "Enter")
         for text in ("to cut off", "reconnects it", "It has caught up", "to undo it", "your own network"):
-            terminal.wait(text)
+            terminal.wait(text, wait_timeout=400)  # two of these wait for a whole deployment
             terminal.text("\x0e")
         terminal.wait("New network")
         assert not terminal.said("No kubeconfig")
