@@ -91,9 +91,9 @@ def with_values(document: Json, *changes: tuple[str, Any]) -> Json:
         if value is ...:
             del node[last]
         elif isinstance(node, list) and last == len(node):
-            node.append(value)
+            node.append(copy.deepcopy(value))
         else:
-            node[last] = value
+            node[last] = copy.deepcopy(value)
     return changed
 
 
