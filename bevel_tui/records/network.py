@@ -391,7 +391,8 @@ class Probe(Model):
     )
     image: Text = Field(
         "ghcr.io/hyperledger/bevel-alpine:latest",
-        description="Image for the probe pod and for copying volumes. BusyBox, curl and openssl are enough for both. Default: an image that the ledger's Jobs also use.",
+        description="Image for the probe pod and for copying volumes. BusyBox, curl and openssl are enough for both. "
+        "Default: an image that the ledger's Jobs also use.",
     )
 
 
