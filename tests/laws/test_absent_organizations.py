@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
+import yaml
 
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import of_data, to_data
 from bevel_tui.plan.decide.absence.needed_organizations import can_change_records, map_step_needs
+from bevel_tui.plan.decide.effects.permanence.way_back import announce_permanent_changes
 from bevel_tui.plan.decide.steps.release_digests import release_digest
 from bevel_tui.plan.ownership import awaited_steps
 from bevel_tui.plan.step_queries import select_releases
@@ -17,7 +20,7 @@ from tests.laws import sample_networks
 from tests.laws.cases import BASES, CASES
 from tests.laws.cluster_model import ClusterModel
 from tests.network.documents import build_network
-from tests.operations.deploy.absence.outages import edit
+from tests.operations.deploy.absence.outages import TRADE, edit
 
 LABELS = ("pods", {"labels": {"team": "ledger"}})
 
@@ -140,3 +143,14 @@ def test_a_minority_can_repair_while_a_removal_is_pending():
     model.deploy(closed, left_alone=("gamma",)).enforce()
     proposal = model.propose_without(closed, "west", "south")
     assert proposal.removals.deferred and proposal.error is None
+
+
+@pytest.mark.parametrize("away", [(), ("north",), ("west",)], ids=["present", "north", "west"])
+def test_an_absence_does_not_make_a_change_permanent(away):
+    network = build_network(yaml.safe_load(Path(TRADE).read_text()), ("platform.chaincodes", []))
+    model = ClusterModel()
+    model.deploy(network).enforce()
+    insurer = {"name": "insurer", "cluster": "east", "fabric": {"orderers": 0, "peers": 1}}
+    proposal = announce_permanent_changes(model.propose_without(edit(network, ("organizations.3", insurer)), *away))
+    assert proposal.error is None
+    assert [one.subject for one in proposal.effects if one.code == "permanent-change"] == ["insurer"]

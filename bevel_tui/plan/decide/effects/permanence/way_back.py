@@ -59,7 +59,7 @@ def announce_permanent_changes(proposal: DecidedProposal) -> DecidedProposal:
         announced |= {f"organizations.{name}.exposure" for name in closed}
         announcements += _announce_additions(way_back, only_nodes=bool(announced))
         for obstacle in way_back.effects:
-            if obstacle.is_guarded and announced.isdisjoint((obstacle.path, obstacle.subject)):
+            if _is_lasting_obstacle(obstacle) and announced.isdisjoint((obstacle.path, obstacle.subject)):
                 announcements.append(_describe_obstacle(obstacle))
     return replace(proposal, effects=(*effects, *dict.fromkeys(announcements)))
 
@@ -87,6 +87,11 @@ def _propose_way_back(proposal: DecidedProposal, former: PermanentFacts) -> Plan
     removals = find_removal_steps(last.steps, reverted.plan.steps)
     way_back = reverted.as_planned(last, reverted.compare_with(last), new, removals).add_effects(effects)
     return add_option_effects(way_back)
+
+
+def _is_lasting_obstacle(effect: Effect) -> bool:
+    """Return whether the effect would refuse the way back even if every organization took part in that run."""
+    return effect.is_guarded and effect.action != "change-part"
 
 
 def _describe_closing(names: Sequence[str]) -> Effect:
