@@ -210,12 +210,12 @@ def _find_missing_pull_secrets(snapshot: ClusterSnapshot, pod: Pod) -> tuple[str
 def _advise_on_missing_image(image: str) -> str:
     """Return the remedy for an image that is missing from the registry.
 
-    For a ledger node's image, the remedy suggests correcting `platform.version`. That field does not affect other
-    images, so they get a different remedy.
+    For a ledger node's image, the remedy suggests setting `platform.version`, because a network keeps its version if
+    the field is only deleted. That field does not affect other images, so they get a different remedy.
     """
     repository, _, tag = image.rpartition(":")
     if _NODE_VERSION.match(tag) and not _SUPPORTING_IMAGE.search(repository):
-        return "Correct platform.version in the preset, or push the image to the registry. Then deploy again."
+        return "Set platform.version to an existing version, or push the image to the registry. Then deploy again."
     return (
         "Compare the image with the names and tags in the registry. If you manage the registry, push the image to it. "
         "Otherwise, use a registry mirror that has a copy, or a version of the chart with a different image. Then deploy again."
