@@ -335,7 +335,7 @@ async def test_secrets_and_charts_are_tried(monkeypatch: pytest.MonkeyPatch, tmp
         draft.set(("vault", "token"), {"env": "NO_TOKEN"})
         draft.set(("registry", "server"), "registry.example.com")
         draft.set(("registry", "username"), {"env": "REGISTRY_USER"})
-        draft.set(("registry", "password"), {"file": str(tmp_path / "nothing")})
+        draft.set(("registry", "password"), {"file": "/missing/password"})
         draft.set(("charts", "ledger", "path"), str(tmp_path))
         await go_to_review(pilot)
         for row, results in {
