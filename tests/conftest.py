@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import gc
+import itertools
 import os
 import sys
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
 from pathlib import Path
 
 import pytest
@@ -15,7 +16,7 @@ from tests.kubeconfig_guard import guard_kubeconfigs
 from tests.offline.attempts import guard_environment, take_attempts
 from tests.sample_events import SampleRuns
 
-pytest_plugins = ["tests.timing", "tests.selection", "tests.reported_bugs"]
+pytest_plugins = ["tests.timing", "tests.selection", "tests.scheduling", "tests.resumption", "tests.reported_bugs"]
 
 # Machines are noisy: how long an example takes is a benchmark's business, not a test's.
 # A commit gets the same examples in every run. BEVEL_TUI_EXPLORE=1 draws new ones.
@@ -35,6 +36,18 @@ sys.dont_write_bytecode = False
 
 os.environ.update(guard_environment(os.environ.get("PYTHONPATH")))
 
+_folder_numbers = itertools.count()
+#: the tests of the clients, of the API server and of TLS, and the deployments of each ledger's shipped presets
+_WITH_REAL_CONNECTIONS = (
+    "tests/clusters/",
+    "tests/control_plane/",
+    "tests/sandbox/apiserver/",
+    "tests/sandbox/test_imitations.py",
+    "tests/sandbox/test_shipped_presets.py",
+    "tests/security/",
+    "tests/test_smoke.py",
+)
+
 
 def pytest_configure() -> None:
     """Collect garbage less often, starting with the import of the tests, which leaves hardly any."""
@@ -45,6 +58,17 @@ def pytest_collection_finish() -> None:
     """Freeze the imported modules, so that the garbage collector does not scan them repeatedly."""
     gc.collect()
     gc.freeze()
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object]:
+    """Reach simulated API servers in memory, during the test and its fixtures."""
+    if not item.get_closest_marker("sandbox") or item.nodeid.startswith(_WITH_REAL_CONNECTIONS):
+        return (yield)
+    from tests.memory_transport import connect_in_memory
+
+    with connect_in_memory():
+        return (yield)
 
 
 @pytest.fixture(autouse=True, scope="session")
@@ -66,6 +90,14 @@ def _start_helm_without_fork() -> Iterator[None]:
         for module in ("child_process", "sdk_process"):
             monkeypatch.setattr(f"bevel_tui.clusters.helm.{module}.die_with_parent", None)
         yield
+
+
+@pytest.fixture
+def tmp_path(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """An empty folder. pytest's own fixture lists the folders of all earlier tests to choose a name."""
+    folder = tmp_path_factory.getbasetemp() / f"test{next(_folder_numbers)}"
+    folder.mkdir(mode=0o700)
+    return folder
 
 
 @pytest.fixture(autouse=True)

@@ -1,4 +1,4 @@
-"""Deploy a preset once in each pytest process, and give every test its own copy of the running network.
+"""Deploy a preset once, and give every test its own copy of the running network.
 
     @with_deployed_copy("besu-two-clusters")
     async def test_something(deployed, tmp_path): ...
@@ -35,6 +35,9 @@ from tests.sequences.forked_processes import run_in_copy
 from tests.virtual_clock import VirtualLoop, keep_helm_processes
 
 SPEED = 30.0
+_SHIPPED_PRESETS = Path(__file__).parents[1] / "presets"
+#: at most one network, by its preset; the tests that need it run one after the other
+_paused_networks: dict[str, _PausedNetwork] = {}
 
 
 @dataclass(frozen=True)
@@ -60,6 +63,17 @@ async def _deploy_in_sandbox(preset: str) -> AsyncIterator[DeployedNetwork]:
             yield DeployedNetwork(network, sandbox, options, events)
 
 
+def mark_deployed_copy(preset: str) -> pytest.MarkDecorator:
+    """The mark that schedules a test with the others that use the preset. `with_deployed_copy` applies it."""
+    return pytest.mark.starts_from(_normalize_preset(preset))
+
+
+def _normalize_preset(preset: str) -> str:
+    """Return the same text for each way to name a preset."""
+    shipped = _SHIPPED_PRESETS / f"{preset}.yaml"
+    return str((shipped if shipped.exists() else Path(preset)).resolve())
+
+
 def with_deployed_copy(preset: str) -> Callable[[Callable[..., Awaitable[None]]], Callable[..., None]]:
     """Decorate an async test whose first parameter is a `DeployedNetwork`. `preset` is a shipped preset's name, or a path."""
 
@@ -73,7 +87,7 @@ def with_deployed_copy(preset: str) -> Callable[[Callable[..., Awaitable[None]]]
 
         _, *fixture_parameters = inspect.signature(test).parameters.values()
         run_test.__signature__ = inspect.Signature(fixture_parameters)
-        return pytest.mark.sandbox(run_test)
+        return mark_deployed_copy(preset)(pytest.mark.sandbox(run_test))
 
     return decorate
 
@@ -83,9 +97,18 @@ async def _deploy_and_run(preset: str, test: Callable[[DeployedNetwork], Awaitab
         await test(deployed)
 
 
-@functools.cache
 def _deploy_once(preset: str) -> _PausedNetwork:
-    return _PausedNetwork(preset)
+    key = _normalize_preset(preset)
+    if key not in _paused_networks:
+        _close_paused_network()
+        _paused_networks[key] = _PausedNetwork(preset)
+    return _paused_networks[key]
+
+
+@atexit.register
+def _close_paused_network() -> None:
+    while _paused_networks:
+        _paused_networks.popitem()[1].close()
 
 
 class _PausedNetwork:
@@ -97,7 +120,6 @@ class _PausedNetwork:
         self._stack = contextlib.AsyncExitStack()
         self._deployed = self._run(self._stack.enter_async_context(_deploy_in_sandbox(preset)))
         self._run(self._wait_for_helm_exit())
-        atexit.register(self._close)
 
     def run_test(self, test: Callable[[DeployedNetwork], Awaitable[None]]) -> None:
         """Run a test in a copy of this process, and fail with its traceback if it raises anything."""
@@ -133,6 +155,6 @@ class _PausedNetwork:
                 await self._loop.stop_idle_helm()
                 await asyncio.sleep(1)
 
-    def _close(self) -> None:
+    def close(self) -> None:
         self._run(self._stack.aclose())
         self._loop.close()

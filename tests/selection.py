@@ -1,4 +1,4 @@
-"""Selects the tests to run, and their order.
+"""Selects the tests to run.
 
 `--quick` runs the tests that `quick_set.toml` lists, and `--no-quick` runs all others. Tests that need Bevel's charts are
 deselected unless BEVEL_CHARTS is set.
@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.timing import Seconds, read_table
+from tests.timing import name_file
 
 TESTS = Path(__file__).parent
 QUICK_SET: dict[str, list[str]] = tomllib.loads((TESTS / "quick_set.toml").read_text("utf-8"))
@@ -24,12 +24,8 @@ _QUICK_FILES = {TESTS / entry.partition("::")[0] for entry in QUICK_ENTRIES}
 _NEVER_QUICK = ("outside", "bevel_charts", "repeated")
 
 
-def _name_file(path: Path) -> str:
-    return path.relative_to(TESTS).as_posix() if path.is_relative_to(TESTS) else ""
-
-
 def _is_quick(item: pytest.Item) -> bool:
-    file = _name_file(item.path)
+    file = name_file(item.nodeid)
     function = item.name.partition("[")[0]
     is_listed = file in QUICK_ENTRIES or f"{file}::{function}" in QUICK_ENTRIES
     return is_listed and not any(map(item.get_closest_marker, _NEVER_QUICK))
@@ -46,12 +42,6 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--no-quick", action="store_const", const=False, dest="quick", help="run all other tests")
 
 
-def pytest_configure(config: pytest.Config) -> None:
-    """Keep our order. By default, pytest-xdist starts with the files that have the most tests, which are the fastest."""
-    if hasattr(config.option, "loadscopereorder"):
-        config.option.loadscopereorder = False
-
-
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
     """With `--quick`, do not import other files, which takes long and may need further libraries."""
     if config.option.quick and not any(file.is_relative_to(collection_path) for file in _QUICK_FILES):
@@ -61,13 +51,11 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Select the tests, and start the slowest files first so that all workers finish at about the same time."""
     for item in items:
         if item.get_closest_marker("skipif"):
             item.add_marker("outside")
     config.hook.pytest_deselected(items=[item for item in items if not _is_selected(item)])
     items[:] = filter(_is_selected, items)
-    items.sort(key=lambda item: -read_table().get(_name_file(item.path), Seconds()).clock)
 
 
 @pytest.hookimpl(wrapper=True)
@@ -78,10 +66,3 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
         report.outcome = "failed"
         report.longrepr = f"A quick test must run everywhere. Mark this one as `outside`. {report.longrepr}"
     return report
-
-
-@pytest.hookimpl(optionalhook=True)
-def pytest_xdist_auto_num_workers(config: pytest.Config) -> int:
-    """Choose the number for `-n auto`. Quick tests are CPU-bound, while the others wait about half of the time."""
-    cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
-    return min(cores, 4) if config.option.quick else cores + min(cores, max(cores // 2, 2))

@@ -100,12 +100,7 @@ BEVEL_CHARTS = [
     ("preset", "charts"),
     [
         *repeat_except(((preset, "stand-in") for preset in CHOSEN), ("fabric-chaincode", "stand-in")),
-        pytest.param("fabric-chaincode", "bevel", marks=BEVEL_CHARTS),
-        *(
-            pytest.param(preset, "bevel", marks=[*BEVEL_CHARTS, pytest.mark.repeated])
-            for preset in PRESETS
-            if preset != "fabric-chaincode"
-        ),
+        *(pytest.param(preset, "bevel", marks=[*BEVEL_CHARTS, pytest.mark.repeated]) for preset in PRESETS),
     ],
 )
 def test_a_preset_deploys_is_reachable_and_stays_as_it_is(

@@ -18,8 +18,7 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.faults.catalogue import BY_NAME
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.ledger_certificates import self_signed
-from tests.deployed import with_deployed_copy
-from tests.marks import repeated
+from tests.deployed import mark_deployed_copy, with_deployed_copy
 from tests.remedies.cases import CASES
 from tests.remedies.user import User
 
@@ -73,8 +72,18 @@ def test_every_case_belongs_to_a_fault():
     assert CASES.keys() - BY_NAME.keys() == set()
 
 
+def list_cases():
+    cases = []
+    for name in BY_NAME:
+        marks = [mark_deployed_copy(RemedyCase(**CASES.get(name, {})).network)]
+        if name in REPEATED:
+            marks.append(pytest.mark.repeated)
+        cases.append(pytest.param(name, marks=marks))
+    return cases
+
+
 @pytest.mark.sandbox
-@pytest.mark.parametrize("name", [repeated(name) if name in REPEATED else name for name in BY_NAME])
+@pytest.mark.parametrize("name", list_cases())
 def test_following_the_remedy_ends_at_healthy(name, tmp_path, monkeypatch):
     assert name in CASES, f"Add the remedy for {name} to cases.toml."
     monkeypatch.chdir(tmp_path)

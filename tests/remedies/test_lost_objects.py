@@ -20,7 +20,7 @@ from bevel_tui.network.load import parse
 from bevel_tui.network.save import dump
 from bevel_tui.records.events import CheckDone
 from bevel_tui.records.steps import ObjectRef
-from tests.deployed import with_deployed_copy
+from tests.deployed import mark_deployed_copy, with_deployed_copy
 from tests.remedies.user import User
 
 FABRIC = str(Path(__file__).with_name("lost_objects_fabric.yaml"))
@@ -106,15 +106,22 @@ LOSSES = [
 ]
 
 
+def choose_preset(loss: Loss) -> str:
+    return FABRIC if loss.namespace.endswith("-net") else BESU
+
+
 def name_case(loss: Loss):
     name = re.sub("[ /]", ":", f"{loss.namespace} {loss.deleted}")
-    return pytest.param(loss, id=name, marks=[pytest.mark.repeated] if loss.is_repeated else [])
+    marks = [mark_deployed_copy(choose_preset(loss))]
+    if loss.is_repeated:
+        marks.append(pytest.mark.repeated)
+    return pytest.param(loss, id=name, marks=marks)
 
 
 @pytest.mark.sandbox
 @pytest.mark.parametrize("loss", [name_case(loss) for loss in LOSSES])
 def test_the_first_advice_works_and_loses_the_least(loss):
-    with_deployed_copy(FABRIC if loss.namespace.endswith("-net") else BESU)(follow_first_advice)(loss=loss)
+    with_deployed_copy(choose_preset(loss))(follow_first_advice)(loss=loss)
 
 
 async def follow_first_advice(deployed, loss: Loss) -> None:

@@ -18,7 +18,7 @@ from tests.sequences import table
 from tests.sequences.decisions import DELETES_DATA, NOT_APPLICABLE, REFUSED, decide_commands
 from tests.sequences.operator_environment import Setup
 from tests.sequences.saved_states import SavedStates
-from tests.sequences.sequence_runner import check_sequence, list_transitions
+from tests.sequences.sequence_runner import check_sequence, list_transitions, mark_sequence
 
 #: by platform and state, the commands that CI executes in addition to those that delete data
 _SAMPLE = {
@@ -69,14 +69,18 @@ class Cell(NamedTuple):
 
 
 def list_checks(platform: str) -> list[Any]:
-    """The pytest parameters (check, cell), grouped by state so that each state is reached only once."""
+    """The pytest parameters (check, cell)."""
     checks = []
-    for state in table.list_states(platform):
+    for state, steps in table.list_states(platform).items():
         for command in table.DECIDED:
-            checks.append(pytest.param(check_decision, Cell(platform, state, command), id=f"{state}:{command}:decide"))
+            cell = Cell(platform, state, command)
+            marks = [mark_sequence(platform, 1, steps)]
+            checks.append(pytest.param(check_decision, cell, id=f"{state}:{command}:decide", marks=marks))
         for command in table.COMMANDS:
             cell = Cell(platform, state, command)
-            marks = () if cell.is_executed_in_ci else pytest.mark.repeated
+            marks = [mark_sequence(platform, 1, (*steps, command))]
+            if not cell.is_executed_in_ci:
+                marks.append(pytest.mark.repeated)
             checks.append(pytest.param(check_execution, cell, id=f"{state}:{command}:execute", marks=marks))
     return checks
 

@@ -1,11 +1,11 @@
-"""The tests in a file share the states that they reach."""
+"""Consecutive tests share the states that they reach."""
 
 import contextlib
 
 import pytest
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture(scope="session")
 def states():
     from tests.sequences.saved_states import SavedStates  # it imports the whole sandbox
 

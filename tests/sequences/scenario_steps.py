@@ -6,6 +6,8 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Any
 
+import pytest
+
 from tests.sequences.invariants import is_record, is_rendered_by_chart
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.operator_environment import OperatorEnvironment, Setup
@@ -33,16 +35,17 @@ def operator_scenario(platform: str, clusters: int) -> Callable[[Story], Callabl
 def scenario_starting_from(
     beginning: Story, platform: str, clusters: int, *, has_spare: bool = False
 ) -> Callable[[Story], Callable[[SavedStates], None]]:
-    """Like `operator_scenario`, but the scenario continues from a copy of `beginning`, which consecutive tests run only once."""
+    """Like `operator_scenario`, but the scenario continues from a copy of `beginning`, which is only run once."""
 
     def decorate(scenario: Story) -> Callable[[SavedStates], None]:
+        setup = Setup(platform, clusters, has_spare)
         _STORIES.extend((beginning, scenario))
         stages = [_RunScenario(_STORIES.index(part)) for part in (beginning, scenario)]
 
         def test(states: SavedStates) -> None:
-            list(states.run(Setup(platform, clusters, has_spare), stages))
+            list(states.run(setup, stages))
 
-        return test
+        return pytest.mark.starts_from(f"{setup} {beginning.__module__}.{beginning.__name__}")(test)
 
     return decorate
 

@@ -23,6 +23,8 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import cast
 
+import pytest
+
 from tests.sequences import (  # noqa: F401 - it registers its operations
     absent_clusters,
     disasters,
@@ -95,11 +97,20 @@ def run_scenario(platform: str, clusters: int, scenario: Callable[[Operator], Aw
         environment.runner.run(scenario(environment.operator))  # type: ignore[arg-type]
 
 
+def mark_sequence(platform: str, clusters: int, steps: Steps) -> pytest.MarkDecorator:
+    """The mark that schedules a test right after those that begin with the same steps, whose states it can reuse."""
+    first_step, *later_steps = add_initial_steps(steps)
+    return pytest.mark.starts_from(f"{_choose_setup(platform, clusters, steps)} {first_step}", *later_steps)
+
+
+def _choose_setup(platform: str, clusters: int, steps: Steps) -> Setup:
+    return Setup(platform, clusters, has_spare=any(step.startswith(WITH_SPARE) for step in steps))
+
+
 def run_sequence(states: SavedStates, platform: str, clusters: int, steps: Steps) -> list[StepResult]:
     """Play a sequence from empty clusters, and return the result of each step that was reached."""
-    has_spare = any(step.startswith(WITH_SPARE) for step in steps)
     results: list[StepResult] = []
-    for played in states.run(Setup(platform, clusters, has_spare), list_transitions(platform, steps)):
+    for played in states.run(_choose_setup(platform, clusters, steps), list_transitions(platform, steps)):
         results += played
         if results[-1].has_ended:
             break

@@ -86,8 +86,8 @@ def test_each_field_has_an_edit(platform):
 
 
 def list_cells_executed_in_ci(platform: str) -> set[Cell]:
-    unmarked = [parameter.values for parameter in list_checks(platform) if not parameter.marks]
-    return {cell for check, cell in unmarked if check is check_execution}
+    default = [case.values for case in list_checks(platform) if pytest.mark.repeated not in case.marks]
+    return {cell for check, cell in default if check is check_execution}
 
 
 @pytest.mark.parametrize("platform", PARTS)

@@ -4,14 +4,14 @@ import pytest
 
 from tests.sequences import table
 from tests.sequences.changes import CHANGES
-from tests.sequences.sequence_runner import check_sequence
+from tests.sequences.sequence_runner import check_sequence, mark_sequence
 
 pytestmark = [pytest.mark.repeated, pytest.mark.sandbox]
 
 EDITS = [
-    pytest.param(platform, steps, id=f"{platform}:{steps[-1]}")
+    pytest.param(platform, steps, id=f"{platform}:{steps[-1]}", marks=mark_sequence(platform, 1, steps))
     for platform in CHANGES
-    for steps in sorted(table.list_edits(platform))
+    for steps in table.list_edits(platform)
 ]
 
 

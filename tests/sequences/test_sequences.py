@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.sequences.sequence_runner import RECOVER, add_initial_steps, check_sequence, generate_steps
+from tests.sequences.sequence_runner import RECOVER, check_sequence, generate_steps, mark_sequence
 
 pytestmark = pytest.mark.sandbox
 
@@ -53,18 +53,16 @@ SEEDS = {"besu": range(4), "fabric": range(1)}
 
 
 def list_cases() -> list:
-    """The sequences, sorted so that those with the same first steps share them."""
     sequences = [(platform, clusters, (*steps.split(","), RECOVER), steps) for platform, clusters, steps in SEQUENCES]
     for platform, seeds in SEEDS.items():
         sequences += [(platform, 1, generate_steps(platform, seed, 3), f"seed-{seed}") for seed in seeds]
     cases = []
     for platform, clusters, steps, name in sequences:
-        is_repeated = platform not in SEEDS or clusters > 1 or name in REPEATED
-        marks = pytest.mark.repeated if is_repeated else ()
-        cases.append(
-            pytest.param(platform, clusters, add_initial_steps(steps), id=f"{platform}-{clusters}:{name}", marks=marks)
-        )
-    return sorted(cases, key=lambda case: case.values)
+        marks = [mark_sequence(platform, clusters, steps)]
+        if platform not in SEEDS or clusters > 1 or name in REPEATED:
+            marks.append(pytest.mark.repeated)
+        cases.append(pytest.param(platform, clusters, steps, id=f"{platform}-{clusters}:{name}", marks=marks))
+    return cases
 
 
 @pytest.mark.parametrize(("platform", "clusters", "steps"), list_cases())

@@ -2,27 +2,33 @@
 
 import pytest
 
-from tests.sequences.sequence_runner import check_sequence
+from tests.sequences.sequence_runner import check_sequence, mark_sequence
 from tests.sequences.situations import SITUATIONS
 
 pytestmark = pytest.mark.sandbox
+
+ROLLBACK = ("kill-helm-upgrade", "rollback")
 
 
 def list_cases():
     cases = []
     for name, situation in SITUATIONS.items():
-        for case in sorted((*situation.cases, *situation.more)):
-            marks = pytest.mark.repeated if case in situation.more else ()
-            cases.append(pytest.param(situation, case, id=f"{name}:{case}", marks=marks))
+        for case in (*situation.cases, *situation.more):
+            steps = (*situation.steps, *case.split(","))
+            marks = [mark_sequence(situation.platform, situation.clusters, steps)]
+            if case in situation.more:
+                marks.append(pytest.mark.repeated)
+            cases.append(pytest.param(situation, steps, id=f"{name}:{case}", marks=marks))
     return cases
 
 
-@pytest.mark.parametrize(("situation", "case"), list_cases())
-def test_command_is_safe_in_situation(states, situation, case):
-    check_sequence(states, situation.platform, situation.clusters, (*situation.steps, *case.split(",")))
+@pytest.mark.parametrize(("situation", "steps"), list_cases())
+def test_command_is_safe_in_situation(states, situation, steps):
+    check_sequence(states, situation.platform, situation.clusters, steps)
 
 
+@mark_sequence("besu", 1, ROLLBACK)
 def test_dashboard_rolls_back_a_pending_release(states):
     """No state of the table has a pending upgrade, so the dashboard never offers a rollback there."""
-    *_, rollback = check_sequence(states, "besu", 1, ("kill-helm-upgrade", "rollback"))
+    *_, rollback = check_sequence(states, "besu", 1, ROLLBACK)
     assert rollback.exit_codes == (0,), str(rollback)

@@ -11,7 +11,7 @@ import yaml
 
 from tests.sequences.absent_clusters import CHECKED, STATES, list_commands
 from tests.sequences.decisions import NOT_APPLICABLE
-from tests.sequences.sequence_runner import check_sequence
+from tests.sequences.sequence_runner import check_sequence, mark_sequence
 
 pytestmark = pytest.mark.sandbox
 
@@ -30,12 +30,24 @@ CELLS = [
 ]
 
 
-@pytest.mark.parametrize(
-    "cell", [pytest.param(cell, marks=() if cell in SAMPLE else pytest.mark.repeated) for cell in CELLS]
-)
-def test_run_completes_or_changes_nothing(states, cell):
-    platform, state, command = cell.split(":", 2)
-    *_, played = check_sequence(states, platform, 3, (*STATES[state], CHECKED + command))
+def list_steps(state, command):
+    return (*STATES[state], CHECKED + command)
+
+
+def list_cases():
+    cases = []
+    for cell in CELLS:
+        platform, state, command = cell.split(":", 2)
+        marks = [mark_sequence(platform, 3, list_steps(state, command))]
+        if cell not in SAMPLE:
+            marks.append(pytest.mark.repeated)
+        cases.append(pytest.param(platform, state, command, id=cell, marks=marks))
+    return cases
+
+
+@pytest.mark.parametrize(("platform", "state", "command"), list_cases())
+def test_run_completes_or_changes_nothing(states, platform, state, command):
+    *_, played = check_sequence(states, platform, 3, list_steps(state, command))
     outcome = f"exit {' '.join(map(str, played.exit_codes))}" if played.exit_codes else NOT_APPLICABLE
     expected = yaml.safe_load(EXPECTED.read_text())
     row = expected.setdefault(f"{platform}:{state}", {})
