@@ -32,7 +32,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [demo, sequences, sandbox, operations, parts, commands, screens, control-plane, environments, core, lint]
+        stage: [demo, tests, environments, wheel, lint]
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ github.event_name == 'schedule' && 120 || 40 }}
     steps:
@@ -94,4 +94,5 @@ jobs:
         env:
           BASE: ${{ github.event.pull_request.base.sha }}
         run: .venv/bin/python tools/render_charts.py --check --since "$BASE"
-      - run: bash .ci/charts
+      - run: bash .ci/run charts
+      - run: .venv/bin/pytest -q -n auto -m bevel_charts --ignore tests/control_plane
