@@ -70,6 +70,12 @@ class _Resumption:
                 record.write(f"{report.nodeid}\n")
 
     def pytest_sessionfinish(self, session: pytest.Session) -> None:
+        if self._is_worker:
+            return
+        if not self._record.name.startswith(digest_tree(session.config.rootpath)):
+            self._record.unlink(
+                missing_ok=True
+            )  # files changed during the run, so its results belong to no single tree
         if session.exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and self._passed_before:
             session.exitstatus = pytest.ExitCode.OK
 
