@@ -169,7 +169,7 @@ async def api_recorder(server: Server) -> AsyncIterator[ApiRecorder]:
 def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> Iterator[None]:
     """A contract test that went well so far passes if its answers are the recorded ones."""
     result = yield
-    asker = pyfuncitem.funcargs.get("ask")
+    asker = pyfuncitem.funcargs.get("api_recorder")
     if isinstance(asker, ApiRecorder):
         real = "real" in pyfuncitem.callspec.params.values()
         contract.assert_matches_recording(pyfuncitem.originalname.removeprefix("test_"), asker.transcript, real=real)
