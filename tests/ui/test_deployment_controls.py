@@ -43,6 +43,10 @@ def state(step: str) -> Callable[[RunView], str]:
     return lambda view: view.steps[step].state if step in view.steps else "planned"
 
 
+def list_running_steps(view: RunView) -> list[str]:
+    return sorted(step.id for step in view.list_steps("running"))
+
+
 async def namespaces(clusters: RunningSandbox, context: str) -> set[str]:
     client = await KubeClient.connect(context, str(clusters.kubeconfig))
     try:
@@ -60,11 +64,15 @@ async def test_what_breaks_is_mended_tried_again_and_reached(tmp_path: Path) -> 
         pull = await activate_fault(world, servers, "image-missing:alpha-bes")
         records = await activate_fault(world, servers, "record-missing")
         run = await ann.deploys("small.yaml", clusters.kubeconfig)
-        # paused: what runs is finished, nothing new begins
-        await ann.wait_for_state(run, lambda view: view.steps)
+        # The missing records hold the run: every step that has not begun depends on them.
+        await ann.wait_for_state(run, lambda view: list_running_steps(view) == ["east/dns", "west/dns"])
+        await ann.wait_for_text("Still missing")
+        # during a pause, running steps finish and no new ones begin
         await ann.press_keys("p")
-        await ann.wait_for_state(run, lambda view: view.paused and not view.counts()["running"])
+        await ann.wait_for_state(run, lambda view: view.paused)
         begun = {step.id for step in run.view.steps.values() if step.started is not None}
+        await records()
+        await ann.wait_for_state(run, lambda view: not list_running_steps(view))
         await ann.wait_for_text("paused")
         assert run.view.counts()["planned"]
         # more time, for the whole run too
@@ -74,10 +82,8 @@ async def test_what_breaks_is_mended_tried_again_and_reached(tmp_path: Path) -> 
         assert not isinstance(ann.app.screen, Dialog)  # what is notified goes away by itself: no test may wait for it
         assert {step.id for step in run.view.steps.values() if step.started is not None} == begun
         await ann.press_keys("p")
-        await ann.wait_for_state(run, lambda view: not view.paused and view.counts()["running"])
-        # the cause while it still waits, then the run is held for a person
-        await ann.wait_for_text("Still missing")
-        await records()
+        await ann.wait_for_state(run, lambda view: not view.paused)
+        # the missing image is reported, and the run is held for the user
         await ann.wait_for_text("POD-IMG-NOTFOUND")
         await ann.wait_for_state(run, lambda view: view.held)
         (failed,) = run.view.held
