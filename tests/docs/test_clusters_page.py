@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import os
 import shlex
 import subprocess
@@ -20,7 +21,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.services import BALANCER_ZONE
-from tests.cli.conftest import Run, bevel  # noqa: F401 - a fixture
+from tests.cli.virtual_commands import in_virtual_time, run_command
 from tests.docs.pages import ROOT, list_commands
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
@@ -44,7 +45,6 @@ DOKS = ("doks.digitalocean.com/node-pool", "900m", "1500Mi")
 class Cloud:
     clients: tuple[KubeClient, ...]
     kubeconfig: Path
-    bevel: Run
 
     async def shape_nodes(self, label: str, cpu: str, memory: str) -> None:
         for client in self.clients:
@@ -54,53 +54,56 @@ class Cloud:
                 await client.patch(KubeObject(node).ref, {"status": status}, subresource="status")
 
     async def run(self, command: str, exit_code: int) -> str:
-        arguments = shlex.split(command.replace("YOUR-DOMAIN", "trade.internal"))[1:]
-        done = await asyncio.to_thread(self.bevel, *arguments, "--yes", KUBECONFIG=str(self.kubeconfig))
-        assert done.returncode == exit_code, done.stdout + done.stderr
-        return " ".join((done.stdout + done.stderr).split())
+        line = f"{command.replace('YOUR-DOMAIN', 'trade.internal')} --yes --kubeconfig {self.kubeconfig}"
+        return " ".join((await run_command(line, exit_code)).split())
 
     async def list_balancers(self) -> list[tuple[str, ...]]:
         services = [service for client in self.clients for service in await client.list("v1", "Service")]
         return [balancer_addresses(service) for service in services if service["spec"]["type"] == "LoadBalancer"]
 
 
-@pytest.fixture
-async def cloud(tmp_path: Path, bevel: Run) -> AsyncIterator[Cloud]:  # noqa: F811
+@contextlib.asynccontextmanager
+async def serve_cloud(folder: Path, nodes: tuple[str, str, str]) -> AsyncIterator[Cloud]:
     async with (
-        serve([ClusterSpec("MY-EAST"), ClusterSpec("MY-WEST")], speed=25, state_dir=tmp_path / "cloud") as running,
+        serve([ClusterSpec("MY-EAST"), ClusterSpec("MY-WEST")], speed=25, state_dir=folder / "cloud") as running,
         await KubeClient.connect("MY-EAST", str(running.kubeconfig)) as east,
         await KubeClient.connect("MY-WEST", str(running.kubeconfig)) as west,
     ):
         running.runtime.world.names.add_address_zone(BALANCER_ZONE)
-        yield Cloud((east, west), running.kubeconfig, bevel)
+        cloud = Cloud((east, west), running.kubeconfig)
+        await cloud.shape_nodes(*nodes)
+        yield cloud
 
 
-async def test_eks_refuses_domain_auto_and_accepts_a_custom_domain(cloud: Cloud, tmp_path: Path) -> None:
-    await cloud.shape_nodes(*EKS)
-    assert "--domain west=west.YOUR-DOMAIN" in await cloud.run(AUTO, REFUSED)
-    assert await cloud.list_balancers() == []
+@in_virtual_time
+async def test_eks_refuses_domain_auto_and_accepts_a_custom_domain(tmp_path: Path) -> None:
     path = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
     await asyncio.to_thread(
         subprocess.run, ["sh", "-c", WRITE_EKS_PRESET], cwd=tmp_path, env={**os.environ, "PATH": path}, check=True
     )
-    await cloud.run(OWN_DOMAIN.replace("eks.yaml", shlex.quote(str(tmp_path / "eks.yaml"))), 0)
-    services = await cloud.clients[0].list("v1", "Service", "ingress-controller")
-    assert "internet-facing" in [KubeObject(service).annotations.get(AWS_SCHEME) for service in services]
-    assert await cloud.list_balancers() == [("127-101-1-1.elb.example.net",), ("127-101-2-1.elb.example.net",)]
+    async with serve_cloud(tmp_path, EKS) as cloud:
+        assert "--domain west=west.YOUR-DOMAIN" in await cloud.run(AUTO, REFUSED)
+        assert await cloud.list_balancers() == []
+        await cloud.run(OWN_DOMAIN.replace("eks.yaml", shlex.quote(str(tmp_path / "eks.yaml"))), 0)
+        services = await cloud.clients[0].list("v1", "Service", "ingress-controller")
+        assert "internet-facing" in [KubeObject(service).annotations.get(AWS_SCHEME) for service in services]
+        assert await cloud.list_balancers() == [("127-101-1-1.elb.example.net",), ("127-101-2-1.elb.example.net",)]
 
 
 @pytest.mark.repeated
-async def test_the_command_works_unchanged_on_aks(cloud: Cloud) -> None:
-    await cloud.shape_nodes(*AKS)
-    await cloud.run(AUTO, 0)
+@in_virtual_time
+async def test_the_command_works_unchanged_on_aks(tmp_path: Path) -> None:
+    async with serve_cloud(tmp_path, AKS) as cloud:
+        await cloud.run(AUTO, 0)
 
 
 @pytest.mark.repeated
 @pytest.mark.parametrize("nodes", [GKE, DOKS], ids=["gke", "doks"])
-async def test_small_default_nodes_need_the_small_size(cloud: Cloud, nodes: tuple[str, ...], tmp_path: Path) -> None:
-    await cloud.shape_nodes(*nodes)
-    assert "pods.size: small" in await cloud.run(AUTO, REFUSED)
-    assert await cloud.list_balancers() == []
+@in_virtual_time
+async def test_small_default_nodes_need_the_small_size(nodes: tuple[str, str, str], tmp_path: Path) -> None:
     copy = tmp_path / "network.yaml"
     copy.write_text((ROOT / "presets" / f"{PRESET}.yaml").read_text() + "pods: {size: small}\n")
-    await cloud.run(AUTO.replace(PRESET, shlex.quote(str(copy))), 0)
+    async with serve_cloud(tmp_path, nodes) as cloud:
+        assert "pods.size: small" in await cloud.run(AUTO, REFUSED)
+        assert await cloud.list_balancers() == []
+        await cloud.run(AUTO.replace(PRESET, shlex.quote(str(copy))), 0)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 import re
 import shlex
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import click
@@ -79,23 +79,35 @@ def words(line: str) -> list[str]:
     return shlex.split(re.split(r" >>? | \|\|? ", line)[0])[1:]
 
 
-@pytest.mark.parametrize(("where", "line"), documented() + said())
-def test_the_cli_accepts_the_command(where: str, line: str) -> None:
+def describe_usage_error(where: str, line: str) -> str | None:
+    """Return why the CLI rejects a command line, or None if it accepts it."""
     arguments = words(line)
     command: click.Command = cli
     ctx = click.Context(cli, info_name="bevel-tui")
     while isinstance(command, click.Group) and arguments and not arguments[0].startswith("-"):
         name = arguments.pop(0)
         child = command.get_command(ctx, name)
-        assert child is not None, f"{where}: there is no command {name}"
+        if child is None:
+            return f"there is no command {name}"
         command = child
     try:
         parse_arguments(command, ctx, arguments)
     except click.BadOptionUsage as error:
-        # the argument is appended at runtime
-        assert where.endswith(".py") and "requires an argument" in error.message
+        is_appended_at_runtime = where.endswith(".py") and "requires an argument" in error.message
+        return None if is_appended_at_runtime else error.format_message()
     except click.UsageError as error:
-        pytest.fail(f"{where}: {line}: {error.format_message()}")
+        return error.format_message()
+    return None
+
+
+# A case for each command would make every worker read all pages and modules while it collects the tests.
+@pytest.mark.parametrize(("find_commands", "least"), [(documented, 60), (said, 50)], ids=["manual", "messages"])
+def test_the_cli_accepts_every_command(find_commands: Callable[[], list[tuple[str, str]]], least: int) -> None:
+    commands = find_commands()
+    assert len(commands) > least
+    assert [
+        f"{where}: {line}: {error}" for where, line in commands if (error := describe_usage_error(where, line))
+    ] == []
 
 
 @pytest.mark.parametrize("arguments", [["--presett", "x"], ["--preset", "x", "-o", "xml"]])
@@ -105,8 +117,3 @@ def test_invalid_arguments_are_rejected(arguments: list[str]) -> None:
     assert plan is not None
     with pytest.raises(click.UsageError):
         parse_arguments(plan, ctx, arguments)
-
-
-def test_commands_are_found() -> None:
-    assert len(documented()) > 60
-    assert len(said()) > 50

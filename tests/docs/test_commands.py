@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import re
 import shutil
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
-from bevel_tui import api
-from tests.docs.command_environment import PRESET, CommandEnvironment, start_clusters
+from tests.deployed import DeployedNetwork, with_deployed_copy
+from tests.docs.command_environment import PRESET, CommandEnvironment
 from tests.docs.pages import PAGES, ROOT, Command, list_commands
+from tests.marks import repeated
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -78,8 +78,7 @@ def why_not(command: Command) -> str | None:
 def to_run() -> dict[Path, list[Command]]:
     """Return the commands to run for each page, in order and without duplicates. `destroy` commands come last."""
     found: dict[str, Command] = {}
-    # this page destroys the network, so it comes last
-    for page in sorted(PAGES, key=lambda page: page.name == "day-two.md"):
+    for page in PAGES:
         for command in list_commands(page):
             if why_not(command) is None:
                 found.setdefault(command.text, command)
@@ -90,33 +89,20 @@ def to_run() -> dict[Path, list[Command]]:
 
 
 RUN = to_run()
+#: the default run tests what these pages' commands do elsewhere, and test_command_syntax.py checks how they are written
+REPEATED_PAGES = {"SECURITY.md", "besu.md", "day-two.md", "troubleshooting.md", "upgrade.md"}
+CASES = [repeated(page) if page.name in REPEATED_PAGES else page for page in RUN]
 
 
-@pytest.fixture(scope="module")
-def stage(tmp_path_factory: pytest.TempPathFactory) -> Iterator[CommandEnvironment]:
-    """Start simulated clusters and deploy the network that the pages refer to."""
-    if shutil.which("tmux") is None:
-        pytest.skip("tmux is required to inspect the screens")
-    home = tmp_path_factory.mktemp("docs")
-    with start_clusters(home) as kubeconfig:
-        made = CommandEnvironment(home, kubeconfig)
-        (home / "k3s.yaml").write_bytes(kubeconfig.read_bytes())
-        (home / "presets").symlink_to(ROOT / "presets")
-        (home / "bevels.yaml").write_text(api.export_network_yaml(api.load(PRESET)).text)
-        code = made._shell(f"bevel-tui --preset {PRESET} --kubeconfig {kubeconfig} --yes")
-        assert code == 0, made.printed
-        yield made
-
-
-@pytest.mark.parametrize("page", RUN, ids=lambda page: str(page.relative_to(ROOT)))
-def test_the_commands_of_a_page(
-    page: Path, stage: CommandEnvironment, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
-) -> None:
-    stage.lay()
+@pytest.mark.skipif(shutil.which("tmux") is None, reason="tmux is required to inspect the screens")
+@pytest.mark.parametrize("page", CASES, ids=lambda page: str(page.relative_to(ROOT)))
+@with_deployed_copy(PRESET)
+async def test_the_commands_of_a_page(deployed: DeployedNetwork, page: Path, tmp_path: Path) -> None:
+    environment = CommandEnvironment(tmp_path, deployed.sandbox.kubeconfig)
     for command in RUN[page]:
         wanted = next((codes for part, codes in CODES.items() if part in command.text), {0})
-        code = stage.run(command, monkeypatch, lambda: "".join(capfd.readouterr()))
-        assert code in wanted, f"{command.name}\nended with {code}\n{stage.printed}"
+        code = await environment.run(command)
+        assert code in wanted, f"{command.name}\nended with {code}\n{environment.printed}"
 
 
 def test_every_skip_pattern_matches_a_command() -> None:

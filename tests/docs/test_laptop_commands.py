@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-import asyncio
-import shlex
-
 import pytest
 
-from tests.cli.conftest import bevel  # noqa: F401 - a fixture
+from tests.cli.virtual_commands import in_virtual_time, run_command
 from tests.docs.pages import ROOT, list_commands
 from tests.operations.deploy.admission.laptop_cluster import MINIKUBE, serve_laptop
 
@@ -15,9 +12,10 @@ pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
 
 @pytest.mark.parametrize("ledger", ["fabric", "besu"])
-async def test_the_command_deploys_a_network(ledger, tmp_path, bevel):  # noqa: F811
+@in_virtual_time
+async def test_the_command_deploys_a_network(ledger, tmp_path, monkeypatch):
     (command,) = (each.text for each in list_commands(ROOT / "docs/clusters.md") if f"{ledger}-laptop" in each.text)
     async with serve_laptop(tmp_path, "1900Mi", labels=MINIKUBE, context="minikube") as (client, options):
-        done = await asyncio.to_thread(bevel, *shlex.split(command)[1:], "--yes", KUBECONFIG=options.kubeconfig)
-        assert done.returncode == 0, done.stdout + done.stderr
+        monkeypatch.setenv("KUBECONFIG", options.kubeconfig)
+        await run_command(f"{command} --yes")
         assert {each["status"]["readyReplicas"] for each in await client.list("apps/v1", "StatefulSet")} == {1}

@@ -1,66 +1,59 @@
-"""Run the tutorial verbatim, in a temporary working and home directory."""
+"""Run the tutorial's commands as written, in virtual time and in a temporary working and home directory."""
 
 from __future__ import annotations
 
-import os
-import signal
-import subprocess
-import sys
+import asyncio
+import contextlib
+from collections.abc import AsyncIterator
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
-from tests.docs.pages import ROOT, Block, Edit, list_edits, list_shell_blocks
-from tests.offline.attempts import guard_environment
+from bevel_tui.sandbox import process
+from bevel_tui.tasks import stop_tasks
+from tests.cli.virtual_commands import in_virtual_time, run_command
+from tests.docs.pages import ROOT, Edit, list_edits, list_shell_blocks
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
 
+PAGE = ROOT / "docs" / "tutorial.md"
 
-def test_the_tutorial(tmp_path: Path) -> None:
-    environ = {
-        **os.environ,
-        "HOME": str(tmp_path),
-        "PATH": f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}",
-        "XDG_STATE_HOME": str(tmp_path / "state"),
-        "XDG_CONFIG_HOME": str(tmp_path / "config"),
-        "XDG_CACHE_HOME": str(tmp_path / "cache"),
-        **guard_environment(ROOT),
-    }
-    path, background, ran = "PATH", [], 0
-    page = ROOT / "docs" / "tutorial.md"
-    todo: list[Block | Edit] = sorted([*list_shell_blocks(page), *list_edits(page)], key=lambda item: item.line)
+
+@contextlib.asynccontextmanager
+async def run_in_second_terminal(command: str) -> AsyncIterator[Path]:
+    """Run the sandbox that `sandbox up` asks for, and yield its kubeconfig. Only one command can run at a time."""
+    with mock.patch.object(process, "run_foreground") as requested:
+        await run_command(command)
+    kubeconfig = asyncio.get_running_loop().create_future()
+    arguments, options = requested.call_args
+    sandbox = asyncio.create_task(process.run_foreground(*arguments, **options | {"ready": kubeconfig.set_result}))
     try:
-        for block in todo:
+        yield await asyncio.wait_for(kubeconfig, 60)
+    finally:
+        await stop_tasks(sandbox)
+
+
+@in_virtual_time
+async def test_the_tutorial(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    kubeconfig, ran = "PATH", 0
+    async with contextlib.AsyncExitStack() as stack:
+        for block in sorted([*list_shell_blocks(PAGE), *list_edits(PAGE)], key=lambda item: item.line):
             if isinstance(block, Edit):
                 block.apply(tmp_path)
             elif block.mark == "background":
-                process = subprocess.Popen(
-                    ["bash", "-c", f"exec {block.body}"], cwd=tmp_path, env=environ, stdout=subprocess.PIPE, text=True
-                )
-                background.append(process)
-                assert process.stdout is not None
-                path = process.stdout.readline().strip()
-                assert Path(path).is_file()
+                kubeconfig = str(await stack.enter_async_context(run_in_second_terminal(block.body)))
             elif block.body.startswith("export "):
                 name, _, value = block.body.removeprefix("export ").strip().partition("=")
-                environ[name] = value.replace("PATH", path)
+                monkeypatch.setenv(name, value.replace("PATH", kubeconfig))
             elif block.mark.startswith("run"):
-                wanted = int(block.mark.partition("exit ")[2] or 0)
-                done = subprocess.run(
-                    ["bash", "-euo", "pipefail", "-c", block.body.replace("PATH", path)],
-                    cwd=tmp_path,
-                    env=environ,
-                    stdin=subprocess.DEVNULL,
-                    capture_output=True,
-                    text=True,
-                    check=False,
-                )
-                assert done.returncode == wanted, f"{block.name}\n{block.body}\n{done.stdout}\n{done.stderr}"
+                for line in block.body.splitlines():
+                    command, _, file = line.partition(" > ")
+                    output = await run_command(command, int(block.mark.partition("exit ")[2] or 0))
+                    if file:
+                        Path(file).write_text(output)
                 ran += 1
-    finally:
-        for process in background:
-            process.send_signal(signal.SIGINT)
-            assert process.wait(60) == 0
     assert ran >= 7
     assert "members: 2" in (tmp_path / "my-network.yaml").read_text()
     assert "26.11.99" not in (tmp_path / "my-network.yaml").read_text()
