@@ -1,4 +1,4 @@
-"""Under every fault of the sandbox, a first Fabric or Besu deployment names the cause before its time limit.
+"""Under every fault of the sandbox, a first deployment names the cause before its time limit.
 
 A fault that cannot stop a first deployment needs an entry in `EXCEPTIONS`.
 """
@@ -14,7 +14,6 @@ from tests.marks import repeat_except
 from tests.virtual_clock import run_in_virtual_time
 
 TIME_LIMIT = 150
-LEDGERS = ("besu", "fabric")
 
 #: The faults that are not tried, by reason. An entry is a fault, or a fault with one ledger.
 EXCEPTIONS = {
@@ -29,7 +28,7 @@ EXCEPTIONS = {
     "the deployment succeeds anyway": (
         "api-slow", "clock", "cluster-dns", "node-down", "node-network", "node-pressure", "pod-security",
     ),
-    "the ledger does not have the affected program": ("hung-couchdb/besu", "starved/fabric"),
+    "the ledger does not have the affected program": ("starved/fabric",),
 }  # fmt: skip
 #: The faults that a deployment finds differently than `diagnose` does, and the code of the finding or of the result.
 OTHER_CODES = {
@@ -61,26 +60,32 @@ OTHER_WORDS = {
 #: The faults that need more than the smallest network, which has one cluster.
 BESU_NETWORKS = {"partition": "two-clusters", "one-way": "two-clusters", "starved": "validators"}
 FABRIC_NETWORKS = {"partition": "fabric", "one-way": "fabric"}
-#: Without `--all`, Fabric gets every fault and Besu only these: one for each place at which a run can stop, and those
-#: that are found through the ledger's own connections. The others stop Besu at the same places with other messages.
-ALWAYS_WITH_BESU = (
-    "image-missing", "crash", "init-crash", "secret-missing", "mount-key", "no-memory", "provisioner", "volume-lost",
-    "api-down", "rights", "no-storage-class", "namespace-stuck", "quota", "webhook-denies", "load-balancer",
-    "record-wrong", "partition", "one-way", "forwarder-down", "forwarder-wrong-port", "forwarder-proxy-protocol",
-    "node-port-blocked", "pod-network-split", "hung", "starved",
+#: Fabric gets every fault, and Besu only those that are found through the ledger's own nodes, routes and connections.
+BESU_FAULTS = (
+    "image-missing", "crash", "init-crash", "provisioner", "volume-lost", "load-balancer", "record-wrong", "partition",
+    "one-way", "forwarder-down", "forwarder-wrong-port", "forwarder-proxy-protocol", "node-port-blocked",
+    "pod-network-split", "hung", "starved",
+)  # fmt: skip
+#: One fault for each way in which a run finds a cause. `tests/diagnosis` has a recording for the rules of the others.
+ALWAYS_WITH_FABRIC = (
+    "image-missing", "crash", "role-missing", "provisioner", "load-balancer", "record-wrong", "forwarder-proxy-protocol",
+    "hung", "namespace-stuck", "quota", "security-constraint", "webhook-denies", "webhook-down", "rights",
 )  # fmt: skip
 
 _EXCEPTED = {entry for entries in EXCEPTIONS.values() for entry in entries}
-CASES = [(name, ledger) for name in BY_NAME for ledger in LEDGERS if _EXCEPTED.isdisjoint({name, f"{name}/{ledger}"})]
-ALWAYS = [(name, ledger) for name, ledger in CASES if ledger == "fabric" or name in ALWAYS_WITH_BESU]
+CASES = [
+    *((name, "fabric") for name in BY_NAME if _EXCEPTED.isdisjoint({name, f"{name}/fabric"})),
+    *((name, "besu") for name in BESU_FAULTS),
+]
+ALWAYS = [(name, "fabric") for name in ALWAYS_WITH_FABRIC]
 
 
 def test_tables_name_only_existing_faults():
     assert {entry.partition("/")[0] for entry in (*_EXCEPTED, *OTHER_CODES, *OTHER_WORDS)} <= BY_NAME.keys()
 
 
-def test_every_fault_always_runs_with_some_ledger():
-    assert set(ALWAYS_WITH_BESU) <= {name for name, _ in ALWAYS} == {name for name, _ in CASES}
+def test_every_fault_is_tried_unless_it_is_an_exception():
+    assert {name for name, _ in CASES} == BY_NAME.keys() - _EXCEPTED
 
 
 def names_cause(event, fault, ledger):

@@ -58,6 +58,7 @@ async def forget_lease(testbed: FaultTestbed, cluster: str) -> None:
         )
 
 
+@pytest.mark.repeated
 @fault("hanging connections", "a line that hangs for a while delays the run, which then succeeds")
 async def test_a_line_that_hangs_for_a_while(testbed: FaultTestbed, tmp_path: Path) -> None:
     with tapped(testbed, tmp_path) as taps:

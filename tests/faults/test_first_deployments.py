@@ -11,12 +11,8 @@ from tests.marks import repeat_except
 from tests.remedies.cases import CASES
 from tests.virtual_clock import run_in_virtual_time
 
-#: One fault for each place at which a run can stop. Most of the others only differ in their message.
-ALWAYS = (
-    "api-down", "denied", "rights", "no-storage-class", "namespace-stuck", "quota", "no-memory",
-    "mount-key", "crash", "load-balancer", "record-wrong",
-    "forwarder-down", "pod-network-split", "hung", "partition",
-)  # fmt: skip
+#: One fault for each exit code and each kind of summary: a refusal, a failed step, a timeout and a failed check.
+ALWAYS = ("api-down", "denied", "no-storage-class", "no-memory", "mount-key", "pod-network-split")
 
 
 def test_every_fault_has_a_case():

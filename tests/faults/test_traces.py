@@ -79,6 +79,7 @@ async def test_diagnose_traces_without_a_pod_and_reports_one_cause(deployed):
     assert [path for path in writes if path.endswith(("/jobs", "/pods"))] == []
 
 
+@pytest.mark.repeated
 @with_deployed_copy(SMALL)
 async def test_a_failing_deployment_shows_the_trace(deployed):
     await inject(deployed, "node-port-blocked")

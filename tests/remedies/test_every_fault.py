@@ -35,11 +35,16 @@ PLACES = {
 }
 #: the stages that only a starting pod goes through
 STARTUP_STAGES = {"schedule", "mount", "pull", "configure", "run"}
-#: only run with `--all`, because they need deployments of their own, and other cases take the same kind of steps
-REPEATED = {
-    "start-error", "external-dns-missing", "init-crash", "unknown-os", "certificates-late", "members-missing",
-    "channel-missing", "certificate-unknown", "ca-missing", "database-down", "not-registered", "cenm-asleep",
-    "cenm-login", "keys-missing", "policy-typo",
+#: Only `--all` runs the other cases. They repeat these kinds of steps for findings that `tests/diagnosis` has recorded.
+ALWAYS = {
+    # bevel-tui's own repair or command is the remedy
+    "out-of-memory", "disk-full", "hung", "job-suspended", "scaled-down", "quota", "security-constraint",
+    "pod-security", "service-selector", "role-missing", "batch-timeout", "dead-validator", "late-rounds",
+    # the user changes the preset or another object
+    "no-memory", "old-data", "volume-lost", "no-storage-class", "cordoned",
+    # the cause is outside Kubernetes
+    "api-down", "api-slow", "clock", "gas-hog", "future-block", "channel-unloaded", "pod-network", "partition",
+    "create-refused",
 }  # fmt: skip
 NEW_CERTIFICATE, _ = self_signed("node", ["node.supplychain-bes.example.com"], days=365)
 
@@ -69,14 +74,14 @@ class RemedyCase:
 
 
 def test_every_case_belongs_to_a_fault():
-    assert CASES.keys() - BY_NAME.keys() == set()
+    assert (CASES.keys() | ALWAYS) - BY_NAME.keys() == set()
 
 
 def list_cases():
     cases = []
     for name in BY_NAME:
         marks = [mark_deployed_copy(RemedyCase(**CASES.get(name, {})).network)]
-        if name in REPEATED:
+        if name not in ALWAYS:
             marks.append(pytest.mark.repeated)
         cases.append(pytest.param(name, marks=marks))
     return cases

@@ -5,6 +5,8 @@ from __future__ import annotations
 import asyncio
 from dataclasses import replace
 
+import pytest
+
 from bevel_tui import api
 from bevel_tui.api.backup import restore_backup, take_backup
 from bevel_tui.api.repairs import is_fix, list_repairs
@@ -22,6 +24,7 @@ from tests.remedies.user import User
 PEER = "fabric-peernode-peer0"
 
 
+@pytest.mark.repeated
 @with_deployed_copy("fabric-two-clusters")
 async def test_undoing_a_wrong_image_replaces_the_stuck_pod(deployed):
     user = User(deployed, "bevel-west", "carrier-net")
@@ -34,6 +37,7 @@ async def test_undoing_a_wrong_image_replaces_the_stuck_pod(deployed):
     await user.expect_healthy()
 
 
+@pytest.mark.repeated
 @with_deployed_copy("fabric-two-clusters")
 async def test_a_deleted_gateway_service_is_restored_by_a_deployment(deployed):
     user = User(deployed, "bevel-west", "ingress-controller")
@@ -104,6 +108,7 @@ async def test_undoing_a_changed_config_map_restarts_the_pod_that_reads_it(deplo
     assert user.site.view.read("Pod", "carrier-net", pod.name).uid != pod.uid
 
 
+@pytest.mark.repeated
 @with_deployed_copy("fabric-two-clusters")
 async def test_undoing_a_selector_needs_no_turn_to_restart(deployed):
     user = User(deployed, "bevel-west", "carrier-net")
