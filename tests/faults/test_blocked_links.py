@@ -42,7 +42,7 @@ def list_links(events):
     ("network", "pod_faults", "target", "code"),
     [
         ("two-clusters", {"paths": f"{EAST_GATEWAY}:* timeout"}, "east", "link-blocked"),
-        ("fabric", {"paths": "127.101.2.*:* timeout"}, "west", "link-hairpin"),
+        repeated("fabric", {"paths": "127.101.2.*:* timeout"}, "west", "link-hairpin"),
         repeated("two-clusters", {"paths": f"{EAST_GATEWAY}:150* timeout"}, "east", "link-blocked"),
         repeated("two-clusters", {"names": "*.east.example.test 127.0.0.1"}, "east", "link-dns"),
         repeated("fabric", {"paths": f"{EAST_GATEWAY}:* silent"}, "east", "link-large-packets"),
@@ -71,7 +71,8 @@ def test_run_holds_until_the_link_works(tmp_path, network, pod_faults, target, c
 
 
 @pytest.mark.parametrize(
-    ("network", "fields"), [("fabric", {}), ("two-clusters", {"exposure": {"rpc": "token"}})], ids=["fabric", "besu"]
+    ("network", "fields"),
+    [pytest.param("fabric", {}, id="fabric"), repeated("two-clusters", {"exposure": {"rpc": "token"}}, id="besu")],
 )
 def test_other_domains_need_no_consent_after_a_hold(tmp_path, network, fields):
     clusters = [{**one, "domain": f"other.{one['domain']}"} for one in NETWORKS[network]["clusters"]]
@@ -101,6 +102,7 @@ def test_other_domains_need_no_consent_after_a_hold(tmp_path, network, fields):
     assert renamed.code == ExitCode.OK, renamed.output
 
 
+@pytest.mark.repeated
 def test_time_limit_ends_a_hold_with_its_cause(tmp_path):
     async def deploy():
         async with start_clusters(tmp_path, "two-clusters", "one-way:west") as user:
@@ -111,10 +113,20 @@ def test_time_limit_ends_a_hold_with_its_cause(tmp_path):
     assert run.events[-1].remedy.splitlines()[1:] == ["TCP 80, 15010 to 127.101.1.1 (east)"]
 
 
+@pytest.mark.repeated
 def test_time_limit_blames_no_link_test_that_only_warns(tmp_path):
+    cancel = Cancellation()
+    warned_steps = set()
+
+    async def expire_after_both_warnings(event):
+        if event.type == "finding-raised" and event.finding.code == "NET-LINK":
+            warned_steps.add(event.step)
+            if len(warned_steps) == 2:
+                cancel.expire()
+
     async def deploy():
         async with start_clusters(tmp_path, "two-clusters", "forwarder-proxy-protocol") as user:
-            return await user.follow_deployment(timeout=9)
+            return await user.follow_deployment(expire_after_both_warnings, cancel=cancel)
 
     events = run_in_virtual_time(deploy())
     problems = list_run_problems(RunView.of(events))
@@ -123,6 +135,7 @@ def test_time_limit_blames_no_link_test_that_only_warns(tmp_path):
     assert sorted(problem.remedy for problem in problems) == sorted(fixes)
 
 
+@pytest.mark.repeated
 def test_interrupted_hold_keeps_its_fix(tmp_path):
     cancel = Cancellation()
 
@@ -137,16 +150,6 @@ def test_interrupted_hold_keeps_its_fix(tmp_path):
     events = run_in_virtual_time(deploy())
     assert events[-1].exit_code == ExitCode.INTERRUPTED
     assert "TCP 80, 15010 to 127.101.1.1 (east)" in [line.strip() for line in print_run(events, "text").splitlines()]
-
-
-def test_diagnosis_names_the_link_first_after_it_was_ignored(tmp_path):
-    async def deploy_and_diagnose():
-        async with start_clusters(tmp_path, "fabric", "one-way:west") as user:
-            await user.follow_deployment(ignore_links=True)
-            return await user.run("diagnose -o json")
-
-    findings = json.loads(run_in_virtual_time(deploy_and_diagnose()).output)["findings"]
-    assert [one["code"] for one in findings if one["caused_by"] is None] == ["NET-LINK"]
 
 
 def test_key_goes_on_and_the_stalled_step_names_the_link(tmp_path):
@@ -173,6 +176,7 @@ def test_key_goes_on_and_the_stalled_step_names_the_link(tmp_path):
     assert events[-1].exit_code == ExitCode.OK
 
 
+@pytest.mark.repeated
 def test_rejected_peer_port_is_unproven_until_its_node_runs(tmp_path):
     async def deploy():
         async with start_clusters(tmp_path, "two-clusters") as user:
@@ -201,7 +205,7 @@ def forbid_probe_pods(request):
 @pytest.mark.parametrize(
     ("blocked", "fields"),
     [
-        pytest.param("east", {}, id="link-that-no-step-needs"),
+        repeated("east", {}, id="link-that-no-step-needs"),
         repeated("west", {"dns": {"mode": "skip"}}, id="dns-skipped"),
     ],
 )
@@ -218,31 +222,23 @@ def test_other_blocked_links_only_warn(tmp_path, blocked, fields):
     assert events[-1].exit_code == ExitCode.UNREACHABLE
 
 
-def test_pod_that_cannot_run_holds_nothing(tmp_path):
-    async def deploy():
-        async with start_clusters(tmp_path, "two-clusters", "one-way:west") as user:
-            user.sandbox.clusters["west"].faults.append(forbid_probe_pods)
-            return await user.follow_deployment()
-
-    events = run_in_virtual_time(deploy())
-    assert list_links(events)["west", "east"] == ("skipped", None)
-    assert [one.cluster for one in select(events, "notice", code="links-untested")] == ["west"]
-    assert "besu-node" in list_ledger_charts(events)
-
-
-def test_failed_step_says_that_no_pod_could_test_its_connections(tmp_path):
+def test_pod_that_cannot_run_holds_nothing_and_a_failed_step_says_so(tmp_path):
     async def deploy():
         async with start_clusters(tmp_path, "fabric", "one-way:west") as user:
             user.sandbox.clusters["west"].faults.append(forbid_probe_pods)
             return await user.follow_deployment()
 
     events = run_in_virtual_time(deploy())
+    assert list_links(events)["west", "east"] == ("skipped", None)
+    assert [one.cluster for one in select(events, "notice", code="links-untested")] == ["west"]
+    assert "fabric-orderernode" in list_ledger_charts(events)
     (failed,) = select(events, "step-finished", outcome="failed", kind="release")
     (warning,) = select(events, "notice", level="warning", step=failed.step)
     release = failed.step.rpartition("/")[2]
     assert warning.text.partition(": ")[0] == f"The connections of release {release} were not tested from a pod"
 
 
+@pytest.mark.repeated
 def test_one_missed_test_does_not_end_a_hold(tmp_path):
     async def deploy():
         async with start_clusters(tmp_path, "two-clusters", "one-way:west") as user:
@@ -262,6 +258,7 @@ def test_one_missed_test_does_not_end_a_hold(tmp_path):
     assert (len(missed), events[-1].exit_code, list_ledger_charts(events)) == (1, ExitCode.FAILED, set())
 
 
+@pytest.mark.repeated
 def test_hold_can_be_extended(tmp_path):
     control = RunControl()
 
@@ -282,7 +279,8 @@ def test_hold_can_be_extended(tmp_path):
     assert (finished.outcome, round(finished.time - started.time - started.budget)) == ("failed", 30)
 
 
-@pytest.mark.parametrize("network", ["two-clusters", repeated("fabric")])
+@pytest.mark.repeated
+@pytest.mark.parametrize("network", ["two-clusters", "fabric"])
 def test_edit_holds_a_new_organization_but_no_resumption(tmp_path, network):
     async def edit_and_resume():
         async with start_clusters(tmp_path, network) as user:

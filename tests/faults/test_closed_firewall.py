@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 import os
 import shlex
 import subprocess
@@ -87,12 +88,15 @@ def test_unchanged_replay_shows_the_notes_about_an_old_version(tmp_path, monkeyp
 def test_failed_job_is_traced_to_the_other_cluster(tmp_path):
     async def deploy_three_times():
         async with start_clusters(tmp_path, "fabric") as user:
-            open_firewall = await activate_fault(user.sandbox.runtime.world, {}, "partition")
-            runs = [await user.deploy("--yes --ignore-links"), await user.deploy()]
+            open_firewall = await activate_fault(user.sandbox.runtime.world, {}, "one-way:west")
+            ignored = await user.deploy("--yes --ignore-links")
+            diagnosis = await user.run("diagnose -o json")
+            retried = await user.deploy()
             await open_firewall()
-            return [*runs, await user.deploy()]
+            return [ignored, retried, await user.deploy()], json.loads(diagnosis.output)
 
-    runs = run_in_virtual_time(deploy_three_times())
+    runs, diagnosis = run_in_virtual_time(deploy_three_times())
+    assert [one["code"] for one in diagnosis["findings"] if one["caused_by"] is None] == ["NET-LINK"]
     assert [run.code for run in runs] == [1, 1, 0]
     for run in runs[:2]:
         problem = find_first_problem(run.events)
