@@ -13,11 +13,10 @@ from bevel_tui.clusters.stop_pause_retry import Cancellation
 from tests.faults.besu_scenarios import change_network, delete_namespaces, deploy, read_blocks
 from tests.faults.fault_testbed import FaultTestbed, read_outcome
 
-pytestmark = [
-    pytest.mark.sandbox,
-    pytest.mark.timeout(900),
-    pytest.mark.parametrize("testbed", [str(Path(__file__).with_name("consortium.yaml"))], indirect=True),
-]
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
+
+CONSORTIUM = str(Path(__file__).with_name("consortium.yaml"))
+TINY = str(Path(__file__).with_name("tiny.yaml"))
 
 
 def list_periods(testbed: FaultTestbed) -> list[int | None]:
@@ -39,8 +38,11 @@ async def interrupt_after_nodes(testbed: FaultTestbed, network: Any, count: int)
     assert len(restarted) >= count
 
 
+@pytest.mark.parametrize("testbed", [CONSORTIUM], indirect=True, ids=["consortium"])
 async def test_no_interruption_splits_the_chain(testbed: FaultTestbed) -> None:
-    await deploy(testbed, change_network(testbed.network, (2, 0), (2, 0), evm_version="london", block_period=3))
+    await deploy(
+        testbed, change_network(testbed.network, (2, 0), (2, 0), evm_version="london", block_period=3), check=False
+    )
     (first_block,) = {block for _, block in read_blocks(testbed, "east", "west").values()}
     backups = await api.take_backup(testbed.network, kubeconfig=testbed.kubeconfig)
     wanted = change_network(testbed.network, (2, 0), (2, 0), evm_version="osaka", block_period=2)
@@ -64,6 +66,7 @@ async def test_no_interruption_splits_the_chain(testbed: FaultTestbed) -> None:
     assert {block for _, block in read_blocks(testbed, "east", "west").values()} == {first_block}
 
 
+@pytest.mark.parametrize("testbed", [TINY], indirect=True, ids=["tiny"])
 async def test_a_chain_on_london_changes_its_period_at_a_block(testbed: FaultTestbed) -> None:
     await deploy(testbed, change_network(testbed.network, (1, 0), evm_version="london", block_period=3))
     height = testbed.ledger.block_number(next(testbed.ledger.nodes()))

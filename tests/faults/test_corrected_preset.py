@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Any
 
 import pytest
 
 from tests.faults.fault_testbed import FaultTestbed, read_outcome
 
-pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
+pytestmark = [
+    pytest.mark.sandbox,
+    pytest.mark.timeout(300),
+    pytest.mark.parametrize("testbed", [str(Path(__file__).with_name("tiny.yaml"))], indirect=True, ids=["tiny"]),
+]
 
 
 def with_version(testbed: FaultTestbed, version: str) -> Any:

@@ -20,6 +20,8 @@ from bevel_tui.operations.deploy.install import api_outage as silence
 from bevel_tui.operations.deploy.run import event_log as emitter
 from bevel_tui.operations.deploy.run import event_log as journal
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.faults.inject import activate_fault
+from tests.faults.besu_scenarios import change_network
 from tests.faults.catalogue import fault
 from tests.faults.fault_testbed import FaultTestbed, make_error_response, read_outcome, true_every
 from tests.marks import repeated
@@ -35,6 +37,7 @@ one_node = pytest.mark.parametrize("testbed", [str(Path(__file__).with_name("tin
 
 
 @fault("429 with Retry-After", "the server is asked again when it allows it; the run succeeds")
+@one_node
 async def test_too_many_requests_now_and_then(testbed: FaultTestbed) -> None:
     turn = true_every(7)
     refused = 0
@@ -53,6 +56,7 @@ async def test_too_many_requests_now_and_then(testbed: FaultTestbed) -> None:
 
 @pytest.mark.repeated
 @fault("500 bursts", "what only reads is repeated; the run succeeds")
+@one_node
 async def test_bursts_of_500_when_something_is_read_by_us(testbed: FaultTestbed) -> None:
     turn = true_every(5)
     refused: list[str] = []
@@ -72,6 +76,7 @@ async def test_bursts_of_500_when_something_is_read_by_us(testbed: FaultTestbed)
 
 @pytest.mark.repeated
 @fault("slow API", "at 0.15 s per request (real time, Helm included) the run succeeds")
+@one_node
 async def test_a_slow_api_server(testbed: FaultTestbed) -> None:
     async def slowly(_: Any) -> None:
         await asyncio.sleep(0.15)
@@ -82,10 +87,12 @@ async def test_a_slow_api_server(testbed: FaultTestbed) -> None:
 
 @fault("watches closed every second", "they are taken up where they broke; the run succeeds")
 @fault("410 Gone", "the list is read anew and compared; the run succeeds")
+@one_node
 async def test_run_survives_closed_watches_and_expired_history(testbed: FaultTestbed) -> None:
     server = testbed.servers["east"]
     closed = resumed = 0
     version = 0
+    release_node = await activate_fault(testbed.world, {}, "volume-attached:*validator-1-0")
 
     def watched(request: Any) -> None:
         nonlocal resumed
@@ -100,6 +107,8 @@ async def test_run_survives_closed_watches_and_expired_history(testbed: FaultTes
             version = server.store.version
             server.store.close_watches()
             closed += 1
+            if closed >= 2 and resumed:  # the run must not end before it has met both faults
+                await release_node()
 
     testbed.intercept("east", watched)
     task = asyncio.create_task(closing())
@@ -113,6 +122,7 @@ async def test_run_survives_closed_watches_and_expired_history(testbed: FaultTes
 
 @pytest.mark.repeated
 @fault("disk full for the journal", "one that cannot be opened is a notice as well")
+@one_node
 async def test_a_journal_that_cannot_be_written_is_a_notice(
     testbed: FaultTestbed, tmp_path: Path, monkeypatch: Any
 ) -> None:
@@ -126,6 +136,7 @@ async def test_a_journal_that_cannot_be_written_is_a_notice(
 @pytest.mark.repeated
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="no device that is always full")
 @fault("disk full for the journal", "a notice says so once; the run succeeds without a journal")
+@one_node
 async def test_full_disk_under_the_journal_gives_a_notice(testbed: FaultTestbed, monkeypatch: Any) -> None:
     """From the twentieth line on the file is one on a full disk: every write fails with ENOSPC."""
 
@@ -156,6 +167,7 @@ printf '{{"apiVersion":"client.authentication.k8s.io/v1","kind":"ExecCredential"
 
 @pytest.mark.repeated
 @fault("expired and rotated credentials", "the exec plugin is called once more, not per request; the run goes on")
+@one_node
 async def test_rotated_credentials_are_fetched_again(testbed: FaultTestbed, tmp_path: Path) -> None:
     """The old token is refused from one moment on; the plugin of the kubeconfig gives another."""
     server = testbed.servers["east"]
@@ -195,6 +207,7 @@ async def test_rotated_credentials_are_fetched_again(testbed: FaultTestbed, tmp_
 # ---------------------------------------------------------------- what breaks is told, and the next start finishes
 
 
+@pytest.mark.repeated
 @fault(
     "API server restart",
     "requests and watches are repeated; a Helm operation that met the closed port is looked at and done again: the run succeeds",
@@ -217,9 +230,11 @@ async def test_an_api_server_that_restarts(testbed: FaultTestbed) -> None:
 
 
 @pytest.mark.parametrize("resource", ["secrets", repeated("configmaps")])
+@one_node
 async def test_next_run_repairs_a_hook_that_met_an_outage(testbed: FaultTestbed, resource: str) -> None:
     """Bevel's hook Jobs do not repeat a request, and fail at their first restart (backoffLimit: 1)."""
     server = testbed.servers["east"]
+    testbed.network = change_network(testbed.network, (1, 1))
 
     def refuse_scripts(request: Any) -> Any:
         is_ours = request.headers.get("Authorization") == f"Bearer {server.admin.token}"
@@ -228,7 +243,7 @@ async def test_next_run_repairs_a_hook_that_met_an_outage(testbed: FaultTestbed,
         return make_error_response(503, "ServiceUnavailable", "the server is restarting")
 
     def when(event: Any) -> None:
-        if event.type == "step-started" and event.release == "member-supplychain-1":
+        if event.type == "step-started" and event.release == "member-alpha-1":
             server.faults.append(refuse_scripts)
 
     code, reasons = read_outcome(await testbed.deploy(when=when))
@@ -323,6 +338,7 @@ async def test_a_webhook_without_endpoints_is_quoted(testbed: FaultTestbed) -> N
 
 @pytest.mark.repeated
 @fault("full etcd", "the refusal is quoted; once there is room the next start finishes")
+@one_node
 async def test_next_run_completes_after_etcd_had_no_space(testbed: FaultTestbed) -> None:
     full = True
 
@@ -389,6 +405,7 @@ async def test_a_limit_range_that_refuses_the_pods_is_quoted(testbed: FaultTestb
 
 
 @pytest.mark.repeated
+@one_node
 async def test_a_deployment_waits_for_the_removal_of_the_last_network(testbed: FaultTestbed) -> None:
     """`destroy` returns while Kubernetes still deletes the namespace with the inventory."""
     home = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "bevel-tui"}}

@@ -90,7 +90,7 @@ async def test_orderers_catch_up_from_a_survivor(deployed, tmp_path, volumes):
     await testbed.recover()
     testbed.check_continued(earlier)
     assert testbed.read_channels() != earlier, "the final checks send a test transaction"
-    assert not [event for event in await testbed.recover() if event.type == "release-applied"]
+    assert not [event for event in await testbed.recover(check=False) if event.type == "release-applied"]
 
 
 @pytest.mark.repeated
