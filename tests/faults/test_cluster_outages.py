@@ -19,8 +19,8 @@ from bevel_tui.sandbox.faults.outage import cut_off_cluster, silence_api_server
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.watch_cache import build_object
 from bevel_tui.views.network_state import evaluate_networks
+from tests.deployed import with_deployed_copy
 from tests.faults.fault_testbed import FaultTestbed, read_outcome
-from tests.marks import repeated
 from tests.virtual_clock import run_in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
@@ -170,7 +170,15 @@ async def run_drills(platform, count, folder, drills):
             await drill(OutageDrill(testbed, sandbox, index))
 
 
-@pytest.mark.parametrize("platform", [repeated("fabric"), "besu"])
+@with_deployed_copy("besu-two-clusters")
+async def test_status_and_backups_work_without_a_members_cluster(deployed):
+    drill = OutageDrill(FaultTestbed(deployed.network, deployed.sandbox), deployed.sandbox, -1)
+    await drill.silence_api()
+    await drill.drop_traffic()
+
+
+@pytest.mark.repeated
+@pytest.mark.parametrize("platform", ["fabric", "besu"])
 def test_three_clusters_survive_the_loss_of_the_founder(platform, tmp_path):
     drills = (OutageDrill.silence_api, OutageDrill.drop_traffic, OutageDrill.stop_nodes, OutageDrill.replace_cluster)
     run_in_virtual_time(run_drills(platform, 3, tmp_path, [(drill, 0) for drill in drills]))
@@ -183,12 +191,10 @@ def test_a_second_loss_is_reported_with_both_causes(platform, tmp_path):
 
 
 @pytest.mark.repeated
-@pytest.mark.parametrize("count", range(3, 9))
 @pytest.mark.parametrize("platform", ["fabric", "besu"])
-def test_the_proposal_survives_the_loss_of_any_cluster(platform, count, tmp_path):
-    positions = (0, 1, -1)  # the founder, another voter, and the last cluster, which may have no orderer
+def test_the_proposal_survives_the_loss_of_any_cluster(platform, tmp_path):
+    """`tests/network/wizard/test_voter_layout.py` checks the quorum of the proposals for up to eight clusters."""
+    positions = (0, 1, -1)  # the founder, another voter, and the last cluster, which has no orderer
     drills = [(drill, index) for index in positions for drill in (OutageDrill.drop_traffic, OutageDrill.stop_nodes)]
     drills += [(OutageDrill.silence_api, -1), (OutageDrill.respond_late, 1), (OutageDrill.watch_rehearsal, 0)]
-    run_in_virtual_time(
-        run_drills(platform, count, tmp_path, [*drills, (OutageDrill.replace_cluster, (count + 1) % 3)])
-    )
+    run_in_virtual_time(run_drills(platform, 4, tmp_path, [*drills, (OutageDrill.replace_cluster, 2)]))

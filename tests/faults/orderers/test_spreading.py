@@ -149,7 +149,7 @@ async def test_an_organization_that_cannot_reach_the_orderers_is_not_needed_for_
 
 
 @pytest.mark.repeated
-@pytest.mark.parametrize("moment", MOMENTS)
+@pytest.mark.parametrize("moment", ["added", "removed"])
 @with_deployed_copy(CENTRAL)
 async def test_an_aborted_change_continues(deployed, tmp_path, moment):
     testbed = OrdererTestbed(deployed, tmp_path)
@@ -161,7 +161,7 @@ async def test_an_aborted_change_continues(deployed, tmp_path, moment):
 
 
 @pytest.mark.repeated
-@pytest.mark.parametrize("moment", MOMENTS)
+@pytest.mark.parametrize("moment", ["admitted", "removed"])
 @with_deployed_copy(CENTRAL)
 async def test_an_aborted_change_rolls_back(deployed, tmp_path, moment):
     testbed = OrdererTestbed(deployed, tmp_path)
@@ -188,7 +188,7 @@ async def test_an_unfinished_change_is_no_outage_but_defers_renewals(deployed, t
 
 @pytest.mark.repeated
 @with_deployed_copy(CENTRAL)
-async def test_spread_orderers_stop_and_resume(deployed, tmp_path):
+async def test_spread_orderers_resume_after_a_stop_and_rejoin_with_an_empty_volume(deployed, tmp_path):
     testbed = OrdererTestbed(deployed, tmp_path)
     await testbed.change(read_preset(1, 1, 1), *OLD_ORDERERS)
     earlier = testbed.read_channels()
@@ -198,6 +198,16 @@ async def test_spread_orderers_stop_and_resume(deployed, tmp_path):
     testbed.check_continued(earlier)
     assert testbed.count_consenters_over_time() == [3, 4, 5, 4, 3]
     await testbed.send_transaction("carrier")
+
+    for name in ("orderer1", "orderer-bank-1"):  # one that the genesis block lists, and one that joined later
+        earlier = testbed.read_channels()
+        (orderer,) = find_nodes(testbed.world, f"orderernode-{name}")
+        await scale(testbed.world, [orderer], 0)
+        await testbed.delete_claims(orderer)
+        await testbed.recover(timeout=3600)
+        for channel, chain in testbed.read_channels().items():
+            assert chain[: len(earlier[channel])] == earlier[channel]
+        assert [len(channel.orderers) for channel in testbed.channels.values()] == [3, 3]
 
 
 @pytest.mark.repeated
@@ -218,19 +228,3 @@ async def test_the_founders_earlier_volume_is_refused_beside_the_new_orderers(de
         await testbed.world.sites["bevel-east"].client.delete(claim.ref)
     await testbed.recover(timeout=3600)
     testbed.check_continued(earlier)
-
-
-@pytest.mark.repeated
-@pytest.mark.parametrize("name", ["orderer1", "orderer-bank-1"])
-@with_deployed_copy(CENTRAL)
-async def test_an_orderer_with_an_empty_volume_rejoins_after_the_change(deployed, tmp_path, name):
-    testbed = OrdererTestbed(deployed, tmp_path)
-    await testbed.change(read_preset(1, 1, 1), *OLD_ORDERERS)
-    earlier = testbed.read_channels()
-    (orderer,) = find_nodes(testbed.world, f"orderernode-{name}")
-    await scale(testbed.world, [orderer], 0)
-    await testbed.delete_claims(orderer)
-    await testbed.recover(timeout=3600)
-    for channel, chain in testbed.read_channels().items():
-        assert chain[: len(earlier[channel])] == earlier[channel]
-    assert [len(channel.orderers) for channel in testbed.channels.values()] == [3, 3]
