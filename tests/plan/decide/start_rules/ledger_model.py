@@ -25,12 +25,17 @@ The model assumes the following, and proves nothing about a world in which one o
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
 from itertools import combinations
 from typing import NamedTuple
 
 #: the block that last changed the voters. Heights are ten apart, which leaves room for new blocks
 CHANGE = 20
+
+#: Many worlds raise the same question, so the answers are cached. The limit is for the searches with six voters.
+_cache = functools.lru_cache(maxsize=1 << 16)
 
 
 class Node(NamedTuple):
@@ -52,7 +57,8 @@ class Electorate(NamedTuple):
     needed: int
 
 
-class Ledger(NamedTuple):
+@dataclass(frozen=True, eq=False)  # its identity is a cheap key for the caches
+class Ledger:
     """The rules of a ledger. Nodes are identified by their index in the world."""
 
     current: Electorate
@@ -83,7 +89,8 @@ class Start(NamedTuple):
     block: int = 0
 
 
-def is_possible(ledger: Ledger, world: Sequence[Node]) -> bool:
+@_cache
+def is_possible(ledger: Ledger, world: tuple[Node, ...]) -> bool:
     """Return whether a quorum can have voted for each block, given the intact voters that lack it."""
     committed = [(ledger.current, max(node.height for node in world))]
     for electorate, end in ledger.former:
@@ -101,7 +108,7 @@ def find_fork(ledger: Ledger, world: Sequence[Node], start: Start) -> str:
     up = [index for index, node in enumerate(world) if node.is_up]
     delayed = {index for stage in start.stages for index in stage.voters}
     running = [index for index in up if not (world[index].is_returning and index in ledger.current.members)]
-    if _find_stale_quorum(ledger, heights, running):
+    if _find_stale_quorum(ledger, tuple(heights), tuple(running)):
         return ""
     first = [index for index in up if index not in running and index not in delayed]
     return _play(ledger, world, heights, running, first, start)
@@ -130,18 +137,18 @@ def _play(
     starting = [index for index in starting if index not in running]  # a stage cannot delay a node that already runs
     joining = [index for index in starting if world[index].needs_join]
     running = [*running, *starting]
-    sources = [heights[index] for index in running if index in ledger.current.members and index not in joining]
-    configurations = [end for _, end in ledger.former if end <= min(sources, default=0)]
-    if configurations and not ledger.joins_from_genesis:
-        for index in joining:
-            heights[index] = configurations[-1]
-    fork = _find_stale_quorum(ledger, heights, running)
+    if joining and not ledger.joins_from_genesis:
+        sources = [heights[index] for index in running if index in ledger.current.members and index not in joining]
+        if configurations := [end for _, end in ledger.former if end <= min(sources, default=0)]:
+            for index in joining:
+                heights[index] = configurations[-1]
+    fork = _find_stale_quorum(ledger, tuple(heights), tuple(running))
     if fork or not start.stages:
         return fork
-    stage, *later = start.stages
-    assert set(stage.awaited) <= set(running), "a stage waits for a node that is not running"
+    stage, later = start.stages[0], Start(start.stages[1:], start.block)
+    assert set(running).issuperset(stage.awaited), "a stage waits for a node that is not running"
     for outcome in _list_outcomes(ledger, heights, running, stage, start.block):
-        fork = _play(ledger, world, outcome, running, stage.voters, Start(later, start.block))
+        fork = _play(ledger, world, outcome, running, stage.voters, later)
         if fork:
             return fork
     return ""
@@ -159,22 +166,23 @@ def _list_outcomes(
         for quorum in quorums:
             yield _raise(heights, (*quorum, *stage.awaited), reach + 1)
         return
-    block = max(block, *(heights[index] for index in stage.awaited))
+    block = max(block, *map(heights.__getitem__, stage.awaited))
     if block <= reach:
         yield _raise(heights, stage.awaited, block)
 
 
 def _raise(heights: list[int], indexes: Sequence[int], block: int) -> list[int]:
-    return [max(height, block) if index in indexes else height for index, height in enumerate(heights)]
+    return [block if height < block and index in indexes else height for index, height in enumerate(heights)]
 
 
-def _find_reach(ledger: Ledger, heights: list[int], running: list[int]) -> int:
+def _find_reach(ledger: Ledger, heights: Sequence[int], running: Sequence[int]) -> int:
     """Return the highest block that a running voter can get."""
-    sources = [index for index in running if index in ledger.current.members or not ledger.has_leader]
-    return max((heights[index] for index in sources), default=0)
+    sources = ledger.current.members.intersection(running) if ledger.has_leader else running
+    return max(map(heights.__getitem__, sources), default=0)
 
 
-def _find_stale_quorum(ledger: Ledger, heights: list[int], running: list[int]) -> str:
+@_cache
+def _find_stale_quorum(ledger: Ledger, heights: tuple[int, ...], running: tuple[int, ...]) -> str:
     """Describe running voters that can all be at one height below the newest block, and form a quorum there."""
     newest = max(heights)
     reach = _find_reach(ledger, heights, running)

@@ -287,7 +287,9 @@ def list_forks(
         truths = [group.truths[is_skipped] for group in view]
         ordered = list_ordered_copies(family, sights)
         for world in product(*truths):
-            follows_backups = all(world[earlier].height <= world[later].height for earlier, later in ordered)
+            follows_backups = not ordered or all(
+                world[earlier].height <= world[later].height for earlier, later in ordered
+            )
             if not follows_backups or not ledger_model.is_possible(ledger, world):
                 continue
             counts["worlds"] += 1

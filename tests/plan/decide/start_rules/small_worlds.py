@@ -13,6 +13,7 @@ import sys
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
 from itertools import chain, combinations_with_replacement, groupby, product
 from typing import NamedTuple
 
@@ -126,6 +127,10 @@ class Family(NamedTuple):
         return f"{self.kind}-{self.size}{change}{via}"
 
     def build_ledger(self) -> Ledger:
+        return self._replace(sights=(), holders=())._build_ledger_once()
+
+    @functools.cache  # noqa: B019 - there are few families, and the model's caches compare ledgers by identity
+    def _build_ledger_once(self) -> Ledger:
         count_needed = QUORUMS[self.kind]
         current = Electorate(frozenset(range(self.size)), self.size, count_needed(self.size))
         earlier = self.founders + self.departed
@@ -269,7 +274,7 @@ def list_worlds(family: Family, view: Sequence[Sight], start: Start) -> Iterator
     ordered = list_ordered_copies(family, view)
     for parts in product(*choices):
         world = tuple(chain.from_iterable(parts))
-        follows_backups = all(world[earlier].height <= world[later].height for earlier, later in ordered)
+        follows_backups = not ordered or all(world[earlier].height <= world[later].height for earlier, later in ordered)
         if follows_backups and ledger_model.is_possible(ledger, world):
             yield world
 
@@ -292,7 +297,9 @@ def list_forks(
 ) -> Iterator[str]:
     """Describe one fork for each view in which the rule needs no consent although a world can fork."""
     counts = Counter() if counts is None else counts
-    ledger = family.build_ledger()._replace(joins_from_genesis=joins_from_genesis)
+    ledger = family.build_ledger()
+    if joins_from_genesis:
+        ledger = replace(ledger, joins_from_genesis=True)
     for view in family.list_views():
         counts["views"] += 1
         start = rule(family, view)

@@ -109,7 +109,7 @@ def find_fork_of_resumption(family, nodes):
         truth = tell_truth(node.seat, node.history, is_skipped=False)
         world.append(truth._replace(is_returning=node.history.attendance == "present"))
     ledger = family.build_ledger()
-    return ledger_model.find_fork(ledger, world, Start()) if ledger_model.is_possible(ledger, world) else ""
+    return ledger_model.find_fork(ledger, world, Start()) if ledger_model.is_possible(ledger, tuple(world)) else ""
 
 
 @pytest.mark.parametrize("attendance", ["away", "left out"])
