@@ -6,9 +6,11 @@ import base64
 import copy
 import functools
 import itertools
+from collections import defaultdict
 from dataclasses import replace
 
 from bevel_tui.clusters.state import inventory
+from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.network.services import list_services
 from bevel_tui.operations.deploy.recording.founding_record import build_final_record, build_initial_record
 from bevel_tui.operations.deploy.run.network_records import find_outdated_records
@@ -50,12 +52,17 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.release_revision import group_revisions
 from bevel_tui.records.steps import NamespaceStep, ObjectRef, ReleaseStep
 
-_PLANNERS = functools.cache(lambda name, platform: make_caching_planner())
+#: A caching planner compares its arguments with all earlier ones, so each network gets its own.
+_PLANNERS = defaultdict(make_caching_planner)
 _SERIALS = itertools.count()
 
 
-def plan_network(network, recorded_state):
-    return _PLANNERS(network.name, network.platform.type)(network, recorded_state)
+def plan_network(network, recorded_state=None):
+    """Return the result of `build`, which is shared between tests and must not be modified."""
+    # these facts are fixed within a command, so the caching planner does not compare them
+    unfinished = recorded_state and (recorded_state.uninstalled, recorded_state.unstarted)
+    text = resolve_network(network, recorded_state).model_dump_json(warnings=False)
+    return _PLANNERS[text, unfinished](network, recorded_state)
 
 
 def _make(ref, labels=None, **content):
@@ -144,7 +151,10 @@ class ClusterModel:
 
     def deploy(self, network, **options):
         """Deploy the network unless that is refused, and return the proposal."""
-        proposal = self.propose(network, **options)
+        return self.execute(self.propose(network, **options))
+
+    def execute(self, proposal):
+        """Carry out a proposal for the current state unless it is refused, and return it."""
         if proposal.error is None:
             self._remove(proposal)
             for step in proposal.plan.steps:

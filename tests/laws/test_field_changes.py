@@ -17,7 +17,7 @@ from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump_record
-from bevel_tui.plan.build import build, list_founder_ids
+from bevel_tui.plan.build import list_founder_ids
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.gate.destructive_changes import is_harmless
 from bevel_tui.plan.decide.obsolete_releases import find_removal_steps
@@ -38,6 +38,7 @@ from tests.laws.cases import (
     Announced,
     TakesEffect,
 )
+from tests.laws.cluster_model import plan_network
 from tests.laws.fields import list_fields, name_fields
 from tests.network import documents
 from tests.network.documents import build_network, with_values
@@ -55,13 +56,13 @@ def complete(recorded_state, steps):
 def found_network(text):
     """The past and the steps of a network that runs."""
     recorded_state = RecordedState.of(Network.model_validate_json(text))
-    steps = build(recorded_state.applied, recorded_state).steps
+    steps = plan_network(recorded_state.applied, recorded_state).steps
     return complete(recorded_state.as_begun(None), steps), steps
 
 
 def list_all_effects(recorded_state, wanted):
     effects = list_effects(recorded_state, wanted)
-    return (*effects, *list_unapplied_changes(recorded_state, wanted, effects))
+    return (*effects, *list_unapplied_changes(recorded_state, wanted, effects, plan_network))
 
 
 def evaluate(recorded_state, former_steps, wanted, effects):
@@ -69,7 +70,7 @@ def evaluate(recorded_state, former_steps, wanted, effects):
     if any(effect.is_guarded for effect in effects):
         return [str(effect) for effect in effects if effect.is_guarded], ()
     try:
-        steps = build(wanted, recorded_state.after(wanted)).steps
+        steps = plan_network(wanted, recorded_state.after(wanted)).steps
     except BevelError as error:
         return list(error.details), ()
     removed = find_removal_steps(former_steps, steps, afresh=set()).steps

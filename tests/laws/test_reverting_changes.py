@@ -80,9 +80,9 @@ def list_edits():
             yield pytest.param(base, with_values(base, (path, value)), id=f"{ledger}-{path}={value}", marks=marks)
 
 
-def deploy(model, preset, **options):
-    """Deploy the preset, and give the claims and StatefulSets their planned sizes."""
-    proposal = model.deploy(preset, **options)
+def execute(model, proposal):
+    """Carry out the proposal, and give the claims and StatefulSets their planned sizes."""
+    model.execute(proposal)
     for step in list_stateful(proposal):
         objects = model.objects_in(proposal.running.clusters[step.cluster].context)
         claims = list_planned_claims(step, lambda _: None)
@@ -122,7 +122,7 @@ def list_image_effects(proposal):
 @functools.cache
 def found_world(text):
     model = ClusterModel()
-    assert deploy(model, build_network(json.loads(text))).error is None
+    assert execute(model, model.propose(build_network(json.loads(text)))).error is None
     return model
 
 
@@ -152,7 +152,7 @@ def travel(before, after):
     ]
     changed = [step for _, step in list_changed(there)]
     effects = (*announced.effects, *announce_grown_volumes(there.running, changed), *list_image_effects(there))
-    deploy(model, build_network(after), allowed=there.command.allowed)
+    execute(model, there)
 
     back = model.propose(build_network(before))
     obstacles = [back.error.details or back.error.message] if back.error else []

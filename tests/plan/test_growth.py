@@ -7,6 +7,7 @@ dotted, a list element is its index, ``+`` appends, a value of null takes away. 
 from __future__ import annotations
 
 import copy
+import functools
 import re
 from pathlib import Path
 from typing import Any
@@ -22,6 +23,7 @@ from bevel_tui.operations.deploy.plan_diff import value_differences
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.obsolete_releases import PREFIX, find_removal_steps
 from bevel_tui.records.steps import ReleaseStep
+from tests.laws.cluster_model import plan_network
 
 HERE = Path(__file__).parent / "growth"
 #: which element of a list it is; the cases name the list
@@ -50,12 +52,19 @@ def changed(document: dict[str, Any], edits: dict[str, Any]) -> dict[str, Any]:
     return result
 
 
+parse_once = functools.cache(parse)
+
+
+def read_yaml(path: Path) -> Any:
+    return yaml.load(path.read_text(), yaml.CSafeLoader)
+
+
 def network(document: dict[str, Any]) -> Network:
-    return parse(yaml.safe_dump(document))
+    return parse_once(yaml.dump(document, Dumper=yaml.CSafeDumper))
 
 
 def found(case: dict[str, Any]) -> dict[str, Any]:
-    document = yaml.safe_load((PRESETS / f"{case['preset']}.yaml").read_text())
+    document = read_yaml(PRESETS / f"{case['preset']}.yaml")
     for channel in document["platform"].get("channels", ()):
         channel.pop("batch", None)  # cases replace whole channels
     return {**document, "defaults": case.get("defaults", 2024)}
@@ -69,11 +78,11 @@ def outcome(case: dict[str, Any]) -> dict[str, Any]:
         document = changed(document, edits)
         recorded_state = recorded_state.after(network(document))
     recorded_state = of_data(to_data(recorded_state), recorded_state.applied)  # as a cluster keeps it
-    old = build(recorded_state.applied, recorded_state.after(recorded_state.applied))
+    old = plan_network(recorded_state.applied, recorded_state.after(recorded_state.applied))
     wanted = network(changed(document, case["change"]))
     refused = [one for one in list_effects(recorded_state, wanted) if one.is_guarded]
     afresh: set[str] | None = {one.name for one in refused if one.kind == "move"}
-    new = build(wanted, recorded_state.after(wanted))
+    new = plan_network(wanted, recorded_state.after(wanted))
     gone = find_removal_steps(
         old.steps, new.steps, afresh=None if any(one.kind == "found" for one in refused) else afresh
     )
@@ -94,7 +103,7 @@ def outcome(case: dict[str, Any]) -> dict[str, Any]:
 
 @pytest.mark.parametrize("path", sorted(HERE.glob("*.yaml")), ids=lambda path: path.stem)
 def test_a_change_means(path: Path) -> None:
-    case = yaml.safe_load(path.read_text())
+    case = read_yaml(path)
     expected = {"add": [], "change": {}, "remove": [], "refuse": {}, **case["expect"]}
     expected["add"] = sorted(expected["add"])
     expected["change"] = {name: sorted(paths) for name, paths in expected["change"].items()}
@@ -107,21 +116,20 @@ def test_there_are_cases() -> None:
 
 @pytest.mark.parametrize("preset", sorted(p.stem for p in PRESETS.glob("*.yaml")))
 def test_founding_network_has_the_plan_of_a_new_one(preset: str) -> None:
-    wanted = network(yaml.safe_load((PRESETS / f"{preset}.yaml").read_text()))
+    wanted = network(read_yaml(PRESETS / f"{preset}.yaml"))
     recorded_state = RecordedState.of(wanted)
     stored = of_data(to_data(recorded_state), wanted)
     assert stored == recorded_state
-    assert build(wanted, stored).id == build(wanted).id
+    new_id = build(wanted).id
+    assert build(wanted, stored).id == new_id
     # only the run that creates a Besu genesis gathers the validators of the other organizations for it
-    assert (build(wanted, recorded_state).id != build(wanted).id) == (
-        preset in ("besu-consortium", "besu-three-clusters")
-    )
+    assert (build(wanted, recorded_state).id != new_id) == (preset in ("besu-consortium", "besu-three-clusters"))
     assert list_effects(recorded_state, wanted) == ()
 
 
 @pytest.mark.parametrize("path", sorted(HERE.glob("*.yaml")), ids=lambda path: path.stem)
 def test_changed_network_can_be_deployed_again_after_destroy(path: Path) -> None:
-    case = yaml.safe_load(path.read_text())
+    case = read_yaml(path)
     document = found(case)
     recorded_state = RecordedState.of(network(document))
     for edits in (*case.get("history", ()), *([] if case["expect"].get("refuse") else [case["change"]])):

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 import re
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -39,6 +40,7 @@ def document(platform: str, gateway: str, vault: bool, clusters: int) -> dict[st
     return wanted
 
 
+@cache
 def cell(platform: str, gateway: str, vault: bool, clusters: int) -> str:
     """``ok``, or the reason of the refusal."""
     wanted = build_network(document(platform, gateway, vault, clusters))

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
+from functools import cache
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
@@ -42,8 +43,16 @@ def presets() -> list[str]:
     return [str(path) for path in sorted(CASES.glob("*.yaml"))]
 
 
+@cache
+def plan_presets(hash_seed: str) -> tuple[str, list[str]]:
+    """Return the plans of all presets as text, and the modules that the process has loaded for them."""
+    output = run(f"{PLAN}\nprint('LOADED', *sys.modules)", *presets(), PYTHONHASHSEED=hash_seed)
+    plans, _, modules = output.rpartition("LOADED ")
+    return plans, modules.split()
+
+
 def test_two_processes_with_different_hash_seeds_print_the_same_bytes() -> None:
-    first, second = (run(PLAN, *presets(), PYTHONHASHSEED=seed) for seed in ("1", "271828"))
+    first, second = (plan_presets(seed)[0] for seed in ("1", "271828"))
     assert first == second
     assert "validator-1" in first
 
@@ -75,8 +84,7 @@ def test_a_value_that_is_set_changes_nothing() -> None:
 
 
 def test_planning_loads_nothing_heavy() -> None:
-    loaded = run(f"{PLAN}\nsys.stdout.write(chr(10) + 'LOADED ' + ' '.join(sys.modules))", *presets())
-    names = {name.partition(".")[0] for name in loaded.rpartition("LOADED ")[2].split()}
+    names = {name.partition(".")[0] for name in plan_presets("1")[1]}
     assert names & set(HEAVY) == set()
     assert "bevel_tui" in names
 

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from bevel_tui.network.model import Network
-from bevel_tui.plan.build import build
 from bevel_tui.records.steps import ReleaseStep
+from tests.laws.cluster_model import plan_network
 from tests.platforms.networks import make_document
 
 MONITORING = {"labels": {"release": "prometheus"}}
@@ -37,7 +37,7 @@ SUBSTRATE = make_document(
 
 def monitoring_steps(preset: Mapping[str, Any]) -> dict[str, ReleaseStep]:
     """The monitoring release of each organization."""
-    steps = build(Network.model_validate(preset)).steps
+    steps = plan_network(Network.model_validate(preset)).steps
     return {
         str(step.organization): step
         for step in steps

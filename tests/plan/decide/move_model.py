@@ -5,8 +5,10 @@ from __future__ import annotations
 import functools
 import itertools
 from dataclasses import replace
+from unittest import mock
 
 from bevel_tui.backup.backup_file import SavedVolume
+from bevel_tui.backup.decide import completeness
 from bevel_tui.backup.decide.decide_restore import decide_restore
 from bevel_tui.backup.decide.decide_restored_volumes import decide_restored_volumes
 from bevel_tui.backup.decide.select_objects import select_backup
@@ -129,6 +131,9 @@ class MoveModel(ClusterModel):
                 backups.append(replace(select_backup(organization, proposal, retired_contexts), volumes=tuple(saved)))
         return backups
 
+    @mock.patch.object(
+        completeness, "build", plan_network
+    )  # a restore takes no planner, and would plan again each time
     def restore_backups(self, backups, context="new", allowed=()):
         """Return the warnings."""
         warnings = []
