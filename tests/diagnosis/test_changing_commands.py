@@ -3,7 +3,7 @@
 import re
 import shlex
 
-from tests.diagnosis.known_findings import FINDINGS
+from tests.diagnosis.known_findings import list_known_findings, shares_findings
 
 #: the network's own objects, in its namespaces or bound to its claims
 OWN = {
@@ -25,8 +25,9 @@ _KUBECTL = re.compile(r"kubectl(?: (?:--context|--kubeconfig|-n) \S+)* ([a-z]+)(
 _READS = {"get", "describe", "logs", "auth", "wait", "diff"}
 
 
+@shares_findings
 def test_findings_change_nothing_of_other_owners():
-    commands = (finding.command for finding in FINDINGS if finding.command and finding.effect != "reads")
+    commands = (finding.command for finding in list_known_findings() if finding.command and finding.effect != "reads")
     actions = {
         (verb, f"{verb} {kind}")
         for command in commands
@@ -37,8 +38,11 @@ def test_findings_change_nothing_of_other_owners():
     assert {action for verb, action in actions if (OWN | ADDITIONS).isdisjoint({verb, action})} == set()
 
 
+@shares_findings
 def test_a_patch_of_an_owners_policy_only_adds():
     patches = [
-        shlex.split(each.command)[-1] for each in FINDINGS if each.command and "patch networkpolicy" in each.command
+        shlex.split(each.command)[-1]
+        for each in list_known_findings()
+        if each.command and "patch networkpolicy" in each.command
     ]
     assert patches and all(set(re.findall(r'"op":"(\w+)"', patch)) == {"add"} for patch in patches)

@@ -24,20 +24,20 @@ from bevel_tui.diagnosis.snapshot_file import from_tree, to_tree
 from bevel_tui.records.findings import Finding
 from bevel_tui.sandbox.faults.catalogue import FAULTS
 from tests.diagnosis.fixture_files import FILES, FIXTURES, read_fixture
+from tests.diagnosis.known_findings import diagnose_fixture, list_fixture_findings, shares_findings
 from tests.diagnosis.record import narrow_snapshot, normalize_snapshot
 
 DOCS = Path(__file__).parents[2] / "docs"
 
 
+@shares_findings
 @pytest.mark.parametrize("path", FILES, ids=lambda path: f"{path.parent.name}-{path.stem}")
 def test_fixture(path: Path) -> None:
-    fixture = read_fixture(path)
+    fixture, snapshot, found = diagnose_fixture(path)
     code = path.parent.name.upper()
     assert code in BY_CODE
     assert fixture["source"]
-    snapshot = from_tree(fixture["snapshot"])
     assert from_tree(to_tree(snapshot)) == snapshot
-    found = diagnose(snapshot)
     if path.stem.startswith("must"):
         following = fixture.get("consequences", [])
         assert [finding.code for finding in found.findings] == [code, *following], [
@@ -53,10 +53,11 @@ def test_fixture(path: Path) -> None:
         assert [finding.code for finding in found.findings] == fixture.get("yields", [])
 
 
+@shares_findings
 def test_commands_of_ours_that_are_named_exist() -> None:
     from bevel_tui.cli import COMMANDS
 
-    said = page() + "".join(finding.remedy + (finding.command or "") for path in FILES for finding in found(path))
+    said = page() + "".join(finding.remedy + (finding.command or "") for finding in list_fixture_findings())
     named = set(re.findall(r"bevel-tui ([a-z]+)", said)) - {
         "cannot",
         "checks",
@@ -74,10 +75,6 @@ def test_commands_of_ours_that_are_named_exist() -> None:
 
 def _made(meta: Mapping[str, Any]) -> float:
     return datetime.fromisoformat(meta["creationTimestamp"].replace("Z", "+00:00")).timestamp()
-
-
-def found(path: Path) -> tuple[Finding, ...]:
-    return diagnose(from_tree(read_fixture(path)["snapshot"])).findings
 
 
 def test_every_code_has_both_kinds_of_fixture() -> None:

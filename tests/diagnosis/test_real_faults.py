@@ -1,6 +1,7 @@
 """Snapshots of real nodes with a fault, which `benchmarks/real_faults.py --snapshots` has saved."""
 
 from dataclasses import replace
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -98,6 +99,11 @@ FIRST_CAUSES = {
 }
 
 
+@cache
+def read(name):
+    return load(SNAPSHOTS[name])
+
+
 def describe_first_cause(snapshot):
     location = locate_first_cause(snapshot, diagnose(snapshot))
     if location is None:
@@ -113,7 +119,7 @@ def test_every_stored_snapshot_has_an_expected_first_cause():
 
 @pytest.mark.parametrize("name", FIRST_CAUSES)
 def test_first_cause(name):
-    assert describe_first_cause(load(SNAPSHOTS[name])) == FIRST_CAUSES[name]
+    assert describe_first_cause(read(name)) == FIRST_CAUSES[name]
 
 
 @pytest.mark.parametrize(
@@ -140,7 +146,7 @@ def test_first_cause(name):
     ],
 )
 def test_the_diagnosis_agrees_with_real_clients(name, failing_clients, code):
-    snapshot = load(REAL / f"{name}.json.gz")
+    snapshot = read(name)
     assert set(evaluate_health(snapshot, snapshot.networks[0]).blocked) == failing_clients
     assert [root.code for root in diagnose(snapshot).roots] == [code]
 
@@ -150,13 +156,13 @@ def test_the_diagnosis_agrees_with_real_clients(name, failing_clients, code):
     [("besu-wrong-tls-secret", "Secret bevel-rpc-tls"), ("besu-blocked-port", "Pod besu-node-member-carrier-1-0")],
 )
 def test_the_cause_is_at_the_broken_object(name, place):
-    (root,) = diagnose(load(REAL / f"{name}.json.gz")).roots
+    (root,) = diagnose(read(name)).roots
     assert f"{root.kind} {root.name}" == place
     assert "bevel-tui renew" not in root.remedy
 
 
 def test_an_outage_is_an_error_while_its_cause_may_pass():
-    snapshot = load(REAL / "fabric-wrong-tls-secret-after-start.json.gz")
+    snapshot = read("fabric-wrong-tls-secret-after-start")
     checks = tuple(
         check.model_copy(update={"code": "tls-closed"}) if check.code == "tls-wrong-name" else check
         for check in snapshot.checks
@@ -167,13 +173,13 @@ def test_an_outage_is_an_error_while_its_cause_may_pass():
 
 
 def test_lost_large_packets_are_not_green():
-    snapshot = load(REAL / "besu-large-packets-both.json.gz")
+    snapshot = read("besu-large-packets-both")
     assert evaluate_health(snapshot, snapshot.networks[0]).answer == "unknown"
     assert diagnose(snapshot).roots[0].code == "NET-PARTITION"
 
 
 def test_an_unready_validator_that_votes_stops_only_its_clients():
-    snapshot = load(REAL / "besu-connection-leak.json.gz")
+    snapshot = read("besu-connection-leak")
     assert evaluate_health(snapshot, snapshot.networks[0]).answer == "yes"
     assert "Max 80 active connections" in diagnose(snapshot).roots[0].evidence[-1]
     halted = replace(snapshot, ledgers=tuple(replace(one, block_age=60.0) for one in snapshot.ledgers))
@@ -181,13 +187,13 @@ def test_an_unready_validator_that_votes_stops_only_its_clients():
 
 
 def test_equal_pools_do_not_blame_the_link():
-    snapshot = load(REAL / "besu-lost-proposals.json.gz")
+    snapshot = read("besu-lost-proposals")
     equal = replace(snapshot, ledgers=tuple(replace(one, waiting=60) for one in snapshot.ledgers))
     assert [root.code for root in diagnose(equal).roots] == ["LEDGER-OUTAGE"]
 
 
 def test_a_halt_names_the_voters_outside_the_preset():
-    snapshot = load(REAL / "besu-absent-validators.json.gz")
+    snapshot = read("besu-absent-validators")
     (stranger,) = evaluate_health(snapshot, snapshot.networks[0]).unknown_voters
     assert stranger in diagnose(snapshot).roots[0].cause
 
@@ -197,25 +203,25 @@ def test_a_halt_names_the_voters_outside_the_preset():
     [("fabric-approved-wrong-package", "carrier-net"), ("fabric-lost-package", "supplychain-net")],
 )
 def test_refusals_everywhere_lead_to_the_peer_without_chaincode(name, namespace):
-    snapshot = load(REAL / f"{name}.json.gz")
+    snapshot = read(name)
     assert evaluate_health(snapshot, snapshot.networks[0]).answer == "no"
     assert [(root.code, root.namespace) for root in diagnose(snapshot).roots] == [("LEDGER-REQUESTS", namespace)]
 
 
 def test_a_pause_of_the_clients_hides_no_frequent_failures():
-    snapshot = load(REAL / "fabric-chaincode-port.json.gz")
+    snapshot = read("fabric-chaincode-port")
     assert evaluate_health(snapshot, snapshot.networks[0]).answer == "unknown"
     assert [(root.code, root.kind) for root in diagnose(snapshot).roots] == [("CHANGED", "Service")]
 
 
 def test_failed_requests_are_reported_with_the_nodes_error():
-    (root,) = diagnose(load(REAL / "fabric-maintenance-mode.json.gz")).roots
+    (root,) = diagnose(read("fabric-maintenance-mode")).roots
     assert root.code == "LEDGER-REQUESTS"
     assert "maintenance mode" in root.cause[:330]
 
 
 def test_orderers_that_keep_their_last_figures_are_named():
-    snapshot = load(REAL / "fabric-removed-orderers.json.gz")
+    snapshot = read("fabric-removed-orderers")
     roots = [(root.code, root.name, root.command) for root in diagnose(snapshot).roots]
     assert roots == [("LEDGER-CHANNEL", "orderer2", None), ("LEDGER-CHANNEL", "orderer3", None)]
     idle = replace(snapshot, answers=tuple(replace(answer, requests=()) for answer in snapshot.answers))
@@ -226,37 +232,37 @@ def test_orderers_that_keep_their_last_figures_are_named():
     ("name", "code"), [("besu-wrong-load-balancer", "NET-ANSWER"), ("besu-deleted-class-slow-api", "HELM-GONE")]
 )
 def test_old_logs_and_a_slow_api_hide_no_cause(name, code):
-    assert diagnose(load(REAL / f"{name}.json.gz")).roots[0].code == code
+    assert diagnose(read(name)).roots[0].code == code
 
 
 def test_the_remedy_for_a_memory_kill_replaces_the_failing_pod():
-    (root,) = diagnose(load(REAL / "besu-out-of-memory.json.gz")).roots
+    (root,) = diagnose(read("besu-out-of-memory")).roots
     change, replacement = root.command.split(" && ")
     assert "set resources statefulset besu-node-member-carrier-1 " in change
     assert replacement == "kubectl --context bevel-west -n carrier-bes delete pod besu-node-member-carrier-1-0"
 
 
 def test_a_raised_memory_limit_is_not_blamed_for_a_later_fault():
-    snapshot = load(REAL / "besu-hung-cluster-dns.json.gz")
+    snapshot = read("besu-hung-cluster-dns")
     assert snapshot.cluster("west").changed
     assert [root.code for root in diagnose(snapshot).roots] == ["CLUSTER-DNS"]
 
 
 def test_a_volume_that_cannot_be_expanded_is_not_just_raised_in_the_preset():
-    root, orderer = diagnose(load(REAL / "fabric-peer-disk-full.json.gz")).roots
+    root, orderer = diagnose(read("fabric-peer-disk-full")).roots
     assert (orderer.code, orderer.name) == ("LEDGER-VOTE", "orderer3")  # at block 363 of 390, with two voters active
     assert root.remedy.startswith("StorageClass standard does not allow volume expansion.")
 
 
 def test_a_lossy_link_is_not_called_a_partition():
-    snapshot = load(REAL / "fabric-packet-loss.json.gz")
+    snapshot = read("fabric-packet-loss")
     health = evaluate_health(snapshot, snapshot.networks[0])
     assert (health.cuts, len(health.packet_losses)) == (frozenset(), 2)
     assert health.answer != "yes"
 
 
 def test_a_link_whose_requests_got_no_response_is_not_reported_as_working():
-    snapshot = load(REAL / "fabric-packet-loss.json.gz")
+    snapshot = read("fabric-packet-loss")
     assert evaluate_cluster_links(snapshot) == {("west", "east"): "ok"}
 
 
@@ -264,7 +270,7 @@ def test_a_link_whose_requests_got_no_response_is_not_reported_as_working():
     ("name", "node_ports"), [("besu-untraced-proxy-header", {80: 30080}), ("fabric-untraced-wrong-port", {443: 30443})]
 )
 def test_a_snapshot_without_traces_points_to_the_forwarder_and_leaves_other_hops_untested(name, node_ports):
-    trace = diagnose(load(SNAPSHOTS[name])).roots[0].trace
+    trace = diagnose(read(name)).roots[0].trace
     assert [hop.status for hop in trace.hops] == ["passed", "failed", "untested", "untested", "untested"]
     assert trace.facts.node_ports == node_ports
 
@@ -278,7 +284,7 @@ def test_a_timeout_between_ready_pods_names_both_machines():
 
 @pytest.mark.parametrize("name", ["besu-proxy-protocol", "fabric-forwarder-wrong-port"])
 def test_a_stored_trace_shows_that_only_the_public_address_fails(name):
-    trace = diagnose(load(SNAPSHOTS[name])).roots[0].trace
+    trace = diagnose(read(name)).roots[0].trace
     assert [hop.status for hop in trace.hops] == ["passed", "failed", "passed", "passed", "passed"]
 
 

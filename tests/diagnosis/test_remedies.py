@@ -12,7 +12,7 @@ from bevel_tui.diagnosis.rules.log_patterns import list_log_entries
 from bevel_tui.records.advised_record import parse_command
 from bevel_tui.records.commands import CommandAccess, CommandEffect, bevel_tui_command, build_rollback, kubectl
 from bevel_tui.records.remedy import Basis, Remedy, choose_remedy
-from tests.diagnosis.known_findings import FINDINGS
+from tests.diagnosis.known_findings import list_known_findings, shares_findings
 
 #: words of a remedy that lose something; then it must say what
 LOSES = re.compile(
@@ -63,8 +63,9 @@ def test_the_strongest_remedy_wins_in_any_order() -> None:
     assert set(map(choose_remedy, permutations(candidates))) == {Remedy("Open the port.", logs, Basis.TRACE)}
 
 
+@shares_findings
 def test_no_proposed_command_destroys_anything() -> None:
-    assert {finding.effect for finding in FINDINGS if finding.command} == {"reads", "restarts", "changes"}
+    assert {finding.effect for finding in list_known_findings() if finding.command} == {"reads", "restarts", "changes"}
 
 
 def test_no_remedy_of_a_log_pattern_begins_with_a_loss() -> None:
@@ -76,8 +77,9 @@ def test_no_remedy_of_a_log_pattern_begins_with_a_loss() -> None:
     assert grave and not [remedy for remedy in grave if loss.search(remedy.split(". ")[0])]
 
 
+@shares_findings
 def test_a_remedy_that_loses_something_says_what_and_when() -> None:
-    grave = [finding for finding in FINDINGS if LOSES.search(finding.remedy)]
+    grave = [finding for finding in list_known_findings() if LOSES.search(finding.remedy)]
     assert {"PVC-LOST", "POD-TERMINATING"} <= {finding.code for finding in grave}
     for finding in grave:
         assert "only" in finding.remedy.lower() and re.search(r"\b(?:lost|damage)\b", finding.remedy), finding.remedy

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.diagnosis.broken_networks import MANUAL_FAULTS, inject_and_repair, sandbox
-from tests.diagnosis.known_findings import FINDINGS
+from tests.diagnosis.known_findings import list_known_findings, shares_findings
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(1500)]
 
@@ -88,7 +88,8 @@ async def test_proposed_commands_mend_what_people_broke(defaults: int, tmp_path:
     }
 
 
+@shares_findings
 def test_every_command_that_acts_is_typed() -> None:
-    acting = {finding.code for finding in FINDINGS if finding.effect != "reads" and finding.command}
+    acting = {finding.code for finding in list_known_findings() if finding.effect != "reads" and finding.command}
     assert acting == {*(TYPED[fault.name] for fault in MANUAL_FAULTS if not fault.by_owner), *NOT_TYPED}
     assert list(TYPED) == [fault.name for fault in MANUAL_FAULTS]
