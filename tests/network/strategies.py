@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+from string import ascii_lowercase, ascii_uppercase, digits
 from typing import Any
 
 from hypothesis import strategies as st
 
 from bevel_tui.network.model import Network
 
-NAMES = st.from_regex(r"[a-z0-9]([-a-z0-9]{0,6}[a-z0-9])?", fullmatch=True)
-LABELS = st.from_regex(r"[a-z0-9]([-a-z0-9]{0,6}[a-z0-9])?", fullmatch=True)
-DOMAINS = st.lists(LABELS, min_size=2, max_size=4).map(".".join)
+# `st.text` is one draw, while `st.from_regex` draws each character separately.
+NAMES = st.text(f"{ascii_lowercase}{digits}-", min_size=1, max_size=8).map(lambda text: text.strip("-") or "a")
+_VARIABLES = st.text(f"{ascii_uppercase}{digits}_", min_size=1, max_size=9).map(lambda text: text.lstrip(digits) or "A")
+DOMAINS = st.lists(NAMES, min_size=2, max_size=4).map(".".join)
 #: texts that YAML likes to misread among them
 TEXTS = st.one_of(
     st.sampled_from(
@@ -45,8 +47,8 @@ TEXTS = st.one_of(
     st.text(st.characters(exclude_categories=["Cs"]), min_size=1, max_size=20),
 )
 SECRETS = st.one_of(
-    st.builds(lambda v: {"env": v}, st.from_regex(r"[A-Z_][A-Z0-9_]{0,8}", fullmatch=True)),
-    st.builds(lambda v: {"file": v}, TEXTS),
+    _VARIABLES.map(lambda v: {"env": v}),
+    TEXTS.map(lambda v: {"file": v}),
 )
 
 

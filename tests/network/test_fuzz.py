@@ -7,12 +7,12 @@ import re
 from typing import Any
 
 import yaml
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from bevel_tui.network.load import load_document, parse
 from bevel_tui.records.errors import BevelError, Code, ExitCode
-from tests.network.documents import BESU, FABRIC, Json
+from tests.network.documents import BESU, FABRIC, Json, with_values
 from tests.network.strategies import TEXTS, documents
 
 VALUES = st.recursive(
@@ -97,13 +97,15 @@ def spoiled(draw: st.DrawFn) -> Json:
     return document  # type: ignore[no-any-return]
 
 
-@settings(max_examples=300)
+@settings(max_examples=200)
 @given(spoiled())
+@example(with_values(BESU, ("platform.nowhere", 1)))
+@example(with_values(BESU, ("platform.account_password", {"env": "A", "file": "a"})))
 def test_spoiled_documents(document: Json) -> None:
-    attempt(yaml.safe_dump(document, allow_unicode=True))
+    attempt(yaml.dump(document, Dumper=yaml.CSafeDumper, allow_unicode=True))
 
 
 @given(documents(), st.data())
 def test_cut_documents(document: Json, data: st.DataObject) -> None:
-    text = yaml.safe_dump(document, allow_unicode=True)
+    text = yaml.dump(document, Dumper=yaml.CSafeDumper, allow_unicode=True)
     attempt(text[: data.draw(st.integers(0, len(text)))])

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections import Counter
+from itertools import permutations, product
 from typing import Any
 
 import pytest
@@ -781,17 +783,23 @@ def test_any_network_can_be_judged_and_paths_lead_into_it(network: Network) -> N
             node = node[part]
 
 
-@given(networks())
-def test_no_release_name_occurs_in_another_enode_unless_reported(network: Network) -> None:
+def test_no_release_name_occurs_in_another_enode_unless_reported() -> None:
     """The property behind the names of Besu releases (SUBSTRING TRAP)."""
-    if network.platform.type != "besu" or any(p.severity == "error" for p in problems(network)):
-        return
-    nodes = [(o, r) for o, r in names_and_ports.nodes(network) if r.chart == "besu-node"]
-    for o, r in nodes:
-        for other, victim in nodes:
-            if (o.name, r.name) != (other.name, victim.name):
-                for address in list_addresses(network, other, victim, names_and_ports.p2p_ports(network)):
-                    assert r.name not in f"enode://@{address}"
+    names = ("a", "a-1", "a-10", "1", "validator-1", "member-a-1")
+    domains = ("west.example.test", "validator-2.example.test", "member-a-1.test")
+    codes = Counter()
+    for (first, second), domain in product(permutations(names, 2), domains):
+        members = [organization(first, besu={"validators": 2, "members": 1}), organization(second, "west")]
+        network = build_network(BESU, ("organizations", members), ("clusters.1.domain", domain))
+        errors = {problem.code for problem in problems(network) if problem.severity == "error"}
+        codes.update(errors or ["accepted"])
+        if errors:
+            continue
+        nodes = [(owner, release) for owner, release in names_and_ports.nodes(network) if release.chart == "besu-node"]
+        for (_, release), (other, victim) in permutations(nodes, 2):
+            for address in list_addresses(network, other, victim, names_and_ports.p2p_ports(network)):
+                assert release.name not in f"enode://@{address}"
+    assert codes["accepted"] and codes["substring-trap"]
 
 
 def test_a_network_of_the_largest_size_is_judged_quickly() -> None:

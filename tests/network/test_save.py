@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import yaml
-from hypothesis import given
+from hypothesis import example, given
 
 from bevel_tui.network.load import load, parse
 from bevel_tui.network.model import Network
@@ -20,6 +20,8 @@ def reread(text: str) -> Network:
 
 
 @given(networks())
+@example(build_network(FABRIC))  # a drawn network nearly always breaks a rule
+@example(build_network(BESU, ("clusters.0.kubeconfig", "a\x85b")))
 def test_saved_network_loads_unchanged_in_every_reader(network: Network) -> None:
     text = dump(network)
     assert reread(text) == network
