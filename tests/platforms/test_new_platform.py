@@ -22,15 +22,26 @@ organizations:
 """
 
 
+def link_contents(source, target, *own):
+    """Mirror a folder with links, apart from the names in `own`. Unlike a copy, the linked packages are compiled already."""
+    target.mkdir()
+    for path in source.iterdir():
+        if path.name not in (*own, "__pycache__"):
+            (target / path.name).symlink_to(path)
+
+
 @pytest.fixture
 def run(tmp_path):
     """Runs bevel-tui with a platform more, in a copy of the package."""
-    package = tmp_path / "bevel_tui"
-    shutil.copytree(Path(bevel_tui.__file__).parent, package, ignore=shutil.ignore_patterns("__pycache__"))
+    original, package = Path(bevel_tui.__file__).parent, tmp_path / "bevel_tui"
+    link_contents(original, package, "platforms", "sandbox")
+    link_contents(original / "platforms", package / "platforms", "folders.py")
+    link_contents(original / "sandbox", package / "sandbox", "ledgers")
+    link_contents(original / "sandbox/ledgers", package / "sandbox/ledgers")
     shutil.copytree(Path(__file__).with_name("pebble"), package / "platforms/pebble")
     shutil.move(package / "platforms/pebble/simulated", package / "sandbox/ledgers/pebble")
     registry = package / "platforms/folders.py"
-    text = registry.read_text()
+    text = (original / "platforms/folders.py").read_text()
     registry.write_text(text.replace('FOLDERS = ("besu",', 'FOLDERS = ("pebble", "besu",'))
     assert registry.read_text() != text
     (tmp_path / "stones.yaml").write_text(PRESET)

@@ -15,6 +15,8 @@ OWN_FOLDERS = ("platforms/", "sandbox/ledgers/")
 NAMED = re.compile("fabric|besu|goquorum|indy|corda|cenm|substrate|tessera|ethereum", re.IGNORECASE)
 #: a quorum is also a part of every consensus, so only these forms name the platform
 QUORUM_TEXT, QUORUM_NAME = re.compile(r"quorum\b.*"), re.compile(r"platforms\.quorum\b|quorum_(settings|roles)")
+DEFINITIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
+WITH_WORDS = (ast.Constant, ast.Name, ast.Attribute, ast.arg, ast.Import, ast.ImportFrom, *DEFINITIONS)
 
 
 def words(node):
@@ -58,8 +60,8 @@ def names_a_platform(path):
     if not NAMED.search(source) and "quorum" not in source:
         return False
     tree = ast.parse(source)
-    left_out = set(explained(tree))
-    return any(node not in left_out and is_platform_word(node) for node in ast.walk(tree))
+    named = {node for node in ast.walk(tree) if isinstance(node, WITH_WORDS) and is_platform_word(node)}
+    return bool(named and named.difference(explained(tree)))
 
 
 def test_no_module_outside_platforms_names_one():

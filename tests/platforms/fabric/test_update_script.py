@@ -107,6 +107,11 @@ class Job:
         }
         return subprocess.run(["sh", "-c", text], env=environment, capture_output=True, text=True, check=False)
 
+    def copy_from(self, other: Job) -> None:
+        """Continue where another Job's run has ended."""
+        shutil.copytree(other.folder, self.folder, dirs_exist_ok=True)
+        self.recorded = other.recorded
+
     def hand(self, change: Callable[[dict[str, Any]], object] = lambda update: None) -> None:
         """Hand over what was made, after somebody changed it."""
         envelope = json.loads(base64.b64decode((self.folder / "work" / "update.base64").read_text()))
@@ -136,9 +141,34 @@ def job(tmp_path: Path) -> Job:
     return Job(tmp_path)
 
 
-def test_who_comes_is_in_the_wanted_configuration_with_its_anchor(job: Job) -> None:
-    done = job.run("brokerMSP", makes=True, submits=False, joins=True)
+def sign_first(job: Job, member: str, **options: Any) -> Job:
+    done = job.run(member, makes=True, submits=False, **options)
     assert done.returncode == 0, done.stdout + done.stderr
+    return job
+
+
+@pytest.fixture(scope="module")
+def new_member(tmp_path_factory: pytest.TempPathFactory) -> Job:
+    """The first signer of broker's admission."""
+    return sign_first(Job(tmp_path_factory.mktemp("member")), "brokerMSP", joins=True)
+
+
+@pytest.fixture(scope="module")
+def new_orderer(tmp_path_factory: pytest.TempPathFactory) -> Job:
+    """The first signer of the update that adds a fourth consenter."""
+    return sign_first(Job(tmp_path_factory.mktemp("orderer")), "supplychainMSP", joins=True, orderer=NEW)
+
+
+@pytest.fixture(scope="module")
+def departure(tmp_path_factory: pytest.TempPathFactory) -> Job:
+    """The first signer of the update that removes carrier's only consenter."""
+    job = Job(tmp_path_factory.mktemp("departure"))
+    record_departure(job, 1)
+    return sign_first(job, "carrierMSP", joins=False, leaver="orderer-carrier-1")
+
+
+def test_who_comes_is_in_the_wanted_configuration_with_its_anchor(job: Job, new_member: Job) -> None:
+    job.copy_from(new_member)
     wanted = json.loads((job.folder / "work" / "wanted.json").read_text())
     groups = wanted["channel_group"]["groups"]["Application"]["groups"]
     assert sorted(groups) == ["brokerMSP", "carrierMSP", "supplychainMSP"]
@@ -150,8 +180,8 @@ def test_who_comes_is_in_the_wanted_configuration_with_its_anchor(job: Job) -> N
     assert job.calls == ["fetch", "signconfigtx"]
 
 
-def test_the_last_one_submits_what_was_handed_on(job: Job) -> None:
-    job.run("brokerMSP", makes=True, submits=False, joins=True)
+def test_the_last_one_submits_what_was_handed_on(job: Job, new_member: Job) -> None:
+    job.copy_from(new_member)
     job.hand()
     done = job.run("brokerMSP", makes=False, submits=True, joins=True)
     assert done.returncode == 0, done.stdout + done.stderr
@@ -214,8 +244,8 @@ def another_root_certificate(update: dict[str, Any]) -> None:
     newcomer["values"]["MSP"]["value"]["config"]["root_certs"].append("AAAA")
 
 
-def test_an_admission_planned_by_an_older_version_needs_no_definition(job: Job) -> None:
-    job.run("brokerMSP", makes=True, submits=False, joins=True)
+def test_an_admission_planned_by_an_older_version_needs_no_definition(job: Job, new_member: Job) -> None:
+    job.copy_from(new_member)
     (job.folder / "definition" / "broker-new-data").unlink()
     job.hand(a_policy_dropped)
     assert job.run("brokerMSP", makes=False, submits=False, joins=True, definition="").returncode == 1
@@ -238,11 +268,14 @@ def test_an_admission_planned_by_an_older_version_needs_no_definition(job: Job) 
         another_root_certificate,
     ],
 )
-def test_an_update_that_does_something_else_is_not_signed(job: Job, change: Callable[[dict[str, Any]], object]) -> None:
-    job.run("brokerMSP", makes=True, submits=False, joins=True)
+def test_an_update_that_does_something_else_is_not_signed(
+    job: Job, new_member: Job, change: Callable[[dict[str, Any]], object]
+) -> None:
+    job.copy_from(new_member)
     (job.folder / "calls").unlink()
     job.hand(change)
-    for submits in (False, True):
+    # the last signer compares with the same code as the others, so one change is enough to show that both do
+    for submits in (False, True) if change is another_member else (True,):
         done = job.run("brokerMSP", makes=False, submits=submits, joins=True)
         assert done.returncode == 1
         assert "changes something else than brokerMSP: not signed" in done.stdout
@@ -252,9 +285,8 @@ def test_an_update_that_does_something_else_is_not_signed(job: Job, change: Call
 NEW = "orderer4.supplychain-net"
 
 
-def test_new_orderer_becomes_a_consenter_with_an_address(job: Job) -> None:
-    done = job.run("supplychainMSP", makes=True, submits=False, joins=True, orderer=NEW)
-    assert done.returncode == 0, done.stdout + done.stderr
+def test_new_orderer_becomes_a_consenter_with_an_address(job: Job, new_orderer: Job) -> None:
+    job.copy_from(new_orderer)
     wanted = json.loads((job.folder / "work" / "wanted.json").read_text())["channel_group"]["groups"]["Orderer"]
     *_, last = wanted["values"]["ConsensusType"]["value"]["metadata"]["consenters"]
     assert (last["host"], last["port"]) == (NEW, 7050)
@@ -311,9 +343,10 @@ def other_addresses(update: dict[str, Any]) -> None:
         other_addresses,
     ],
 )
-def test_an_update_that_orders_otherwise_is_not_signed(job: Job, change: Callable[[dict[str, Any]], object]) -> None:
-    made = job.run("supplychainMSP", makes=True, submits=False, joins=True, orderer=NEW)
-    assert made.returncode == 0, made.stdout + made.stderr
+def test_an_update_that_orders_otherwise_is_not_signed(
+    job: Job, new_orderer: Job, change: Callable[[dict[str, Any]], object]
+) -> None:
+    job.copy_from(new_orderer)
     job.hand(change)
     done = job.run("supplychainMSP", makes=False, submits=True, joins=True, orderer=NEW)
     assert done.returncode == 1
@@ -361,9 +394,10 @@ def test_an_organization_leaves_with_its_last_consenter(job: Job, count: int) ->
 
 
 @pytest.mark.parametrize("change", [another_consenter, a_consenter_less, other_options, the_batch_size, members_too])
-def test_a_departure_that_changes_more_is_not_signed(job: Job, change: Callable[[dict[str, Any]], object]) -> None:
-    record_departure(job, 1)
-    job.run("carrierMSP", makes=True, submits=False, joins=False, leaver="orderer-carrier-1")
+def test_a_departure_that_changes_more_is_not_signed(
+    job: Job, departure: Job, change: Callable[[dict[str, Any]], object]
+) -> None:
+    job.copy_from(departure)
     job.hand(change)
     done = job.run("carrierMSP", makes=False, submits=True, joins=False, leaver="orderer-carrier-1")
     assert (done.returncode, "update" in job.calls) == (1, False)
