@@ -19,6 +19,7 @@ from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.laws.cases import BASES, CASES, REFUSED_BY_CLUSTER, TakesEffect
 from tests.marks import repeat_except
 from tests.network.documents import build_network, with_values
+from tests.virtual_clock import run_in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 
@@ -62,7 +63,11 @@ class Site:
 
 
 @pytest.mark.parametrize("ledger", repeat_except(CASES, "fabric"))
-async def test_changes_reach_the_cluster_and_are_taken_back(ledger, tmp_path, monkeypatch):
+def test_changes_reach_the_cluster_and_are_taken_back(ledger, tmp_path, monkeypatch):
+    run_in_virtual_time(change_and_take_back(ledger, tmp_path, monkeypatch))
+
+
+async def change_and_take_back(ledger, tmp_path, monkeypatch):
     monkeypatch.setenv("A", "first")
     monkeypatch.setenv("B", "second")
     base = with_values(BASES[ledger], *ONE_CLUSTER, PASSWORDS[ledger])
@@ -103,7 +108,11 @@ async def test_changes_reach_the_cluster_and_are_taken_back(ledger, tmp_path, mo
 
 
 @pytest.mark.repeated
-async def test_only_a_version_that_ran_forbids_the_way_back(tmp_path):
+def test_only_a_version_that_ran_forbids_the_way_back(tmp_path):
+    run_in_virtual_time(upgrade_and_go_back(tmp_path))
+
+
+async def upgrade_and_go_back(tmp_path):
     old, mistyped, new = (
         with_values(BASES["besu"], *ONE_CLUSTER, ("platform.version", version))
         for version in ("23.10.2", "26.10.99", "26.10.2")
@@ -130,5 +139,7 @@ async def replace_ca_password(site, document):
     """The CA sets its passwords when it starts."""
     ca = ObjectRef("v1", "Pod", "fabric-ca-server-carrier-ca-0", "carrier-net")
     before = await site.client.get(ca)
+    assert "deletionTimestamp" not in before["metadata"]
     await site.deploy(document)
-    assert ((await site.client.get(ca)) or {}).get("metadata", {}).get("uid") != before["metadata"]["uid"]
+    after = ((await site.client.get(ca)) or {}).get("metadata", {})
+    assert after.get("uid") != before["metadata"]["uid"] or "deletionTimestamp" in after  # it has a grace period
