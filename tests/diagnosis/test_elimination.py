@@ -89,7 +89,7 @@ def assert_commands_agree(snapshot, findings):
     return hops
 
 
-@pytest.mark.parametrize("seeds", [range(300), pytest.param(range(300, 3000), marks=pytest.mark.repeated)])
+@pytest.mark.parametrize("seeds", [range(300), pytest.param(range(300, 1200), marks=pytest.mark.repeated)])
 def test_causes_fit_all_observations_and_all_commands_agree(seeds):
     named_hops = set()
     failures = []

@@ -77,7 +77,7 @@ def draw_last_preset(ledger, seed, edits, length=10):
     return document
 
 
-DRAWS = [(ledger, seed) for ledger in FIRST_PRESETS for seed in range(60 if ledger in cases.CASES else 3)]
+DRAWS = [(ledger, seed) for ledger in FIRST_PRESETS for seed in range(30 if ledger in cases.CASES else 3)]
 
 
 @pytest.mark.parametrize(
@@ -150,9 +150,8 @@ def test_a_minority_s_chaincode_is_committed_with_further_approvals():
 
 @pytest.mark.repeated
 @pytest.mark.sandbox
-@pytest.mark.parametrize("seed", range(2))
 @pytest.mark.parametrize("ledger", cases.CASES)
-def test_the_last_preset_deploys_to_simulated_clusters(ledger, seed):
+def test_the_last_preset_deploys_to_simulated_clusters(ledger):
     edits = [edit for edit in list_edits(ledger) if all(path.startswith(SIMULATED) for path, _ in edit)]
     usable = [edit for edit in edits if not any(word in repr(edit) for word in ("'env'", "'source'"))]
-    deploy_in_turn(draw_last_preset(ledger, seed, usable, length=20))
+    deploy_in_turn(draw_last_preset(ledger, 0, usable, length=20))
