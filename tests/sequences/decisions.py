@@ -10,6 +10,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import yaml
 
@@ -29,7 +30,7 @@ from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.plan_diff import compare_deployment
 from bevel_tui.operations.deploy.propose import make_command, make_proposal
 from bevel_tui.operations.watch.decide_repair import RevisionObjects, decide_repair
-from bevel_tui.plan.decide.command import make_caching_planner
+from bevel_tui.plan.decide.command import Command, make_caching_planner
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.records.actions import Action
 from bevel_tui.records.errors import BevelError
@@ -46,12 +47,18 @@ DELETES_DATA = "deletes data"
 NOT_APPLICABLE = "not applicable"
 NO_CHANGE = "no change"
 
+#: shared by all commands, which mostly need the same plans
 _PLANNER = make_caching_planner()
 
 
 def decide_commands(environment: OperatorEnvironment) -> dict[str, str]:
     """Return the decision of each command in `table.DECIDED`."""
-    return environment.runner.run(_decide_commands(environment.operator))
+    with mock.patch("bevel_tui.operations.deploy.plan_diff.make_command", _make_command):
+        return environment.runner.run(_decide_commands(environment.operator))
+
+
+def _make_command(*arguments: Any, **options: Any) -> Command:
+    return replace(make_command(*arguments, **options), planner=_PLANNER)
 
 
 async def _decide_commands(operator: Operator) -> dict[str, str]:
@@ -126,7 +133,7 @@ async def _decide_deployment(network: Network, options: RunOptions) -> str:
 
 async def _decide_removal(cluster: ConnectedCluster, network: Network, *, purge: bool) -> str:
     options = RunOptions(purge_data=purge)
-    command = replace(make_command("destroy", options, scope="execution"), planner=_PLANNER)
+    command = _make_command("destroy", options, scope="execution")
     return _summarize_proposal(await make_proposal(network, {cluster.name: cluster}, command, options, Backends()))
 
 

@@ -15,6 +15,7 @@ from unittest import mock
 from bevel_tui.clusters.helm import cli_driver
 from tests.sequences.invariants import InvariantChecker
 from tests.sequences.operator import Operator, start_operator
+from tests.sequences.rendered_charts import cache_rendered_charts
 from tests.tools.binaries import helm
 from tests.virtual_clock import VirtualLoop, virtual_time
 
@@ -51,7 +52,7 @@ def make_scratch_folder() -> tempfile.TemporaryDirectory[str]:
 @contextlib.contextmanager
 def open_environment(setup: Setup, scratch_folder: str) -> Iterator[OperatorEnvironment]:
     """Start the clusters. During the block, all files are written below `scratch_folder`."""
-    with _enter_new_home(scratch_folder), _start_helm_cheaply(), virtual_time() as runner:
+    with _enter_new_home(scratch_folder), _start_helm_cheaply(), cache_rendered_charts(), virtual_time() as runner:
         loop = cast("VirtualLoop", runner.get_loop())
         work = start_operator(setup.platform, setup.clusters, loop, has_spare=setup.has_spare)
         operator = runner.run(work.__aenter__())
