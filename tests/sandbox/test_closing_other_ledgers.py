@@ -18,8 +18,7 @@ from bevel_tui.sandbox.ledgers.corda.services import Zones
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.platforms.networks import build_network
 from tests.sandbox.cluster_settings import CLUSTERS
-
-pytestmark = pytest.mark.sandbox
+from tests.sandbox.decorators import in_virtual_time
 
 
 def make_network(name: str, gateway: str, *roles: dict[str, int], **fields: Any) -> Network:
@@ -37,6 +36,7 @@ async def deploy(wanted: Network, kubeconfig: Path, *, close: bool = False) -> s
 
 
 @pytest.mark.repeated
+@in_virtual_time
 async def test_closed_corda_keeps_its_stores_and_admits_notaries(tmp_path: Path) -> None:
     founder, member = {"notaries": 1, "nodes": 0}, {"notaries": 1, "nodes": 0}
     async with serve([ClusterSpec("east")], speed=20, state_dir=tmp_path, domains=["east.example.test"]) as running:
@@ -58,6 +58,7 @@ async def test_closed_corda_keeps_its_stores_and_admits_notaries(tmp_path: Path)
         assert len(running.runtime.world.ledger(Zones).of("east", "org0-ns").notaries) == 2  # type: ignore[attr-defined]
 
 
+@in_virtual_time
 async def test_closed_substrate_still_reports_its_sudo_phrase(tmp_path: Path) -> None:
     roles = {"validators": 1, "members": 1}
     async with serve([ClusterSpec("east")], speed=20, state_dir=tmp_path) as running:

@@ -13,6 +13,7 @@ import pytest
 from bevel_tui.charts.chart_files import PatchMismatchError
 from bevel_tui.platforms.ethereum.patches.node import peers_at_once
 from bevel_tui.records.steps import ObjectRef
+from tests.marks import repeat_except
 
 PATH = "templates/node-hooks-pre-install.yaml"
 HOOKS = {
@@ -26,7 +27,7 @@ def patched(platform: str) -> str:
 
 
 @pytest.mark.skipif(not (shutil.which("kubectl") and shutil.which("jq")), reason="needs kubectl and jq")
-@pytest.mark.parametrize("platform", HOOKS)
+@pytest.mark.parametrize("platform", repeat_except(HOOKS, "besu"))
 async def test_nodes_that_enter_together_are_all_listed(platform: str, open_plan_runner: Any, tmp_path: Path) -> None:
     async with open_plan_runner("besu-one-cluster") as run:
         context = run.contexts["east"]

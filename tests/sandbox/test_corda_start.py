@@ -11,10 +11,11 @@ from bevel_tui.sandbox.ledgers.corda.services import Zones
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.platforms.networks import build_network
 from tests.sandbox.cluster_settings import CLUSTERS
+from tests.sandbox.decorators import in_virtual_time
 
-pytestmark = pytest.mark.sandbox
 
-
+@pytest.mark.repeated
+@in_virtual_time
 async def test_slow_nodes_are_neither_killed_nor_checked_early(tmp_path):
     """The chart's liveness probe allows 125 seconds. A node's route is installed long before the node."""
     founder = {"name": "org0", "cluster": "east", "corda": {"notaries": 1, "nodes": 1}}

@@ -19,6 +19,7 @@ from bevel_tui.records.gateways.external_dns_annotations import OLD_ANNOTATION
 from bevel_tui.records.steps import ObjectRef
 from tests.partial_plans import trim_plan_to
 from tests.sandbox.conftest import start_sandbox
+from tests.sandbox.decorators import in_virtual_time
 
 Box = Any
 DEPLOYMENT = ObjectRef("apps/v1", "Deployment", "external-dns", "test")
@@ -95,6 +96,7 @@ async def test_it_leaves_what_its_policy_and_other_owners_say(box: Box) -> None:
     assert names.addresses("x.other.example.com") == []
 
 
+@in_virtual_time
 async def test_one_owner_id_for_two_clusters_takes_records_away(tmp_path: Path) -> None:
     async with start_sandbox(tmp_path, "east", "west") as box:
         names = box.world.names
@@ -121,7 +123,7 @@ def edges() -> tuple[Network, Any]:
     return network, trim_plan_to(build(network), "east/dns", "west/dns")
 
 
-@pytest.mark.sandbox
+@in_virtual_time
 async def test_external_dns_creates_and_removes_the_records(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("TEST_DNS_KEY", "c2VjcmV0")
     network, plan = edges()

@@ -7,7 +7,6 @@ from collections.abc import AsyncIterator
 from pathlib import Path
 from typing import Any
 
-import pytest
 from cryptography import x509
 
 from bevel_tui import api
@@ -21,8 +20,7 @@ from bevel_tui.sandbox.ledger_certificates import issue_certificate, make_subjec
 from bevel_tui.sandbox.ledgers.fabric.ca_database import CA_SECRET, find_database
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.platforms.networks import build_network
-
-pytestmark = pytest.mark.sandbox
+from tests.sandbox.decorators import in_virtual_time
 
 
 def make_network(peers: int = 2, **fields: Any) -> Network:
@@ -46,6 +44,7 @@ async def read_secret(kubeconfig: str, name: str) -> dict[str, bytes]:
     return {key: base64.b64decode(value) for key, value in (secret or {})["data"].items()}
 
 
+@in_virtual_time
 async def test_closing_removes_all_that_the_checks_report(tmp_path: Path) -> None:
     async with serve([ClusterSpec("east")], speed=20, state_dir=tmp_path) as running:
         kubeconfig = str(running.kubeconfig)

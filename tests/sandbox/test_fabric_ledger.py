@@ -8,18 +8,16 @@ import time
 from contextlib import aclosing
 from typing import Any
 
-import pytest
-
 from bevel_tui.clusters.cluster_ledger import ClusterLedger
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.explorer.read_ledger import follow_ledger, open_entry
 from bevel_tui.network.load import load
 from bevel_tui.platforms.fabric.health.transaction import prove
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
+from tests.sandbox.decorators import in_virtual_time
 
-pytestmark = pytest.mark.sandbox
 
-
+@in_virtual_time
 async def test_a_transaction_appears_within_two_seconds(open_plan_runner: Any) -> None:
     async with open_plan_runner("fabric-chaincode") as run:
         await run.run()

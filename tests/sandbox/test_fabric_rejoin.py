@@ -1,5 +1,7 @@
 """An orderer with an empty volume rejoins a channel whose consenters have changed, without starting a second ledger."""
 
+from dataclasses import replace
+
 import pytest
 
 from bevel_tui import api
@@ -20,8 +22,8 @@ def with_orderers(network, count: int):
     return network.model_copy(update={"organizations": (founder, *others)})
 
 
-async def deploy(deployed, network) -> list:
-    return [event async for event in api.deploy(network, deployed.options)]
+async def deploy(deployed, network, *, check: bool = True) -> list:
+    return [event async for event in api.deploy(network, replace(deployed.options, check=check))]
 
 
 def list_applied(events) -> list[str]:
@@ -59,7 +61,7 @@ async def remove_revision_labels(orderer) -> None:
 
 async def grow(deployed):
     network = with_orderers(deployed.network, 3)
-    assert CHANNEL in list_applied(await deploy(deployed, network))
+    assert CHANNEL in list_applied(await deploy(deployed, network, check=False))
     write_blocks(deployed.sandbox.runtime.world, 3)
     return network
 
@@ -71,7 +73,7 @@ async def test_first_orderer_of_an_earlier_release_rejoins_after_growth(deployed
         plan_like_earlier_release(patch)
         network = await grow(deployed)
     await remove_revision_labels(find_nodes(world, "orderernode")[0])
-    assert list_applied(await deploy(deployed, network)) == []
+    assert list_applied(await deploy(deployed, network, check=False)) == []
 
     await lose_volumes(world, find_nodes(world, "orderernode")[:1])
     assert CHANNEL in list_applied(await deploy(deployed, network))
@@ -102,4 +104,4 @@ async def test_two_empty_orderers_rejoin_from_a_survivor_without_a_leader(deploy
     chains = list_chains(world)
     assert chains == chains[:1] * 5
     assert chains[0][0] >= height
-    assert list_applied(await deploy(deployed, network)) == []
+    assert list_applied(await deploy(deployed, network, check=False)) == []

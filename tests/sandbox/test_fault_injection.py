@@ -18,6 +18,7 @@ from bevel_tui.sandbox.faults.catalogue import FAULTS
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.text.display.state_labels import CAUSE
 from tests.marks import repeated
+from tests.sandbox.decorators import in_virtual_time
 from tests.sandbox.fault_injection import (
     CLUSTERS,
     GROUPS,
@@ -65,6 +66,7 @@ def has_ready_services(cluster: ClusterSnapshot) -> bool:
         repeated("external-dns-missing", "DNS-NOEXT"),
     ],
 )
+@in_virtual_time
 async def test_faults_of_names(tmp_path: Path, fault: str, code: str) -> None:
     """A deployment stops at its gate of names; whoever looks then is told the record, once for the domain."""
     from bevel_tui.clusters.options import RunOptions

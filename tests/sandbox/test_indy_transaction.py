@@ -5,8 +5,6 @@ from __future__ import annotations
 import time
 from typing import Any
 
-import pytest
-
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.explorer.read_ledger import follow_ledger, open_entry
@@ -16,8 +14,7 @@ from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
 from bevel_tui.sandbox.ledgers.indy.programs import Pools
 from bevel_tui.sandbox.ledgers.indy.services import read_transaction
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
-
-pytestmark = pytest.mark.sandbox
+from tests.sandbox.decorators import in_virtual_time
 
 
 async def proof(run: Any, *clusters: str) -> CheckResult:
@@ -57,7 +54,8 @@ async def explore(run: Any, did: str) -> None:
     assert entry == written
 
 
-async def test_an_identity_of_the_trustee_is_read_elsewhere(open_plan_runner: Any) -> None:
+@in_virtual_time
+async def test_an_identity_is_read_elsewhere_while_the_pool_has_a_quorum(open_plan_runner: Any) -> None:
     async with open_plan_runner("indy-two-clusters") as run:
         await run.run()
         before = size(run, "west", "university-steward-1")
@@ -73,10 +71,6 @@ async def test_an_identity_of_the_trustee_is_read_elsewhere(open_plan_runner: An
         skipped = await proof(run, "west")
         assert skipped.status == "skipped" and "trustee" in skipped.summary
 
-
-async def test_a_pool_without_quorum_refuses_and_nodes_fall_behind(open_plan_runner: Any) -> None:
-    async with open_plan_runner("indy-two-clusters") as run:
-        await run.run()
         view, client = run.view("west"), run.box.clients[run.contexts["west"]]
         mapping = "university-steward-1-node-mapping"
         await client.delete(object_ref("TCPMapping", "university-ns", mapping))

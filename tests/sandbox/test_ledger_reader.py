@@ -7,16 +7,13 @@ import time
 from contextlib import aclosing
 from typing import Any
 
-import pytest
-
 from bevel_tui.api.ledger import follow_ledger, open_ledger_entry
 from bevel_tui.platforms.ethereum.transaction import sign_new_transaction
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, answer
 from bevel_tui.sandbox.workloads.service_backends import find_service_component
 from tests.sandbox.conftest import PlanRunner, start_plan_runner
-
-pytestmark = pytest.mark.sandbox
+from tests.sandbox.decorators import in_virtual_time, with_deployed_plan
 
 
 async def read_once(run: PlanRunner, **query: Any) -> tuple[list[NodeHeight], list[LedgerBlock]]:
@@ -55,37 +52,37 @@ async def see_own_transaction(run: PlanRunner, namespace: str, service: str) -> 
     raise AssertionError("the stream has ended")
 
 
-async def test_besu_ledger_shows_heights_proposers_and_own_transaction(tmp_path: Any) -> None:
-    async with start_plan_runner(tmp_path, "besu-two-clusters", speed=20.0) as run:
-        await run.run(seconds=300.0)
-        heights, blocks = await read_once(run, blocks=5)
-        assert {height.cluster for height in heights} == {"east", "west"}
-        assert all(height.height is not None and not height.problem for height in heights)
-        newest = max(height.height or 0 for height in heights)
-        assert [block.number for block in blocks] == list(range(max(newest - 4, 0), newest + 1))
-        assert {block.proposer for block in blocks if block.number} <= {f"validator-{n}" for n in range(1, 5)}
+@with_deployed_plan("besu-two-clusters")
+async def test_besu_ledger_shows_heights_proposers_and_own_transaction(run: PlanRunner) -> None:
+    heights, blocks = await read_once(run, blocks=5)
+    assert {height.cluster for height in heights} == {"east", "west"}
+    assert all(height.height is not None and not height.problem for height in heights)
+    newest = max(height.height or 0 for height in heights)
+    assert [block.number for block in blocks] == list(range(max(newest - 4, 0), newest + 1))
+    assert {block.proposer for block in blocks if block.number} <= {f"validator-{n}" for n in range(1, 5)}
 
-        transaction = await see_own_transaction(run, "supplychain-bes", "besu-node-validator-1")
-        assert (transaction.kind, transaction.valid) == ("transfer", True)
-        assert transaction.details["from"] == transaction.details["to"]
+    transaction = await see_own_transaction(run, "supplychain-bes", "besu-node-validator-1")
+    assert (transaction.kind, transaction.valid) == ("transfer", True)
+    assert transaction.details["from"] == transaction.details["to"]
 
-        kubeconfig = str(run.box.kubeconfig)
-        assert await open_ledger_entry(run.network, transaction.id, kubeconfig=kubeconfig) == transaction
-        block = await open_ledger_entry(run.network, str(transaction.details["block"]), kubeconfig=kubeconfig)
-        assert isinstance(block, LedgerBlock)
-        assert block.transactions == (transaction,)
-        same_block = await open_ledger_entry(run.network, block.hash, kubeconfig=kubeconfig)
-        assert isinstance(same_block, LedgerBlock)
-        assert (same_block.number, same_block.transactions) == (block.number, block.transactions)
-        assert await open_ledger_entry(run.network, "0x" + "0" * 64, kubeconfig=kubeconfig) is None
+    kubeconfig = str(run.box.kubeconfig)
+    assert await open_ledger_entry(run.network, transaction.id, kubeconfig=kubeconfig) == transaction
+    block = await open_ledger_entry(run.network, str(transaction.details["block"]), kubeconfig=kubeconfig)
+    assert isinstance(block, LedgerBlock)
+    assert block.transactions == (transaction,)
+    same_block = await open_ledger_entry(run.network, block.hash, kubeconfig=kubeconfig)
+    assert isinstance(same_block, LedgerBlock)
+    assert (same_block.number, same_block.transactions) == (block.number, block.transactions)
+    assert await open_ledger_entry(run.network, "0x" + "0" * 64, kubeconfig=kubeconfig) is None
 
-        _, all_blocks = await read_once(run, since=0.0)
-        assert [b.number for b in all_blocks] == list(range(len(all_blocks)))
-        assert len(all_blocks) > newest
-        _, later_blocks = await read_once(run, since=time.time() + 3600)
-        assert later_blocks == []
+    _, all_blocks = await read_once(run, since=0.0)
+    assert [b.number for b in all_blocks] == list(range(len(all_blocks)))
+    assert len(all_blocks) > newest
+    _, later_blocks = await read_once(run, since=time.time() + 3600)
+    assert later_blocks == []
 
 
+@in_virtual_time
 async def test_ledger_without_gateway_is_read_by_a_pod(tmp_path: Any) -> None:
     async with start_plan_runner(tmp_path, "quorum-one-cluster", speed=20.0) as run:
         await run.run(seconds=300.0)
@@ -101,6 +98,7 @@ async def test_ledger_without_gateway_is_read_by_a_pod(tmp_path: Any) -> None:
         assert [job for job in jobs if "ethereum-ledger" in job["metadata"]["name"]] == []
 
 
+@in_virtual_time
 async def test_substrate_ledger_shows_new_blocks(tmp_path: Any) -> None:
     async with start_plan_runner(tmp_path, "substrate-one-cluster", speed=20.0) as run:
         await run.run(seconds=300.0)

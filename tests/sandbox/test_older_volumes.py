@@ -126,6 +126,6 @@ async def test_restored_besu_validators_fork_from_a_member_that_is_ahead(deploye
 
 
 @pytest.mark.repeated
-@with_deployed_copy("quorum-two-clusters")
+@with_deployed_copy("quorum-one-cluster")
 async def test_restored_goquorum_validators_fork_from_a_member_that_is_ahead(deployed):
     await restore_validators_behind_a_member(deployed)

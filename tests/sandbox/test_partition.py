@@ -30,6 +30,8 @@ from tests.views.situation.marks import draw_snapshot, list_marks
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
 
+WITH_CHAINCODE = str(Path(__file__).with_name("fabric_with_chaincode.yaml"))
+
 
 async def wait_for_snapshot(watching, is_reached):
     """Return a snapshot with the given health. The next one may differ if a node has only just finished starting."""
@@ -85,8 +87,8 @@ def count_measuring_requests(sandbox):
     return leases + sum(count for (_, _, resource), count in chain(*counts) if resource == "nodes/proxy")
 
 
-@with_deployed_copy(str(Path(__file__).with_name("fabric_with_chaincode.yaml")))
-async def test_each_fault_of_fabric_has_one_root_cause(deployed):
+@with_deployed_copy(WITH_CHAINCODE)
+async def test_a_hung_chaincode_is_the_root_cause_until_its_restart(deployed):
     network, sandbox, options = deployed.network, deployed.sandbox, deployed.options
     async with watch_healthy_network(deployed) as watching:
         calls = count_gateway_calls(sandbox)
@@ -102,6 +104,21 @@ async def test_each_fault_of_fabric_has_one_root_cause(deployed):
             assert (await api.act(restart, kubeconfig=options.kubeconfig)).ok
             await wait_for_health(watching, lambda health: health.answer == "yes")
 
+
+@with_deployed_copy(WITH_CHAINCODE)
+async def test_wrong_settings_of_fabric_are_found_while_all_pods_are_ready(deployed):
+    west = await KubeClient.connect("bevel-west", deployed.options.kubeconfig)
+    west.manager = "kubectl-edit"
+    async with west, watch_healthy_network(deployed) as watching:
+        await change_package_id(west, watching, deployed.network, deployed.options)
+        await break_broadcasts(west, watching, deployed.network, deployed.options)
+
+
+@pytest.mark.repeated
+@with_deployed_copy(WITH_CHAINCODE)
+async def test_each_fault_of_fabric_has_one_root_cause(deployed):
+    sandbox = deployed.sandbox
+    async with watch_healthy_network(deployed) as watching:
         async with activate(sandbox, watching, "hung-couchdb:*peer1-0") as (health, (root,)):
             assert (
                 health.sentence
@@ -118,12 +135,10 @@ async def test_each_fault_of_fabric_has_one_root_cause(deployed):
             assert (health.answer, root.code) == ("no", "NET-PARTITION")
             assert list_red_marks(watching) == ["east>west", "west>east"]
 
-        east, west = [await KubeClient.connect(cluster.context, options.kubeconfig) for cluster in network.clusters]
+        east, west = [await KubeClient.connect(context, deployed.options.kubeconfig) for context in sandbox.clusters]
         async with east, west:
             west.manager = "kubectl-edit"
             await break_name_lookups(west, watching)
-            await change_package_id(west, watching, network, options)
-            await break_broadcasts(west, watching, network, options)
             await reissue_orderer(east, watching)
             await wipe_peer(west, watching)
 
@@ -184,8 +199,6 @@ async def break_broadcasts(west, watching, network, options):
         snapshot = await api.snapshot([network], kubeconfig=options.kubeconfig, probe=True)
         client.cancel()
     assert [root.name for root in api.diagnose(snapshot).roots] == [settings.name]
-    await west.patch(settings, {"data": {"CORE_PEER_GATEWAY_BROADCASTTIMEOUT": None}})
-    await west.delete(PEER)
 
 
 async def reissue_orderer(east, watching):
@@ -233,6 +246,7 @@ async def test_each_fault_of_besu_has_one_root_cause(deployed):
             await assert_status_matches_dashboard(watching, options)
 
 
+@pytest.mark.repeated
 @with_deployed_copy("besu-two-clusters")
 async def test_deploy_restarts_validators_only_if_their_round_timeouts_have_grown(deployed):
     network, sandbox, options = deployed.network, deployed.sandbox, deployed.options

@@ -13,9 +13,8 @@ from bevel_tui.sandbox.ledger_certificates import common_name_of, names_of, self
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from tests.sandbox.conftest import PlanRunner, start_plan_runner
+from tests.sandbox.decorators import in_virtual_time
 from tests.sandbox.ledger_checks import SPEED, list_pods, ref, run_ledger_checks, scale
-
-pytestmark = pytest.mark.sandbox
 
 VAULT = "vault: {address: 'https://vault.example.com:8200', token: {env: VAULT_TOKEN}}\n"
 PRIVATE_PROOF = r"private transaction from supplychain was read by carrier after [\d.]+ s, and store cannot read it"
@@ -24,6 +23,8 @@ PRIVATE_PROOF = r"private transaction from supplychain was read by carrier after
 def preset(tmp_path: Path, platform: str) -> str:
     """Two clusters and three organizations with transaction managers, of which carrier has two."""
     text = Path("presets", f"{platform}-two-clusters.yaml").read_text()
+    if platform == "besu":  # GoQuorum needs at least four
+        text = text.replace("validators: 4", "validators: 1")
     first, found, last = text.partition(f"\n  type: {platform}\n")
     before, members, after = last.rpartition("members: 1\n")
     assert found
@@ -44,6 +45,7 @@ async def restarted(run: PlanRunner, cluster: str, namespace: str, name: str) ->
     )
 
 
+@in_virtual_time
 async def test_a_private_besu_transaction_reaches_only_its_recipient(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -57,6 +59,7 @@ async def test_a_private_besu_transaction_reaches_only_its_recipient(
 
 
 @pytest.mark.repeated
+@in_virtual_time
 async def test_managers_that_do_not_know_each_other_are_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("VAULT_TOKEN", "a-token")
     async with start_plan_runner(tmp_path, preset(tmp_path, "quorum"), speed=SPEED) as run:

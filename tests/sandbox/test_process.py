@@ -15,6 +15,7 @@ import pytest
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.errors import BevelError
 from bevel_tui.sandbox import process
+from tests.marks import repeated
 
 
 async def gone(path: Path, seconds: float = 60.0) -> None:
@@ -43,15 +44,14 @@ async def test_a_child_serves_and_leaves_nothing(tmp_path: Path) -> None:
 async def test_contexts_may_have_long_names(tmp_path: Path) -> None:
     """Those of EKS are ARNs; a certificate's common name has at most 64 characters."""
     name = "arn:aws:eks:eu-central-1:123456789012:cluster/consortium-production-münchen"
-    handle = await process.start([name], speed=20, state_dir=tmp_path / "state")
-    try:
-        async with await KubeClient.connect(name, str(handle.kubeconfig)) as client:
-            assert await client.list("v1", "Node")
-    finally:
-        await handle.stop()
+    async with (
+        process.serve([process.ClusterSpec(name)], speed=20, state_dir=tmp_path / "state") as running,
+        await KubeClient.connect(name, str(running.kubeconfig)) as client,
+    ):
+        assert await client.list("v1", "Node")
 
 
-@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+@pytest.mark.parametrize("number", [signal.SIGINT, repeated(signal.SIGTERM)])
 async def test_signals_end_it_cleanly(tmp_path: Path, number: signal.Signals) -> None:
     command = [sys.executable, "-m", "bevel_tui.sandbox", "--contexts", "a,b", "--state", str(tmp_path / "state")]
     child = await asyncio.create_subprocess_exec(*command, stdout=subprocess.PIPE, stderr=subprocess.PIPE)

@@ -11,6 +11,7 @@ import contextlib
 import json
 import re
 from collections.abc import AsyncIterator, Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -28,20 +29,30 @@ from bevel_tui.sandbox.ledgers.ethereum.services import answer_metrics
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.sandbox.workloads.service_backends import find_pod_component
 from bevel_tui.sandbox.workloads.services import selected_pods
+from tests.deployed import DeployedNetwork, with_deployed_copy
 from tests.sandbox.manifests import operator_kind
 from tests.tools.gateway_programs import find_free_ports, run_server
 from tests.tools.prometheus import find, needs_prometheus
 
-pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(200), needs_prometheus]
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(200)]
 
 NAMESPACE = "supplychain-bes"
 MONITORING = "monitoring: {labels: {release: prometheus}}\n"
+OPERATOR = "monitoring.coreos.com/v1"
+MONITOR = ObjectRef(OPERATOR, "ServiceMonitor", "ledger-monitoring", NAMESPACE)
+RULE = ObjectRef(OPERATOR, "PrometheusRule", "ledger-monitoring", NAMESPACE)
+PRESET = Path(__file__).parents[2] / "presets" / "besu-one-cluster.yaml"
 
 
-async def deploy(text: str, kubeconfig: Path) -> None:
-    options = RunOptions(kubeconfig=str(kubeconfig), journal=False, check=False)
-    last: Any = [event async for event in api.deploy(parse(text), options)][-1]
+async def deploy(text: str, options: RunOptions) -> None:
+    last: Any = [event async for event in api.deploy(parse(text), replace(options, check=False))][-1]
     assert isinstance(last, RunFinished) and last.exit_code == 0, last
+
+
+async def add_monitoring(client: KubeClient, options: RunOptions) -> None:
+    await client.create(operator_kind("servicemonitors", "ServiceMonitor"))
+    await client.create(operator_kind("prometheusrules", "PrometheusRule"))
+    await deploy(PRESET.read_text() + MONITORING, options)
 
 
 def describe_endpoints(site: Any) -> list[dict[str, Any]]:
@@ -145,24 +156,30 @@ async def find_alerts(port: int) -> set[tuple[str, str]]:
     return {(label["alertname"], label.get("bevel_node", "")) for label in labels}
 
 
+@with_deployed_copy("besu-one-cluster")
+async def test_monitoring_is_added_and_removed_without_a_restart(deployed: DeployedNetwork) -> None:
+    async with await KubeClient.connect("bevel-east", deployed.options.kubeconfig) as client:
+        await add_monitoring(client, deployed.options)
+        upgraded = ObjectRef("v1", "Secret", "sh.helm.release.v1.validator-1.v2", NAMESPACE)
+        assert await client.get(upgraded) is None, "a node was restarted for its metrics"
+        monitor = await client.get(MONITOR)
+        assert monitor and monitor["metadata"]["labels"]["release"] == "prometheus"
+        assert await client.get(RULE)
+
+        await deploy(PRESET.read_text(), deployed.options)
+        assert await client.get(MONITOR) is None
+        assert await client.get(ObjectRef("v1", "Service", "validator-1-metrics", NAMESPACE)) is None
+
+
+@pytest.mark.repeated
+@needs_prometheus
 async def test_stopped_validator_raises_its_alerts(tmp_path: Path) -> None:
-    text = Path("presets/besu-one-cluster.yaml").read_text()
-    context = parse(text).clusters[0].context
+    context = "bevel-east"
     async with contextlib.AsyncExitStack() as stack:
         sandbox = await stack.enter_async_context(serve([ClusterSpec(context)], speed=50, state_dir=tmp_path / "state"))
         client = await stack.enter_async_context(await KubeClient.connect(context, str(sandbox.kubeconfig)))
-        await client.create(operator_kind("servicemonitors", "ServiceMonitor"))
-        await client.create(operator_kind("prometheusrules", "PrometheusRule"))
-        await deploy(text, sandbox.kubeconfig)
-        await deploy(text + MONITORING, sandbox.kubeconfig)
-        upgraded = ObjectRef("v1", "Secret", "sh.helm.release.v1.validator-1.v2", NAMESPACE)
-        assert await client.get(upgraded) is None, "a node was restarted for its metrics"
-
-        operator = "monitoring.coreos.com/v1"
-        monitor = await client.get(ObjectRef(operator, "ServiceMonitor", "ledger-monitoring", NAMESPACE))
-        rule = await client.get(ObjectRef(operator, "PrometheusRule", "ledger-monitoring", NAMESPACE))
-        assert monitor and rule and monitor["metadata"]["labels"]["release"] == "prometheus"
-
+        await add_monitoring(client, RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False))
+        rule = await client.get(RULE)
         (tmp_path / "rules.json").write_text(hasten(rule["spec"]["groups"]))
         (port,) = find_free_ports(1)
         command = [
@@ -182,9 +199,3 @@ async def test_stopped_validator_raises_its_alerts(tmp_path: Path) -> None:
                 while len(firing := await find_alerts(port)) < 2:
                     await asyncio.sleep(0.3)
                 assert firing == {("LedgerQuorumAtRisk", ""), ("LedgerNodeDown", "validator-2")}
-
-        # without the section, the objects go and the nodes stay
-        await client.patch(stopped, {"spec": {"replicas": 1}})
-        await deploy(text, sandbox.kubeconfig)
-        assert await client.get(ObjectRef(operator, "ServiceMonitor", "ledger-monitoring", NAMESPACE)) is None
-        assert await client.get(ObjectRef("v1", "Service", "validator-1-metrics", NAMESPACE)) is None

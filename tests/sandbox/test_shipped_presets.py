@@ -17,6 +17,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.records.steps import ObjectRef
 from tests.marks import repeat_except
+from tests.memory_transport import connect_in_memory
 from tests.sandbox.conftest import PlanRunner, start_plan_runner
 from tests.sandbox.ledger_checks import run_ledger_checks
 from tests.virtual_clock import run_in_virtual_time
@@ -24,10 +25,10 @@ from tests.virtual_clock import run_in_virtual_time
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(250)]
 
 PRESETS = sorted(path.stem for path in (Path(__file__).parents[2] / "presets").glob("*.yaml"))
+#: one for each ledger, which is deployed over real sockets and TLS
 ALWAYS_DEPLOYED = (
     "besu-haproxy",
     "corda-two-clusters",
-    "fabric-chaincode",
     "fabric-two-clusters",
     "indy-two-clusters",
     "quorum-two-clusters",
@@ -52,7 +53,8 @@ LEDGERS = {
 
 @pytest.mark.parametrize("preset", repeat_except(PRESETS, *ALWAYS_DEPLOYED))
 def test_presets(tmp_path: Path, preset: str) -> None:
-    run_in_virtual_time(_preset(tmp_path, preset))
+    with contextlib.nullcontext() if preset in ALWAYS_DEPLOYED else connect_in_memory():
+        run_in_virtual_time(_preset(tmp_path, preset))
 
 
 async def _preset(tmp_path: Path, preset: str) -> None:

@@ -11,6 +11,7 @@ from bevel_tui.sandbox.ledgers.ethereum.programs import key_of, validators_of
 from bevel_tui.sandbox.workloads.service_backends import find_service_component
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
 from tests.platforms.ethereum.networks import call_gateway
+from tests.sandbox.decorators import in_virtual_time, with_deployed_plan
 
 NS = "supplychain-bes"
 EAST = "east"
@@ -29,6 +30,7 @@ def call(run: Any, cluster: str, namespace: str, release: str, method: str, *par
     return reply.get("result", reply.get("error"))
 
 
+@in_virtual_time
 async def test_genesis_keys_and_peers(open_plan_runner: Any) -> None:
     async with open_plan_runner("besu-two-clusters") as run:
         await run.run(until=f"{EAST}/{NS}/validator-2")
@@ -57,6 +59,7 @@ async def test_genesis_keys_and_peers(open_plan_runner: Any) -> None:
         assert (await run.box.get(context, "ConfigMap", "besu-bootnodes", NS))["data"] == {"bootnodes-json": "[]\n"}
 
 
+@in_virtual_time
 async def test_a_node_removes_no_peer_whose_name_contains_its_own(open_plan_runner: Any, rerun: Any) -> None:
     async with open_plan_runner("besu-two-clusters") as run:
         await run.run(until=f"{EAST}/{NS}/validator-1")
@@ -76,6 +79,7 @@ async def test_a_node_removes_no_peer_whose_name_contains_its_own(open_plan_runn
         assert sorted(await peers(run)) == sorted([*entries, other])
 
 
+@in_virtual_time
 async def test_node_keeps_its_keys_after_a_restart(open_plan_runner: Any, rerun: Any) -> None:
     async with open_plan_runner("besu-one-cluster") as run:
         await run.run(until=f"{EAST}/{NS}/validator-1")
@@ -102,6 +106,7 @@ async def test_node_keeps_its_keys_after_a_restart(open_plan_runner: Any, rerun:
         assert await run.box.get(context, "Secret", "besu-node-validator-1-keys", NS), "removeKeysOnDelete is false"
 
 
+@in_virtual_time
 async def test_what_is_missing_shows_as_in_bevel(open_plan_runner: Any) -> None:
     async with open_plan_runner("besu-one-cluster") as run:
         context = run.contexts[EAST]
@@ -122,54 +127,52 @@ async def test_what_is_missing_shows_as_in_bevel(open_plan_runner: Any) -> None:
         assert await run.box.event(context, "besu-node-validator-1-0", words) == "FailedMount"
 
 
-async def test_slow_requests_need_the_timeout_of_the_mapping(open_plan_runner: Any) -> None:
-    async with open_plan_runner("besu-two-clusters") as run:
-        await run.run()
-        host = "validator-1rpc.east.example.test"
-        assert (await call_gateway(run, host, "eth_getLogs", {}))[0] == 200
-        name = "besu-node-validator-1-json-rpc"
-        await run.box.clients[run.contexts[EAST]].patch(object_ref("Mapping", NS, name), {"spec": {"timeout_ms": None}})
-        view = run.view(EAST)
-        await view.until(["Mapping"], lambda: "timeout_ms" not in view.get("Mapping", NS, name)["spec"])
-        assert (await call_gateway(run, host, "eth_getLogs", {}))[0] == 504
+@with_deployed_plan("besu-two-clusters")
+async def test_slow_requests_need_the_timeout_of_the_mapping(run: Any) -> None:
+    host = "validator-1rpc.east.example.test"
+    assert (await call_gateway(run, host, "eth_getLogs", {}))[0] == 200
+    name = "besu-node-validator-1-json-rpc"
+    await run.box.clients[run.contexts[EAST]].patch(object_ref("Mapping", NS, name), {"spec": {"timeout_ms": None}})
+    view = run.view(EAST)
+    await view.until(["Mapping"], lambda: "timeout_ms" not in view.get("Mapping", NS, name)["spec"])
+    assert (await call_gateway(run, host, "eth_getLogs", {}))[0] == 504
 
 
-async def test_blocks_need_more_than_two_thirds_of_the_validators(open_plan_runner: Any) -> None:
-    async with open_plan_runner("besu-two-clusters") as run:
-        await run.run()
-        member = ("west", "carrier-bes", "member-carrier-1")
-        assert int(call(run, *member, "eth_chainId"), 16) == 1337
-        assert int(call(run, *member, "net_peerCount"), 16) == 5
-        assert call(run, *member, "eth_noSuch") == {"code": -32601, "message": "Method not found"}
-        assert len(call(run, *member, "qbft_getValidatorsByBlockNumber", "latest")) == 4
+@with_deployed_plan("besu-two-clusters")
+async def test_blocks_need_more_than_two_thirds_of_the_validators(run: Any) -> None:
+    member = ("west", "carrier-bes", "member-carrier-1")
+    assert int(call(run, *member, "eth_chainId"), 16) == 1337
+    assert int(call(run, *member, "net_peerCount"), 16) == 5
+    assert call(run, *member, "eth_noSuch") == {"code": -32601, "message": "Method not found"}
+    assert len(call(run, *member, "qbft_getValidatorsByBlockNumber", "latest")) == 4
 
-        def height(*node: str) -> int:
-            return int(call(run, *(node or member), "eth_blockNumber"), 16)
+    def height(*node: str) -> int:
+        return int(call(run, *(node or member), "eth_blockNumber"), 16)
 
-        async def grows() -> bool:
-            now = height()
-            await run.box.world.clock.sleep(25)
-            return height() > now
+    async def grows() -> bool:
+        now = height()
+        await run.box.world.clock.sleep(25)
+        return height() > now
 
-        assert await grows()
-        block = call(run, *member, "eth_getBlockByNumber", "latest", False)
-        parent = call(run, EAST, NS, "validator-1", "eth_getBlockByNumber", hex(int(block["number"], 16) - 1), False)
-        assert block["parentHash"] == parent["hash"]
-        client = run.box.clients[run.contexts[EAST]]
-        view = run.view(EAST)
-        for number, still in ((1, False), (2, False)):
-            # 3 of 4 is more than two thirds; 2 of 4 is not
-            name = f"besu-node-validator-{number}"
-            await client.patch(object_ref("StatefulSet", NS, name), {"spec": {"replicas": 0}})
-            await view.until(["Pod"], lambda name=name: view.get("Pod", NS, f"{name}-0") is None)
-            assert await grows() is (number == 1), still
-        # names are looked up once, when a node starts: peers stay when the names go
-        run.box.world.names.remove("*.east.example.test")
-        run.box.world.names.remove("*.west.example.test")
-        assert int(call(run, *member, "net_peerCount"), 16) == 3
-        # without a way through the gateways the west's member has no peer to get blocks from
-        run.box.world.tcp_route = None
-        run.box.world.ledger(Ledger)._reconnect()  # the slower the machine, the longer connections are cached
-        assert int(call(run, *member, "net_peerCount"), 16) == 0
-        assert height() > 0, "a node keeps the blocks that it has"
-        assert height(EAST, NS, "validator-3") > 0
+    assert await grows()
+    block = call(run, *member, "eth_getBlockByNumber", "latest", False)
+    parent = call(run, EAST, NS, "validator-1", "eth_getBlockByNumber", hex(int(block["number"], 16) - 1), False)
+    assert block["parentHash"] == parent["hash"]
+    client = run.box.clients[run.contexts[EAST]]
+    view = run.view(EAST)
+    for number, still in ((1, False), (2, False)):
+        # 3 of 4 is more than two thirds; 2 of 4 is not
+        name = f"besu-node-validator-{number}"
+        await client.patch(object_ref("StatefulSet", NS, name), {"spec": {"replicas": 0}})
+        await view.until(["Pod"], lambda name=name: view.get("Pod", NS, f"{name}-0") is None)
+        assert await grows() is (number == 1), still
+    # names are looked up once, when a node starts: peers stay when the names go
+    run.box.world.names.remove("*.east.example.test")
+    run.box.world.names.remove("*.west.example.test")
+    assert int(call(run, *member, "net_peerCount"), 16) == 3
+    # without a way through the gateways the west's member has no peer to get blocks from
+    run.box.world.tcp_route = None
+    run.box.world.ledger(Ledger)._reconnect()  # connections are cached
+    assert int(call(run, *member, "net_peerCount"), 16) == 0
+    assert height() > 0, "a node keeps the blocks that it has"
+    assert height(EAST, NS, "validator-3") > 0

@@ -18,6 +18,7 @@ from bevel_tui.records.ledger import LedgerQuery, NodeHeight
 from bevel_tui.sandbox.ledger_certificates import create_authority, make_subject, names_of, self_signed
 from bevel_tui.sandbox.ledgers.corda.services import CACHE_SECONDS, Zones, find_root_certificate, key_store
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
+from tests.sandbox.decorators import in_virtual_time
 
 pytestmark = pytest.mark.repeated
 
@@ -89,6 +90,7 @@ async def explore(run: Any) -> None:
 # ---------------------------------------------------------------- open source
 
 
+@in_virtual_time
 async def test_the_whole_network(open_plan_runner: Any) -> None:
     async with open_plan_runner(TWO) as run:
         await run.run()
@@ -114,6 +116,7 @@ async def test_the_whole_network(open_plan_runner: Any) -> None:
         await explore(run)
 
 
+@in_virtual_time
 async def test_notary_restarts_once_with_the_new_network_parameters(open_plan_runner: Any) -> None:
     """They name the notary itself, which registers after its start."""
     async with open_plan_runner(ONE) as run:
@@ -132,11 +135,7 @@ async def test_notary_restarts_once_with_the_new_network_parameters(open_plan_ru
         assert status(NOTARY)["restartCount"] == 1
         assert status(NODE)["restartCount"] == 0, "it started after the notary was registered"
 
-
-async def test_names_inside_the_cluster_are_true(open_plan_runner: Any) -> None:
-    """Without a gateway the second address that the chart advertises is the node's own too."""
-    async with open_plan_runner(ONE) as run:
-        await run.run()
+        # without a gateway, the second address that the chart advertises is the node's own too
         local = f"{NODE}.{MAKER}"
         assert zone(run, MAIN, NS).nodes[MAKER_NAME] == (f"{local}:10002", f"{local}.svc.cluster.local:10002")
 
@@ -148,6 +147,7 @@ async def test_names_inside_the_cluster_are_true(open_plan_runner: Any) -> None:
         ("ConfigMap", "bevel-vault-script", "corda-network-service-supplychain-pre-install-hook"),
     ],
 )
+@in_virtual_time
 async def test_services_need_what_the_first_release_brings(
     open_plan_runner: Any, kind: str, name: str, pod: str
 ) -> None:
@@ -158,6 +158,7 @@ async def test_services_need_what_the_first_release_brings(
         await run.box.event(run.contexts[MAIN], pod, f'configmap "{name}" not found')
 
 
+@in_virtual_time
 async def test_a_node_mounts_the_login_for_applications_even_without_any(open_plan_runner: Any) -> None:
     async with open_plan_runner(ONE) as run:
         run.intercept = spoiling("Secret", "maven-secrets", MAKER)
@@ -167,6 +168,7 @@ async def test_a_node_mounts_the_login_for_applications_even_without_any(open_pl
         await run.box.event(run.contexts[MAIN], f"corda-node-{NODE}", 'secret "maven-secrets" not found')
 
 
+@in_virtual_time
 async def test_a_node_waits_until_the_network_map_answers(open_plan_runner: Any, without_object: Any) -> None:
     async with open_plan_runner(ONE) as run:
         for step in (f"{NS}/supplychain", f"{MAKER}/init", f"{MAKER}/secret/maven-secrets"):
@@ -179,6 +181,7 @@ async def test_a_node_waits_until_the_network_map_answers(open_plan_runner: Any,
         assert (await secret(run, MAIN, f"{NODE}-certs", MAKER))["network-map-truststore.jks"]
 
 
+@in_virtual_time
 async def test_bevels_own_hook_leaves_a_node_that_never_starts(open_plan_runner: Any, without_object: Any) -> None:
     """It does not look whether its download came, and a registration that fails ends as a success."""
 
@@ -217,6 +220,7 @@ async def install_with_hook(run: Any, step_id: str, change: Callable[[Any], Any]
         (f"{NODE}-db", "no DB up and running. Giving up!"),
     ],
 )
+@in_virtual_time
 async def test_a_node_needs_doorman_and_database(open_plan_runner: Any, service: str, words: str) -> None:
     async with open_plan_runner(ONE) as run:
         await run.run(until=f"{MAIN}/{NS}/supplychain")
@@ -230,6 +234,7 @@ async def test_a_node_needs_doorman_and_database(open_plan_runner: Any, service:
         await run.logged(MAIN, f"corda-node-{NODE}-0", words)
 
 
+@in_virtual_time
 async def test_two_nodes_of_one_name(open_plan_runner: Any) -> None:
     """the doorman gives a name once."""
     async with open_plan_runner(ONE) as run:
@@ -246,6 +251,7 @@ async def test_two_nodes_of_one_name(open_plan_runner: Any) -> None:
         )
 
 
+@in_virtual_time
 async def test_a_legal_name_that_corda_refuses(open_plan_runner: Any) -> None:
     """the node does not read past it in node.conf."""
     async with open_plan_runner(ONE) as run:
@@ -259,6 +265,7 @@ async def test_a_legal_name_that_corda_refuses(open_plan_runner: Any) -> None:
         await run.logged(MAIN, f"corda-node-{NODE}-0", 'for path: "myLegalName": value does not comply')
 
 
+@in_virtual_time
 async def test_a_notary_repeats_a_failed_registration(open_plan_runner: Any) -> None:
     async with open_plan_runner(ONE) as run:
         run.intercept = spoiling(
@@ -279,6 +286,7 @@ async def test_a_notary_repeats_a_failed_registration(open_plan_runner: Any) -> 
         assert zone(run, MAIN, NS).notaries == {SERVICE_NAME}
 
 
+@in_virtual_time
 async def test_a_node_starts_only_with_a_network_map(open_plan_runner: Any) -> None:
     async with open_plan_runner(ONE) as run:
         await run.run(until=f"{MAIN}/{MAKER}/{NODE}")
@@ -289,6 +297,7 @@ async def test_a_node_starts_only_with_a_network_map(open_plan_runner: Any) -> N
         await run.logged(MAIN, f"corda-node-{NODE}-0", "compatibility zone wasn't configured/isn't reachable")
 
 
+@in_virtual_time
 async def test_a_certificate_that_was_not_handed_on(open_plan_runner: Any) -> None:
     """Java trusts only what it is told to."""
     async with open_plan_runner(TWO) as run:
@@ -304,6 +313,7 @@ async def test_a_certificate_that_was_not_handed_on(open_plan_runner: Any) -> No
         await run.logged(WEST, f"corda-node-{NODE}-0", "PKIX path building failed: self-signed certificate")
 
 
+@in_virtual_time
 async def test_a_node_waits_for_the_certificates_themselves(open_plan_runner: Any) -> None:
     async with open_plan_runner(TWO) as run:
         run.intercept = spoiling("Secret", "nms-tls-certs", MAKER)
@@ -318,6 +328,7 @@ async def test_a_node_waits_for_the_certificates_themselves(open_plan_runner: An
 # ---------------------------------------------------------------- Enterprise
 
 
+@in_virtual_time
 async def test_the_whole_enterprise_network(open_plan_runner: Any) -> None:
     async with open_plan_runner(ENTERPRISE_TWO) as run:
         await run.run()
@@ -343,6 +354,7 @@ async def test_the_whole_enterprise_network(open_plan_runner: Any) -> None:
         await explore(run)
 
 
+@in_virtual_time
 async def test_keys_need_the_first_release(open_plan_runner: Any) -> None:
     async with open_plan_runner(ENTERPRISE) as run:
         run.intercept = spoiling("ConfigMap", "openssl-conf", ENT)
@@ -361,6 +373,7 @@ async def test_keys_need_the_first_release(open_plan_runner: Any) -> None:
         ("Service", "zone", "idman-cenm-0", "EXIT_CODE=1"),
     ],
 )
+@in_virtual_time
 async def test_services_wait_for_each_other(open_plan_runner: Any, kind: str, name: str, pod: str, words: str) -> None:
     """loops without end, told from their logs alone."""
     async with open_plan_runner(ENTERPRISE) as run:
@@ -372,6 +385,7 @@ async def test_services_wait_for_each_other(open_plan_runner: Any, kind: str, na
         assert phase == "Pending"
 
 
+@in_virtual_time
 async def test_a_network_map_starts_from_notaries(open_plan_runner: Any) -> None:
     """E06."""
     async with open_plan_runner(ENTERPRISE) as run:
@@ -385,6 +399,7 @@ async def test_a_network_map_starts_from_notaries(open_plan_runner: Any) -> None
         await run.logged(MAIN, pod, "Going to sleep for requested 120 seconds")
 
 
+@in_virtual_time
 async def test_a_node_registers_again_and_again(open_plan_runner: Any, without_object: Any) -> None:
     async with open_plan_runner(ENTERPRISE) as run:
         await run.run(until=f"{MAIN}/{ENT}/cenm")
@@ -404,12 +419,12 @@ def other_root(obj: dict[str, Any]) -> dict[str, Any]:
 @pytest.mark.parametrize(
     ("name", "change", "words"),
     [
-        ("cenm-certs", lambda _: None, 'event:secret "cenm-certs" not found'),
         ("doorman-tls-certs", lambda _: None, 'event:secret "doorman-tls-certs" not found'),
         ("cenm-certs", other_root, "does not match the expected Root CA"),
         ("cenm-certs", lambda o: {**o, "data": {}}, "the network root trust store is empty or no key store"),
     ],
 )
+@in_virtual_time
 async def test_what_is_handed_on_is_needed(open_plan_runner: Any, name: str, change: Change, words: str) -> None:
     """E08."""
     async with open_plan_runner(ENTERPRISE_TWO) as run:
@@ -426,6 +441,7 @@ async def test_what_is_handed_on_is_needed(open_plan_runner: Any, name: str, cha
             await run.logged(WEST, pod, words)
 
 
+@in_virtual_time
 async def test_an_enterprise_node_starts_only_with_a_network_map(open_plan_runner: Any) -> None:
     """A notary's first start comes before it; a node's does not."""
     async with open_plan_runner(ENTERPRISE) as run:

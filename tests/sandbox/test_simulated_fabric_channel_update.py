@@ -15,6 +15,9 @@ from bevel_tui.plan.build import build
 from bevel_tui.platforms.fabric.settings import Channel, FabricRoles
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
+from tests.sandbox.decorators import in_virtual_time
+
+pytestmark = pytest.mark.repeated
 
 NS, CARRIER, BROKER = "supplychain-net", "carrier-net", "broker-net"
 JOB = "allchannel-update-1"
@@ -32,8 +35,8 @@ def with_broker(network: Network) -> Network:
     return network.model_copy(update={"organizations": (*network.organizations, broker), "platform": platform})
 
 
-@pytest.mark.repeated
 @pytest.mark.parametrize("preset", ["fabric-two-two", "fabric-one-cluster"])
+@in_virtual_time
 async def test_signed_by_two_of_two(preset: str, open_plan_runner: Any, without_object: Any, rerun: Any) -> None:
     async with open_plan_runner(preset) as run:
         await run.run()
@@ -103,6 +106,7 @@ async def test_signed_by_two_of_two(preset: str, open_plan_runner: Any, without_
         await run.logged("east", JOB, "Nothing to do: the configuration of allchannel says so of brokerMSP already.")
 
 
+@in_virtual_time
 async def test_an_orderer_follows_and_is_signed_in(open_plan_runner: Any, without_object: Any, rerun: Any) -> None:
     """fabric-multi-orderer: two organizations order, both sign; the one whose orderer it is begins."""
     async with open_plan_runner("fabric-multi-orderer") as run:

@@ -12,6 +12,8 @@ from cryptography import x509
 
 from bevel_tui.sandbox.ledger_certificates import ATTRIBUTES
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
+from bevel_tui.sandbox.workloads.watch_cache import object_ref
+from tests.sandbox.decorators import in_virtual_time
 
 pytestmark = pytest.mark.repeated
 
@@ -26,6 +28,22 @@ async def document(run: Any, cluster: str, name: str, key: str, namespace: str =
     return dict(json.loads(base64.b64decode(found["data"][key])))
 
 
+async def break_anchor_transaction(run: Any, rerun: Any) -> None:
+    """Without its transaction the file is empty, and that of another organization is refused."""
+    context = run.contexts[EAST]
+    anchor = (f"{EAST}/{CARRIER}/peer0-allchannel", "anchorpeer-peer0-allchannel")
+    artifacts = object_ref("ConfigMap", CARRIER, "peer0-allchannel-anchor-artifacts")
+    await run.box.clients[context].patch(artifacts, {"data": {"anchors.tx.json": ""}})
+    await rerun(run, *anchor)
+    await run.logged(EAST, anchor[1], "Invalid channel create transaction : bad header")
+    name = "allchannel-supplychain-anchortx"
+    other = (await run.box.get(context, "ConfigMap", name, NS))["data"][f"{name}_base64"]
+    await run.box.clients[context].patch(artifacts, {"data": {"anchors.tx.json": other}})
+    await rerun(run, *anchor)
+    await run.logged(EAST, anchor[1], "/Channel/Application/supplychainMSP not satisfied")
+
+
+@in_virtual_time
 async def test_a_system_channel_and_transactions(open_plan_runner: Any, without_object: Any, rerun: Any) -> None:
     """Orderers wait for the block, a peer creates the channel, anchors come as transactions."""
     async with open_plan_runner("fabric-two-two") as run:
@@ -41,6 +59,8 @@ async def test_a_system_channel_and_transactions(open_plan_runner: Any, without_
         channel = run.box.world.ledger(Ledgers).channels["allchannel"]
         assert (len(channel.orderers), len(channel.peers)) == (3, 3)
         assert channel.anchors == {f"peer0.{NS}", f"peer0.{CARRIER}"}
+
+        await break_anchor_transaction(run, rerun)
 
         create = (f"{EAST}/{CARRIER}/allchannel", "createchannel-allchannel")
         await rerun(run, *create)
@@ -61,33 +81,13 @@ async def test_a_system_channel_and_transactions(open_plan_runner: Any, without_
         await rerun(run, *create)
         await run.logged(EAST, create[1], "orderer system channel is not defined")
         run.box.world.mounted.update(held)
-        from bevel_tui.sandbox.workloads.watch_cache import object_ref
-
         artifacts = object_ref("ConfigMap", CARRIER, "allchannel-channel-artifacts")
         await run.box.clients[context].patch(artifacts, {"data": {"channeltx_base64": ""}})
         await rerun(run, *create)
         await run.logged(EAST, create[1], "Invalid channel create transaction : bad header")
 
 
-async def test_an_anchor_needs_its_transaction(open_plan_runner: Any, rerun: Any) -> None:
-    """h5: without it the file is empty; another organization's is refused."""
-    async with open_plan_runner("fabric-two-two") as run:
-        await run.run()
-        context = run.contexts[EAST]
-        anchor = (f"{EAST}/{CARRIER}/peer0-allchannel", "anchorpeer-peer0-allchannel")
-        from bevel_tui.sandbox.workloads.watch_cache import object_ref
-
-        artifacts = object_ref("ConfigMap", CARRIER, "peer0-allchannel-anchor-artifacts")
-        await run.box.clients[context].patch(artifacts, {"data": {"anchors.tx.json": ""}})
-        await rerun(run, *anchor)
-        await run.logged(EAST, anchor[1], "Invalid channel create transaction : bad header")
-        name = "allchannel-supplychain-anchortx"
-        other = (await run.box.get(context, "ConfigMap", name, NS))["data"][f"{name}_base64"]
-        await run.box.clients[context].patch(artifacts, {"data": {"anchors.tx.json": other}})
-        await rerun(run, *anchor)
-        await run.logged(EAST, anchor[1], "/Channel/Application/supplychainMSP not satisfied")
-
-
+@in_virtual_time
 async def test_orderers_of_two_organizations(open_plan_runner: Any, without_object: Any, rerun: Any) -> None:
     async with open_plan_runner("fabric-multi-orderer") as run:
         await run.run()
@@ -110,8 +110,6 @@ async def test_orderers_of_two_organizations(open_plan_runner: Any, without_obje
         # what was handed over of an orderer elsewhere
         key = (step, "files/orderer-carrier-2-orderer-tls.json")
         run.files[key] = json.dumps({"data": {}})
-        from bevel_tui.sandbox.workloads.watch_cache import object_ref
-
         objects = run.objects(next(s for s in run.plan.steps if s.id == step))
         maps = next(o for o in objects if o["metadata"]["name"] == "genesis-admin-msp-certs")
         where = object_ref("ConfigMap", NS, "genesis-admin-msp-certs")
@@ -139,6 +137,7 @@ SOURCE = """
 """
 
 
+@in_virtual_time
 async def test_a_chaincode_that_peers_build(
     open_plan_runner: Any, without_object: Any, rerun: Any, tmp_path: Path
 ) -> None:

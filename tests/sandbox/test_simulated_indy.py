@@ -10,6 +10,7 @@ import pytest
 
 from bevel_tui.sandbox.ledgers.indy.programs import Pools, ledger_id, parse_transactions
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
+from tests.sandbox.decorators import in_virtual_time
 
 pytestmark = pytest.mark.repeated
 
@@ -29,9 +30,10 @@ async def data(run: Any, cluster: str, namespace: str, name: str) -> str:
     return str(text)
 
 
-async def test_genesis_is_made_of_everybodys_keys_and_addresses(open_plan_runner: Any) -> None:
+@in_virtual_time
+async def test_genesis_has_all_keys_and_addresses_and_the_pool_registers_the_endorser(open_plan_runner: Any) -> None:
     async with open_plan_runner("indy-two-clusters") as run:
-        await run.run(until=f"{WEST}/{OTHER}/genesis")
+        await run.run()
         domain = parse_transactions(await data(run, EAST, FOUNDER, "dtg"))
         pool = parse_transactions(await data(run, EAST, FOUNDER, "ptg"))
         roles = [(d["txn"]["data"]["alias"], d["txn"]["data"]["role"]) for d in domain]
@@ -62,7 +64,13 @@ async def test_genesis_is_made_of_everybodys_keys_and_addresses(open_plan_runner
         for name in ("dtg", "ptg"):
             assert await data(run, WEST, OTHER, name) == await data(run, EAST, FOUNDER, name)
 
+        keys = await secret(run, WEST, OTHER, "university-endorser-node-public-verif-keys")
+        did = await secret(run, WEST, OTHER, "university-endorser-identity-public")
+        ledger = run.box.world.ledger(Pools).identities[ledger_id(await data(run, EAST, FOUNDER, "ptg"))]
+        assert ledger == {did["did"]: (keys["verification-key"], "ENDORSER")}
 
+
+@in_virtual_time
 async def test_existing_keys_are_kept_and_an_outdated_genesis_is_refused(open_plan_runner: Any, rerun: Any) -> None:
     async with open_plan_runner("indy-one-cluster") as run:
         genesis = f"{EAST}/{FOUNDER}/genesis"
@@ -87,15 +95,7 @@ async def test_existing_keys_are_kept_and_an_outdated_genesis_is_refused(open_pl
         await run.logged(EAST, "indy-genesis", 'configmaps "ptg" already exists')
 
 
-async def test_the_whole_pool_registers_the_endorser(open_plan_runner: Any) -> None:
-    async with open_plan_runner("indy-two-clusters") as run:
-        await run.run()
-        keys = await secret(run, WEST, OTHER, "university-endorser-node-public-verif-keys")
-        did = await secret(run, WEST, OTHER, "university-endorser-identity-public")
-        ledger = run.box.world.ledger(Pools).identities[ledger_id(await data(run, EAST, FOUNDER, "ptg"))]
-        assert ledger == {did["did"]: (keys["verification-key"], "ENDORSER")}
-
-
+@in_virtual_time
 async def test_one_steward_in_four_may_be_missing_but_not_two(open_plan_runner: Any, rerun: Any) -> None:
     """A client needs all but a third of the pool."""
     async with open_plan_runner("indy-two-clusters") as run:
@@ -109,6 +109,7 @@ async def test_one_steward_in_four_may_be_missing_but_not_two(open_plan_runner: 
             await run.logged(EAST, "university-endorser-id", words)
 
 
+@in_virtual_time
 async def test_a_gateway_that_moves_loses_the_pool(open_plan_runner: Any, rerun: Any) -> None:
     """the genesis names the address for good."""
     async with open_plan_runner("indy-two-clusters") as run:
@@ -131,26 +132,25 @@ async def test_a_gateway_that_moves_loses_the_pool(open_plan_runner: Any, rerun:
         await run.logged(EAST, "university-endorser-id", "Pool Connection failed...")
 
 
-@pytest.mark.parametrize(
-    ("kind", "name", "event"),
-    [
-        ("ConfigMap", "ptg", 'configmap "ptg" not found'),
-        ("Secret", "authority-trustee-identity-private", 'secret "authority-trustee-identity-private" not found'),
-        ("Secret", "authority-trustee-identity-public", 'secret "authority-trustee-identity-public" not found'),
-    ],
-)
+@in_virtual_time
 async def test_a_registration_mounts_genesis_and_trustee(
-    open_plan_runner: Any, without_object: Any, rerun: Any, kind: str, name: str, event: str
+    open_plan_runner: Any, without_object: Any, rerun: Any
 ) -> None:
     async with open_plan_runner("indy-one-cluster") as run:
         await run.run()
-        async with without_object(run, EAST, kind, name, FOUNDER):
-            await rerun(run, ENDORSER, "university-endorser-id")
-            context = run.contexts[EAST]
-            assert await run.box.event(context, "university-endorser-id", event) == "FailedMount"
-        await run.logged(EAST, "university-endorser-id", "has this identity already")
+        for kind, name in (
+            ("ConfigMap", "ptg"),
+            ("Secret", "authority-trustee-identity-private"),
+            ("Secret", "authority-trustee-identity-public"),
+        ):
+            async with without_object(run, EAST, kind, name, FOUNDER):
+                await rerun(run, ENDORSER, "university-endorser-id")
+                event = f'{kind.lower()} "{name}" not found'
+                assert await run.box.event(run.contexts[EAST], "university-endorser-id", event) == "FailedMount"
+            await run.logged(EAST, "university-endorser-id", "has this identity already")
 
 
+@in_virtual_time
 async def test_the_ledger_refuses_an_identity_that_it_has(open_plan_runner: Any, rerun: Any) -> None:
     """As Bevel's script finds it; the patched one then asks the ledger for the identity."""
 
@@ -166,6 +166,7 @@ async def test_the_ledger_refuses_an_identity_that_it_has(open_plan_runner: Any,
         await run.logged(EAST, "university-endorser-id", "has this identity already")
 
 
+@in_virtual_time
 async def test_what_a_registration_is_told(open_plan_runner: Any, rerun: Any) -> None:
     async with open_plan_runner("indy-one-cluster") as run:
         await run.run()
@@ -184,6 +185,7 @@ async def test_what_a_registration_is_told(open_plan_runner: Any, rerun: Any) ->
         await run.logged(EAST, "university-endorser-id", "Transaction Failed")
 
 
+@in_virtual_time
 async def test_a_steward_starts_with_its_keys_and_a_genesis_only(open_plan_runner: Any) -> None:
     """its init container only says in its log that a Secret is missing; the node then finds no key."""
     async with open_plan_runner("indy-one-cluster") as run:
@@ -198,6 +200,7 @@ async def test_a_steward_starts_with_its_keys_and_a_genesis_only(open_plan_runne
         await run.logged(EAST, "university-steward-1-0", "No public key found")
 
 
+@in_virtual_time
 async def test_names_that_the_key_generator_takes_for_an_attack(open_plan_runner: Any, rerun: Any) -> None:
     async with open_plan_runner("indy-one-cluster") as run:
         await run.run(until=f"{EAST}/{FOUNDER}/authority-keys")
@@ -210,6 +213,7 @@ async def test_names_that_the_key_generator_takes_for_an_attack(open_plan_runner
         await run.logged(EAST, "indy-key-mgmt-job", "Detected potential SQL injection attempt.")
 
 
+@in_virtual_time
 async def test_keys_go_when_the_chart_says_so(open_plan_runner: Any, rerun: Any) -> None:
     async with open_plan_runner("indy-one-cluster") as run:
         keys = f"{EAST}/{FOUNDER}/authority-keys"

@@ -15,6 +15,7 @@ from bevel_tui.sandbox.ledgers.ethereum.programs import key_of, validators_of
 from bevel_tui.sandbox.ledgers.quorum.programs import pass_through_script
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, find_service_component
 from tests.platforms.ethereum.networks import with_open_defaults
+from tests.sandbox.decorators import in_virtual_time
 
 NS = "supplychain-quo"
 EAST = "east"
@@ -45,6 +46,7 @@ async def finished(run: Any, job: str) -> None:
     await view.until(["Job"], lambda: (view.get("Job", NS, job) or {}).get("status", {}).get("succeeded"))
 
 
+@in_virtual_time
 async def test_genesis_keys_and_peers(open_plan_runner: Any) -> None:
     async with open_plan_runner("quorum-two-clusters") as run:
         await run.run(until=f"{EAST}/{NS}/validator-1")
@@ -69,6 +71,8 @@ async def test_genesis_keys_and_peers(open_plan_runner: Any) -> None:
         ]
 
 
+@pytest.mark.repeated
+@in_virtual_time
 async def test_all_nodes_meet_and_make_blocks(open_plan_runner: Any) -> None:
     async with open_plan_runner("quorum-two-clusters") as run:
         await run.run()
@@ -84,6 +88,7 @@ async def test_all_nodes_meet_and_make_blocks(open_plan_runner: Any) -> None:
         assert any(made["nodekey.pub"] in entry for entry in await peers(run))
 
 
+@in_virtual_time
 async def test_keys_that_the_hook_makes_get_lost(open_plan_runner: Any) -> None:
     """Seven empty values, a peer without a key, a node that does not start."""
     async with open_plan_runner("quorum-one-cluster") as run:
@@ -107,6 +112,7 @@ async def test_keys_that_the_hook_makes_get_lost(open_plan_runner: Any) -> None:
             find_service_component(run.box.world, run.box.world.sites[context], NS, f"quorum-node-{MEMBER}", 8545)
 
 
+@in_virtual_time
 async def test_the_hook_reads_keys_that_are_there(open_plan_runner: Any, rerun: Any) -> None:
     """And enters a node once, however often it runs; nothing but the same line is looked for."""
     async with open_plan_runner("quorum-one-cluster") as run:
@@ -120,6 +126,7 @@ async def test_the_hook_reads_keys_that_are_there(open_plan_runner: Any, rerun: 
         assert len(listed) == 2
 
 
+@in_virtual_time
 async def test_uninstalling_leaves_keys_and_peers(open_plan_runner: Any, rerun: Any) -> None:
     """The hook looks for the Secret's old name."""
     async with open_plan_runner("quorum-one-cluster") as run:
@@ -133,6 +140,7 @@ async def test_uninstalling_leaves_keys_and_peers(open_plan_runner: Any, rerun: 
         assert all((await secret(run, f"quorum-node-validator-0-{NS}-keys")).values())
 
 
+@in_virtual_time
 async def test_what_is_missing_shows_as_in_bevel(open_plan_runner: Any) -> None:
     async with open_plan_runner("quorum-one-cluster") as run:
         context = run.contexts[EAST]
@@ -153,6 +161,7 @@ async def test_what_is_missing_shows_as_in_bevel(open_plan_runner: Any) -> None:
         assert await run.box.event(context, "quorum-node-validator-0-0", words) == "FailedMount"
 
 
+@in_virtual_time
 async def test_a_number_as_helm_prints_it_is_no_size(open_plan_runner: Any) -> None:
     """Why the plan says it as text."""
     async with open_plan_runner("quorum-one-cluster") as run:

@@ -16,6 +16,7 @@ from bevel_tui.sandbox.ledgers.substrate.chain import PERIOD
 from bevel_tui.sandbox.ledgers.substrate.programs import decode_ss58, is_peer_id, peer_id, ss58
 from bevel_tui.sandbox.workloads.fake_probe_pod import simulate
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
+from tests.sandbox.decorators import in_virtual_time
 
 pytestmark = pytest.mark.repeated
 
@@ -68,6 +69,7 @@ async def finality(run: Any, endpoints: list[Any]) -> Any:
     return health.compare([await look(run, endpoints)], {EAST: endpoints}, EAST)[0]
 
 
+@in_virtual_time
 async def test_the_whole_network(open_plan_runner: Any) -> None:
     async with open_plan_runner(PRESET) as run:
         await run.run()
@@ -141,6 +143,7 @@ def without(run: Any, kind: str, name: str, namespace: str) -> None:
     run.intercept = spoil
 
 
+@in_virtual_time
 async def test_a_validator_whose_keys_nobody_hands_over_has_no_vote(open_plan_runner: Any) -> None:
     """Bevel's Job says so and goes on."""
     async with open_plan_runner(PRESET) as run:
@@ -153,6 +156,7 @@ async def test_a_validator_whose_keys_nobody_hands_over_has_no_vote(open_plan_ru
         await run.logged(EAST, "tierone-validator-1-node-substrate-node-0", "none of the authorities of the chain")
 
 
+@in_virtual_time
 async def test_member_without_keys_does_not_join_the_chain(open_plan_runner: Any) -> None:
     async with open_plan_runner(PRESET) as run:
         without(run, "Secret", "tierone-member-1-keys", OEM)
@@ -167,6 +171,7 @@ async def test_member_without_keys_does_not_join_the_chain(open_plan_runner: Any
         await run.logged(EAST, "oem-validator-1-node", "Error parsing spec file: EOF while parsing a value")
 
 
+@in_virtual_time
 async def test_a_balance_with_an_exponent_leaves_no_chain(open_plan_runner: Any) -> None:
     """jq since 1.7 writes numbers as it reads them, and the node's balances are whole numbers."""
 
@@ -185,6 +190,7 @@ async def test_a_balance_with_an_exponent_leaves_no_chain(open_plan_runner: Any)
 
 
 @pytest.mark.parametrize(("kind", "name"), [("ConfigMap", "substrate-genesis"), ("Secret", "oem-validator-2-keys")])
+@in_virtual_time
 async def test_a_node_needs_genesis_and_keys(open_plan_runner: Any, kind: str, name: str) -> None:
     async with open_plan_runner(PRESET) as run:
         await run.run(until=f"{EAST}/{OEM}/oem-validator-1-node")
@@ -197,6 +203,7 @@ async def test_a_node_needs_genesis_and_keys(open_plan_runner: Any, kind: str, n
         await run.box.event(context, NODE, f'{kind.lower()} "{name}" not found')
 
 
+@in_virtual_time
 async def test_a_node_needs_to_know_whom_it_dials(open_plan_runner: Any) -> None:
     """Without a boot node id the address that the chart puts together is none."""
     async with open_plan_runner(PRESET) as run:
@@ -209,6 +216,7 @@ async def test_a_node_needs_to_know_whom_it_dials(open_plan_runner: Any) -> None
         await run.logged(EAST, NODE, "error: Invalid value for '--bootnodes <ADDR>...'")
 
 
+@in_virtual_time
 async def test_first_keys_release_creates_the_objects_that_pods_mount(open_plan_runner: Any) -> None:
     """G05, G06: without the tags there is neither ServiceAccount nor script."""
     async with open_plan_runner(PRESET) as run:
@@ -225,6 +233,7 @@ async def test_first_keys_release_creates_the_objects_that_pods_mount(open_plan_
         assert await run.box.event(context, "oem-validator-2-generate-keys", words) == "FailedMount"
 
 
+@in_virtual_time
 async def test_ipfs_needs_a_whole_address_to_dial(open_plan_runner: Any) -> None:
     async with open_plan_runner(PRESET) as run:
         await run.run(until=f"{EAST}/{TIER}/tierone-member-1-node")

@@ -42,6 +42,7 @@ async def test_the_official_asynchronous_dynamic_client(kubeconfig: Path) -> Non
         await maps.delete(name="a", namespace="default")
 
 
+@pytest.mark.repeated
 async def test_the_official_synchronous_client(kubeconfig: Path) -> None:
     def work() -> list[str]:
         from kubernetes import client, config, watch

@@ -12,6 +12,8 @@ from typing import Any
 
 import pytest
 
+from tests.marks import repeated
+
 pytestmark = pytest.mark.sandbox
 
 TEMPLATES = {
@@ -164,7 +166,7 @@ async def test_helm_leaves_validation_to_the_server(tool: Any, chart: Path, clie
     assert "/openapi/v2" not in paths
 
 
-@pytest.mark.parametrize("helm", ["helm", "helm3"])
+@pytest.mark.parametrize("helm", ["helm", repeated("helm3")])
 async def test_the_life_of_a_release(tool: Any, chart: Path, finishing: Any, helm: str) -> None:
     client = finishing
 

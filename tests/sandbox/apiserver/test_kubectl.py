@@ -8,6 +8,8 @@ from typing import Any
 
 import pytest
 
+from tests.marks import repeated
+
 pytestmark = pytest.mark.sandbox
 
 PODS = "/api/v1/namespaces/default/pods"
@@ -147,6 +149,7 @@ async def test_waiting_follows_a_watch(tool: Any, client: Any) -> None:
     assert 'pod "p" deleted' in (await deleting).out
 
 
+@pytest.mark.repeated
 async def test_a_namespace_is_waited_for(tool: Any) -> None:
     await tool("kubectl", "create", "namespace", "team")
     await tool("kubectl", "-n", "team", "create", "configmap", "c", "--from-literal=a=b")
@@ -157,19 +160,19 @@ async def test_a_namespace_is_waited_for(tool: Any) -> None:
 @pytest.mark.parametrize(
     ("arguments", "resource"),
     [
-        (("configmap", "c", "--from-literal=a=b"), "configmap/c"),
+        repeated(("configmap", "c", "--from-literal=a=b"), "configmap/c"),
         (("secret", "generic", "s", "--from-literal=k=v"), "secret/s"),
         (("deployment", "d", "--image=nginx", "--port=80"), "deployment.apps/d"),
-        (("job", "j", "--image=busybox", "--", "true"), "job.batch/j"),
-        (("cronjob", "j", "--image=busybox", "--schedule=* * * * *", "--", "true"), "cronjob.batch/j"),
-        (("service", "clusterip", "s", "--tcp=80:8080"), "service/s"),
-        (("serviceaccount", "a"), "serviceaccount/a"),
-        (("ingress", "i", "--rule=a.example.org/*=s:80"), "ingress.networking.k8s.io/i"),
-        (("role", "r", "--verb=get", "--resource=pods"), "role.rbac.authorization.k8s.io/r"),
-        (("rolebinding", "b", "--role=r", "--user=joe"), "rolebinding.rbac.authorization.k8s.io/b"),
-        (("quota", "q", "--hard=pods=1"), "resourcequota/q"),
-        (("poddisruptionbudget", "p", "--selector=a=b", "--min-available=1"), "poddisruptionbudget.policy/p"),
-        (("priorityclass", "p", "--value=1"), "priorityclass.scheduling.k8s.io/p"),
+        repeated(("job", "j", "--image=busybox", "--", "true"), "job.batch/j"),
+        repeated(("cronjob", "j", "--image=busybox", "--schedule=* * * * *", "--", "true"), "cronjob.batch/j"),
+        repeated(("service", "clusterip", "s", "--tcp=80:8080"), "service/s"),
+        repeated(("serviceaccount", "a"), "serviceaccount/a"),
+        repeated(("ingress", "i", "--rule=a.example.org/*=s:80"), "ingress.networking.k8s.io/i"),
+        repeated(("role", "r", "--verb=get", "--resource=pods"), "role.rbac.authorization.k8s.io/r"),
+        repeated(("rolebinding", "b", "--role=r", "--user=joe"), "rolebinding.rbac.authorization.k8s.io/b"),
+        repeated(("quota", "q", "--hard=pods=1"), "resourcequota/q"),
+        repeated(("poddisruptionbudget", "p", "--selector=a=b", "--min-available=1"), "poddisruptionbudget.policy/p"),
+        repeated(("priorityclass", "p", "--value=1"), "priorityclass.scheduling.k8s.io/p"),
     ],
 )
 async def test_creating_by_command(tool: Any, arguments: tuple[str, ...], resource: str) -> None:
@@ -180,6 +183,7 @@ async def test_creating_by_command(tool: Any, arguments: tuple[str, ...], resour
     assert found["metadata"]["name"] == name
 
 
+@pytest.mark.repeated
 async def test_editing_by_command(tool: Any, client: Any) -> None:
     await tool("kubectl", "create", "deployment", "d", "--image=nginx")
     await tool("kubectl", "label", "deployment", "d", "a=b")
@@ -210,6 +214,7 @@ async def test_rights(tool: Any) -> None:
     assert "*.*" in (await tool("kubectl", "auth", "can-i", "--list")).out
 
 
+@pytest.mark.repeated
 async def test_mistakes_are_told_as_usual(tool: Any) -> None:
     missing = await tool("kubectl", "get", "pod", "nope", ok=False)
     assert missing.err == 'Error from server (NotFound): pods "nope" not found\n'
