@@ -67,6 +67,7 @@ def test_the_command_line_offers_every_form():
     assert (command.FORMS, command.PROVIDERS) == (FORMS, terraform.PROVIDERS)
 
 
+@pytest.mark.repeated
 @pytest.mark.outside
 def test_the_aws_cli_applies_one_batch_for_two_clusters(tmp_path):
     aws, moto, port = require("aws"), require("moto_server"), find_free_port()

@@ -18,11 +18,12 @@ from tests.interop.adoption import besu
 from tests.interop.adoption.adopted_network import Operator, list_changed_objects, read_resource_versions
 from tests.interop.adoption.argocd import ArgoCdUser
 from tests.sandbox.conftest import start_sandbox as clusters
+from tests.sandbox.decorators import in_virtual_time
 
 
 @pytest.mark.repeated
-@pytest.mark.sandbox
 @pytest.mark.timeout(300)
+@in_virtual_time
 async def test_releases_of_argo_cd_stay_with_it(tmp_path: Path) -> None:
     async with clusters(tmp_path, "east", "west") as box:
         somebody = ArgoCdUser(box, tmp_path / "charts")

@@ -15,10 +15,12 @@ from bevel_tui.network.save import dump
 from tests.interop.adoption import besu
 from tests.interop.adoption.adopted_network import Operator, list_changed_objects, read_resource_versions
 from tests.interop.adoption.manual_installation import start_helm_user
+from tests.sandbox.decorators import in_virtual_time
 
-pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
+pytestmark = pytest.mark.timeout(300)
 
 
+@in_virtual_time
 async def test_one_cluster_is_described_and_left_as_it_is(tmp_path: Path) -> None:
     async with start_helm_user(tmp_path, "east") as user:
         await besu.install_in_one_cluster(user)
@@ -63,6 +65,7 @@ async def test_one_cluster_is_described_and_left_as_it_is(tmp_path: Path) -> Non
 
 
 @pytest.mark.repeated
+@in_virtual_time
 async def test_a_new_organization_introduces_transaction_managers_without_peers(tmp_path: Path) -> None:
     """The README's values name no peers for Tessera."""
     async with start_helm_user(tmp_path, "east") as user:
@@ -79,6 +82,7 @@ async def test_a_new_organization_introduces_transaction_managers_without_peers(
 
 
 @pytest.mark.repeated
+@in_virtual_time
 async def test_two_clusters_are_one_network_that_grows(tmp_path: Path) -> None:
     async with start_helm_user(tmp_path, "east", "west") as user:
         await besu.install_in_two_clusters(user)
@@ -116,6 +120,7 @@ async def test_two_clusters_are_one_network_that_grows(tmp_path: Path) -> None:
         assert values["global"]["proxy"]["p2p"] == 15016
 
 
+@in_virtual_time
 async def test_releases_of_flux_stay_with_flux(tmp_path: Path) -> None:
     async with start_helm_user(tmp_path, "east") as user:
         await user.gateway("east", "ambassador")
@@ -136,6 +141,7 @@ async def test_releases_of_flux_stay_with_flux(tmp_path: Path) -> None:
 
 
 @pytest.mark.repeated
+@in_virtual_time
 async def test_new_nodes_use_the_vault_paths_of_their_organization(tmp_path: Path) -> None:
     """README, "With Ambassador proxy and Vault"; no token is needed for what runs."""
     vault = {
@@ -170,6 +176,8 @@ async def test_new_nodes_use_the_vault_paths_of_their_organization(tmp_path: Pat
         assert values["global"]["vault"] == {**vault, "network": "besu"}
 
 
+@pytest.mark.repeated
+@in_virtual_time
 async def test_organizations_of_a_cluster_keep_their_domains(tmp_path: Path) -> None:
     async with start_helm_user(tmp_path, "east") as user:
         await user.gateway("east", "ambassador")

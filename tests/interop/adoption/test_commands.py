@@ -15,8 +15,9 @@ from bevel_tui.ui.wizard.start import StartScreen
 from tests.cli.conftest import Run, bevel  # noqa: F401 - a fixture
 from tests.interop.adoption import besu
 from tests.interop.adoption.manual_installation import start_helm_user
+from tests.sandbox.decorators import in_virtual_time
 
-pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(200)]
+pytestmark = pytest.mark.timeout(200)
 
 #: as in Bevel's samples for a network that gets another organization
 NETWORK_YAML = """
@@ -29,6 +30,7 @@ network:
 """
 
 
+@in_virtual_time
 async def test_both_write_the_preset_of_what_runs(tmp_path: Path, bevel: Run) -> None:  # noqa: F811
     async with start_helm_user(tmp_path, "east") as user:
         await user.gateway("east", "ambassador")
@@ -69,6 +71,7 @@ async def test_both_write_the_preset_of_what_runs(tmp_path: Path, bevel: Run) ->
         assert (code, "found: Hyperledger Besu: east/supplychain-bes" in said) == (2, True), said
 
 
+@in_virtual_time
 async def test_the_wizard_opens_one_of_several_networks(tmp_path: Path) -> None:
     async with start_helm_user(tmp_path, "east") as user:
         await user.gateway("east", "ambassador")

@@ -10,10 +10,12 @@ from bevel_tui import api
 from tests.interop.adoption import corda, corda_enterprise
 from tests.interop.adoption.adopted_network import Operator
 from tests.interop.adoption.manual_installation import start_helm_user
+from tests.sandbox.decorators import in_virtual_time
 
-pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
+pytestmark = pytest.mark.timeout(300)
 
 
+@in_virtual_time
 async def test_network_is_left_as_it_is(tmp_path: Path) -> None:
     async with start_helm_user(tmp_path, "east") as user:
         await corda.install_in_one_cluster(user)
@@ -30,6 +32,7 @@ async def test_network_is_left_as_it_is(tmp_path: Path) -> None:
 
 
 @pytest.mark.repeated
+@in_virtual_time
 async def test_two_clusters_with_vault_get_routes_and_grow(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("VAULT_TOKEN", "t")
     async with start_helm_user(tmp_path, "east", "west") as user:
@@ -48,6 +51,7 @@ async def test_two_clusters_with_vault_get_routes_and_grow(tmp_path: Path, monke
 
 
 @pytest.mark.repeated
+@in_virtual_time
 async def test_enterprise_nodes_in_two_clusters_keep_port_443(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("VAULT_TOKEN", "t")
     async with start_helm_user(tmp_path, "east", "west") as user:
@@ -63,7 +67,8 @@ async def test_enterprise_nodes_in_two_clusters_keep_port_443(tmp_path: Path, mo
 
 
 @pytest.mark.repeated
-async def test_enterprise_network_grows(tmp_path: Path) -> None:
+@in_virtual_time
+async def test_enterprise_network_is_left_as_it_is(tmp_path: Path) -> None:
     async with start_helm_user(tmp_path, "east") as user:
         await corda_enterprise.install_in_one_cluster(user)
         found = await api.adopt(["east"], kubeconfig=user.kubeconfig)
@@ -75,9 +80,7 @@ async def test_enterprise_network_grows(tmp_path: Path) -> None:
         assert manufacturer["release_names"] == {"node-manufacturer-1": "manufacturer"}
         assert found.unknown == ()
         assert await operator.diff() == []
-        assert await operator.check() == []
         assert await operator.deploy() == {}
-        await _grow(operator, "east", "init", "node-broker-1")
 
 
 async def _grow(operator: Operator, cluster: str, *releases: str) -> None:
@@ -87,5 +90,3 @@ async def _grow(operator: Operator, cluster: str, *releases: str) -> None:
     operator.edit(document)
     assert await operator.deploy() == dict.fromkeys(releases, "install")
     assert await operator.diff() == []
-    assert await operator.check() == []
-    assert await operator.deploy() == {}

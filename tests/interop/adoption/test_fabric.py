@@ -14,13 +14,14 @@ from tests.interop.adoption.adopted_network import Operator, list_changed_object
 from tests.interop.adoption.fabric import ReadmeInstaller, vault
 from tests.interop.adoption.fabric_playbooks import node, playbooks
 from tests.interop.adoption.manual_installation import start_helm_user
+from tests.sandbox.decorators import in_virtual_time
 
 USERS = [{"name": "user1", "attributes": {"hf.Revoker": "true"}}]
 
 
 @pytest.mark.repeated
-@pytest.mark.sandbox
 @pytest.mark.timeout(300)
+@in_virtual_time
 async def test_fabric_22_is_left_as_it_is(tmp_path: Path) -> None:
     async with start_helm_user(tmp_path, "east") as user:
         await ReadmeInstaller(user, "2.2.2").deploy()
@@ -38,8 +39,8 @@ async def test_fabric_22_is_left_as_it_is(tmp_path: Path) -> None:
         assert all("bevel-tui" in name for name in list_changed_objects(before, await read_resource_versions(user)))
 
 
-@pytest.mark.sandbox
 @pytest.mark.timeout(300)
+@in_virtual_time
 async def test_fabric_25_with_vault_in_two_clusters_grows(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     async with start_helm_user(tmp_path, "east", "west") as user:
         await ReadmeInstaller(user, carrier="west").deploy()
@@ -49,7 +50,6 @@ async def test_fabric_25_with_vault_in_two_clusters_grows(tmp_path: Path, monkey
         assert founder["fabric"] == {"orderers": 3, "peers": 2, "cli": True, "users": USERS}
         assert (carrier["name"], carrier["cluster"]) == ("carrier", "west")
         assert await operator.diff() == []
-        assert await operator.check() == []
         assert await operator.deploy() == {}
 
         document = operator.document

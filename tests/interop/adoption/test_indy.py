@@ -10,10 +10,11 @@ from bevel_tui import api
 from tests.interop.adoption import indy
 from tests.interop.adoption.adopted_network import Operator
 from tests.interop.adoption.manual_installation import start_helm_user
+from tests.sandbox.decorators import in_virtual_time
 
 
-@pytest.mark.sandbox
 @pytest.mark.timeout(300)
+@in_virtual_time
 async def test_network_is_left_as_it_is_and_grows(tmp_path: Path) -> None:
     async with start_helm_user(tmp_path, "east") as user:
         nodes = await user.box.clients["east"].list("v1", "Node")
@@ -38,8 +39,8 @@ async def test_network_is_left_as_it_is_and_grows(tmp_path: Path) -> None:
 
 
 @pytest.mark.repeated
-@pytest.mark.sandbox
 @pytest.mark.timeout(300)
+@in_virtual_time
 async def test_vault_and_two_clusters_grow(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     async with start_helm_user(tmp_path, "east", "west") as user:
         await indy.install_in_two_clusters(user)

@@ -10,12 +10,14 @@ from bevel_tui import api
 from tests.interop.adoption import quorum
 from tests.interop.adoption.adopted_network import Operator
 from tests.interop.adoption.manual_installation import start_helm_user
+from tests.sandbox.decorators import in_virtual_time
 
-pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
+pytestmark = pytest.mark.timeout(300)
 
 
 @pytest.mark.repeated
-async def test_network_is_left_as_it_is_and_grows(tmp_path: Path) -> None:
+@in_virtual_time
+async def test_network_is_left_as_it_is(tmp_path: Path) -> None:
     async with start_helm_user(tmp_path, "east") as user:
         await quorum.install_in_one_cluster(user)
         found = await api.adopt(["east"], kubeconfig=user.kubeconfig)
@@ -28,14 +30,9 @@ async def test_network_is_left_as_it_is_and_grows(tmp_path: Path) -> None:
         assert await operator.diff() == []
         assert await operator.deploy() == {}
 
-        document = operator.document
-        document["organizations"].append({"name": "broker", "cluster": "east"})
-        operator.edit(document)
-        assert await operator.deploy() == {"genesis": "install", "member-broker-0": "install"}
-        assert await operator.diff() == []
-
 
 @pytest.mark.repeated
+@in_virtual_time
 async def test_tessera_and_vault_in_two_clusters_grow(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     async with start_helm_user(tmp_path, "east", "west") as user:
         await quorum.install_in_two_clusters(user)

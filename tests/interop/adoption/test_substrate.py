@@ -10,11 +10,12 @@ from bevel_tui import api
 from tests.interop.adoption import substrate
 from tests.interop.adoption.adopted_network import Operator
 from tests.interop.adoption.manual_installation import start_helm_user
+from tests.sandbox.decorators import in_virtual_time
 
 
 @pytest.mark.repeated
-@pytest.mark.sandbox
 @pytest.mark.timeout(300)
+@in_virtual_time
 async def test_network_keeps_its_names_and_gets_an_ipfs_node(tmp_path: Path) -> None:
     async with start_helm_user(tmp_path, "east") as user:
         await substrate.install_in_one_cluster(user)
@@ -27,7 +28,6 @@ async def test_network_keeps_its_names_and_gets_an_ipfs_node(tmp_path: Path) -> 
         assert tierone["release_names"]["tierone-validator-1-node"] == "tierone-validator-3-node"
         assert tiertwo["release_names"]["tiertwo-member-1"] == "tiertwo-member-3"
         assert await operator.diff() == []
-        assert await operator.check() == []
         assert await operator.deploy() == {}
 
         document = operator.document

@@ -10,6 +10,7 @@ import shutil
 import subprocess
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -29,7 +30,7 @@ from bevel_tui.network.save import dump
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.ethereum.expected.expected_objects import QUORUM_KEYS
 from bevel_tui.records.steps import KeysStep, ReleaseStep, SecretValue
-from tests.marks import repeated
+from tests.marks import repeat_except
 
 SCHEMAS = {
     path.stem: jsonschema.Draft202012Validator(json.loads(path.read_text()))
@@ -56,30 +57,50 @@ def secretive(name: str, password_file: str = "/run/pw") -> Network:
     return parse(dump(Network.model_validate(document)))
 
 
-NETWORKS = dict.fromkeys(shipped.names(), load) | {f"{n}+secrets": secretive for n in shipped.names() if "two" in n}
+TWO_CLUSTERS = [name for name in shipped.names() if name.endswith("-two-clusters")]
+WITH_SECRETS = [f"{name}+secrets" for name in TWO_CLUSTERS]
+#: the presets whose plans have steps or dependencies that those with two clusters do not have
+FURTHER = [
+    "besu-consortium",
+    "besu-haproxy",
+    "fabric-chaincode",
+    "fabric-multi-orderer",
+    "fabric-one-cluster",
+    "fabric-three-clusters",
+    "fabric-two-two",
+    "indy-one-cluster",
+]
+ALWAYS = ["besu-two-clusters", "fabric-two-clusters", "corda-enterprise-two-clusters"]
+PRESETS = repeat_except([*TWO_CLUSTERS, *FURTHER], *ALWAYS)
 
 
-def mark_variants(cases):
-    """Always run each ledger's preset with two clusters. The other presets repeat it."""
-    return [case if case.removesuffix("+secrets").endswith("-two-clusters") else repeated(case) for case in cases]
-
-
+@cache
 def network_of(case: str) -> Network:
-    return NETWORKS[case](case.removesuffix("+secrets"))
+    return secretive(case.removesuffix("+secrets")) if case in WITH_SECRETS else load(case)
+
+
+@cache
+def plan_export(case: str) -> ExportPlan:
+    return ExportPlan(network_of(case), build(network_of(case)))
+
+
+@cache
+def export(case: str, target: ExportTarget) -> dict[str, str]:
+    """The files of an export, which tests share and must not change."""
+    return render_texts(network_of(case), plan_export(case).plan, target)
 
 
 def objects(files: dict[str, str]) -> Iterator[tuple[str, dict[str, Any]]]:
     for path, text in files.items():
         if path.endswith(".yaml") and not path.startswith("values/") and path != "helmfile.yaml":
-            for document in yaml.safe_load_all(text):
+            for document in yaml.load_all(text, yaml.CSafeLoader):
                 yield path, document
 
 
-@pytest.mark.parametrize("case", mark_variants(NETWORKS))
+@pytest.mark.parametrize("case", repeat_except([*WITH_SECRETS, *FURTHER], *(f"{name}+secrets" for name in ALWAYS)))
 @pytest.mark.parametrize("engine", ["flux", "argocd"])
 def test_valid_by_the_engines_own_schemas(engine: str, case: str) -> None:
-    network = network_of(case)
-    files = render_texts(network, build(network), ExportTarget(engine, store="vault-store"))
+    files = export(case, ExportTarget(engine, store="store"))
     kinds = set()
     for path, document in objects(files):
         kinds.add(document["kind"])
@@ -92,18 +113,17 @@ def test_valid_by_the_engines_own_schemas(engine: str, case: str) -> None:
 
 def test_what_failed_is_never_uninstalled() -> None:
     """Hooks of Bevel's charts delete keys with a release, so engines must try again in place and prune nothing."""
-    network = load("besu-two-clusters")
-    plan = build(network)
-    for _, document in objects(render_texts(network, plan, ExportTarget("flux"))):
+    name = "besu-two-clusters"
+    for _, document in objects(export(name, ExportTarget("flux"))):
         if document["kind"] == "HelmRelease":
             for verb in ("install", "upgrade"):
                 assert document["spec"][verb]["strategy"]["name"] == "RetryOnFailure"
                 assert "remediation" not in document["spec"][verb]
-    for _, document in objects(render_texts(network, plan, ExportTarget("argocd"))):
+    for _, document in objects(export(name, ExportTarget("argocd"))):
         if document["kind"] == "Application":
             assert not document["spec"]["syncPolicy"].get("automated", {}).get("prune")
             assert "finalizers" not in document["metadata"]
-    assert "atomic" not in render_texts(network, plan, ExportTarget("helmfile"))["helmfile.yaml"]
+    assert "atomic" not in export(name, ExportTarget("helmfile"))["helmfile.yaml"]
 
 
 def test_a_schema_finds_a_wrong_field() -> None:
@@ -114,13 +134,10 @@ def test_a_schema_finds_a_wrong_field() -> None:
     assert list(SCHEMAS["HelmRelease"].iter_errors(release))
 
 
-@pytest.mark.parametrize("case", mark_variants(NETWORKS))
+@pytest.mark.parametrize("case", WITH_SECRETS)
 @pytest.mark.parametrize("engine", ENGINES)
 def test_every_release_once_and_no_secret(engine: str, case: str) -> None:
-    network = network_of(case)
-    plan = build(network)
-    work = ExportPlan(network, plan)
-    files = render_texts(network, plan, ExportTarget(engine))
+    work, files = plan_export(case), export(case, ExportTarget(engine))
     whole = "\n".join(files.values())
     for step in work.releases:
         assert f"charts/{release_folder(step)}" in whole
@@ -141,18 +158,16 @@ def present(tree: Any, gap: MissingValue) -> bool:
     return tree not in (FILL_IN, "")
 
 
-@pytest.mark.parametrize("name", mark_variants(shipped.names()))
+@pytest.mark.parametrize("name", PRESETS)
 def test_order(name: str) -> None:
     """Flux: dependsOn within clusters; Argo CD: waves that rise; helmfile: needs over all clusters."""
-    network = load(name)
-    plan = build(network)
-    work = ExportPlan(network, plan)
+    work = plan_export(name)
     flux = {
         (p.split("/")[1], d["metadata"]["namespace"], d["metadata"]["name"]): d["spec"]
-        for p, d in objects(render_texts(network, plan, ExportTarget("flux")))
+        for p, d in objects(export(name, ExportTarget("flux")))
         if d["kind"] == "HelmRelease"
     }
-    helmfile = yaml.safe_load(render_texts(network, plan, ExportTarget("helmfile"))["helmfile.yaml"])["releases"]
+    helmfile = yaml.load(export(name, ExportTarget("helmfile"))["helmfile.yaml"], yaml.CSafeLoader)["releases"]
     needs = {f"{r['kubeContext']}/{r['namespace']}/{r['name']}": r.get("needs", []) for r in helmfile}
     assert len(flux) == len(helmfile) == len(work.releases)
     for step in work.releases:
@@ -199,13 +214,11 @@ def scripts_that_work(work: ExportPlan, ready: set[str]) -> set[str]:
 
 
 @pytest.mark.parametrize("store", [None, "store"])
-@pytest.mark.parametrize("name", mark_variants(shipped.names()))
+@pytest.mark.parametrize("name", PRESETS)
 def test_flux_installs_nothing_before_what_it_needs(name: str, store: str | None) -> None:
     """Every cluster's Flux installs at once all that dependsOn and suspend let it; a person follows the README."""
-    network = load(name)
-    plan = build(network)
-    work = ExportPlan(network, plan)
-    files = render_texts(network, plan, ExportTarget("flux", store=store))
+    work = plan_export(name)
+    files = export(name, ExportTarget("flux", store=store))
     releases = {
         f"{p.split('/')[1]}/{d['metadata']['namespace']}/{d['metadata']['name']}": d["spec"]
         for p, d in objects(files)
@@ -229,13 +242,11 @@ def test_flux_installs_nothing_before_what_it_needs(name: str, store: str | None
         ready |= now
 
 
-@pytest.mark.parametrize("name", mark_variants(shipped.names()))
+@pytest.mark.parametrize("name", PRESETS)
 def test_argocd_installs_nothing_before_what_it_needs(name: str) -> None:
     """Waves one after the other, all of a wave at once; what does not sync by itself is synced as the README says."""
-    network = load(name)
-    plan = build(network)
-    work = ExportPlan(network, plan)
-    files = render_texts(network, plan, ExportTarget("argocd"))
+    work = plan_export(name)
+    files = export(name, ExportTarget("argocd"))
     follower = ReadmeFollower(files["README.md"])
     waves: dict[int, list[str]] = {}
     for path, document in objects(files):
@@ -256,14 +267,13 @@ def test_argocd_installs_nothing_before_what_it_needs(name: str) -> None:
 
 def test_goquorum_keys_are_a_manual_step_or_external_secrets() -> None:
     """A member's release is held back until its Secret is there; the README has the command, or the store's names."""
-    network = load("quorum-two-clusters")
-    plan = build(network)
-    (made, *_) = [step for step in plan.steps if isinstance(step, KeysStep)]
+    name = "quorum-two-clusters"
+    (made, *_) = [step for step in plan_export(name).plan.steps if isinstance(step, KeysStep)]
     for engine in ("flux", "argocd"):
-        readme = render_texts(network, plan, ExportTarget(engine))["README.md"]
+        readme = export(name, ExportTarget(engine))["README.md"]
         assert f"create secret generic {made.name} --from-file=address --from-file=nodekey" in readme
         assert f"Secret `{made.name}` exists" in readme
-    files = render_texts(network, plan, ExportTarget("flux", store="store"))
+    files = export(name, ExportTarget("flux", store="store"))
     found = {d["metadata"]["name"]: d for _, d in objects(files) if d["kind"] == "ExternalSecret"}
     pulled = {item["secretKey"]: item["remoteRef"] for item in found[made.name]["spec"]["data"]}
     assert set(pulled) == set(QUORUM_KEYS)
@@ -303,11 +313,10 @@ def filled(value: Any) -> Any:
     return [filled(item) for item in value] if isinstance(value, list | tuple) else value
 
 
-@pytest.mark.parametrize("case", mark_variants(case for case in NETWORKS if case.endswith("+secrets")))
+@pytest.mark.parametrize("case", WITH_SECRETS)
 def test_flux_gives_charts_secret_values_as_they_are(case: str) -> None:
     """Commas, braces and backslashes are no syntax, digits stay text, and lists are whole."""
-    network = network_of(case)
-    work = ExportPlan(network, build(network))
+    work = plan_export(case)
     for step in work.releases:
         if not prerequisites.list_secret_gaps(step):
             continue
@@ -386,14 +395,13 @@ def test_external_secrets_carry_what_they_can() -> None:
 
 def test_gateways_and_their_records_come_before_the_rest() -> None:
     """Enrolment needs the names of the CAs."""
-    network = load("fabric-two-clusters")
-    plan = build(network)
+    name = "fabric-two-clusters"
     for engine, first in {
         "helmfile": "helmfile sync --selector part=gateway",
         "flux": "kubectl --context bevel-east apply -f clusters/east/00-namespaces.yaml",
         "argocd": "kubectl apply -f apps/east-groundwork.yaml",
     }.items():
-        files = render_texts(network, plan, ExportTarget(engine))
+        files = export(name, ExportTarget(engine))
         readme = files["README.md"]
         places = [
             readme.index(words)
@@ -402,7 +410,7 @@ def test_gateways_and_their_records_come_before_the_rest() -> None:
         assert places == sorted(places)
         named = re.findall(r" -f (\S+\.yaml)", readme)
         assert set(named) <= set(files)
-    releases = yaml.safe_load(render_texts(network, plan, ExportTarget("helmfile"))["helmfile.yaml"])["releases"]
+    releases = yaml.load(export(name, ExportTarget("helmfile"))["helmfile.yaml"], yaml.CSafeLoader)["releases"]
     assert {r["name"] for r in releases if r["labels"]["part"] == "gateway"} == {"haproxy"}
 
 

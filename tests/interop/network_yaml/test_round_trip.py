@@ -75,7 +75,9 @@ def check(network: Network) -> None:
     exported = write_network_yaml(network)
     assert exported == write_network_yaml(network), "the same Network is written otherwise"
     if VALIDATOR is not None:
-        found = [f"{list(e.path)}: {e.message}" for e in VALIDATOR.iter_errors(yaml.safe_load(exported.text))]
+        found = [
+            f"{list(e.path)}: {e.message}" for e in VALIDATOR.iter_errors(yaml.load(exported.text, yaml.CSafeLoader))
+        ]
         assert not found
     imported = read_network_yaml(exported.text)
     lost = [p.path for p in exported.lost if p.code == "not-in-network-yaml"]

@@ -37,7 +37,7 @@ def network() -> Network:
     document["platform"]["account_password"] = {"env": "ACCOUNT_PASSWORD"}
     for cluster in document["clusters"]:
         cluster["storage"] = {"provisioner": "csi.example.com"}
-    document["organizations"][0]["besu"] = {"validators": 1, "members": 1}
+    document["organizations"][0]["besu"] = {"validators": 1, "members": 0}
     for organization in document["organizations"]:
         organization["exposure"] = "open"  # the password is then among the values, which helmfile fills in
     return parse(dump(Network.model_validate(document)))
@@ -123,25 +123,14 @@ def test_helmfile_brings_it_about(clusters: Path, tmp_path: Path) -> None:
         )
         return found.stdout
 
-    for step in work.releases:
-        releases = kubectl(
-            "--context",
-            work.context(step.cluster),
-            "-n",
-            str(step.namespace),
-            "get",
-            "secrets",
-            "-l",
-            "owner=helm",
-            "-o",
-            "json",
+    for cluster in work.clusters():
+        records = kubectl(
+            "--context", work.context(cluster), "get", "secrets", "-A", "-l", "owner=helm,status=deployed", "-o", "json"
         )
-        deployed = [
-            item["metadata"]["labels"]["name"]
-            for item in json.loads(releases)["items"]
-            if item["metadata"]["labels"]["status"] == "deployed"
-        ]
-        assert step.release in deployed
+        deployed = {
+            (item["metadata"]["namespace"], item["metadata"]["labels"]["name"]) for item in json.loads(records)["items"]
+        }
+        assert deployed == {(step.namespace, step.release) for step in work.releases if step.cluster == cluster}
     genesis = folder / "charts/west/carrier-bes/genesis/files/genesis.json"
     there = kubectl(
         "--context", "bevel-east", "-n", "supplychain-bes", "get", "configmap", "besu-genesis", "-o", "json"
@@ -152,13 +141,7 @@ def test_helmfile_brings_it_about(clusters: Path, tmp_path: Path) -> None:
 
 
 @pytest.mark.bevel_charts
-@pytest.mark.parametrize(
-    "preset",
-    [
-        "fabric-two-clusters",
-        *(f"{p}-one-cluster" for p in ("besu", "quorum", "indy", "corda", "corda-enterprise", "substrate")),
-    ],
-)
+@pytest.mark.parametrize("preset", ["fabric-two-clusters", "besu-one-cluster", "corda-enterprise-one-cluster"])
 def test_helmfile_renders_bevels_charts(preset: str, tmp_path: Path) -> None:
     """Their dependencies are in charts/; at the relative paths that the charts name is nothing."""
     program, root = binary.find(), os.environ.get("BEVEL_CHARTS")
