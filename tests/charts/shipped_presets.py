@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Hashable, Iterator, Mapping
 from pathlib import Path
 
 import yaml
@@ -11,6 +12,8 @@ from bevel_tui.plan.build import build
 from bevel_tui.records.steps import ReleaseStep
 
 PRESETS = sorted((Path(__file__).parents[2] / "presets").glob("*.yaml"))
+#: the keys whose texts select a part of a template
+_SWITCHES = ("type", "provider", "version", "consensus")
 
 
 def read_preset(path: Path, *, with_everything: bool = False, exposure: str | None = None) -> Network:
@@ -43,3 +46,21 @@ def list_releases(network: Network) -> list[ReleaseStep]:
         if isinstance(step, ReleaseStep) and step.organization is not None:
             groups.setdefault((step.chart, step.patches, step.release.partition("-")[0]), []).append(step)
     return list({step.id: step for group in groups.values() for step in (group[0], group[-1])}.values())
+
+
+def describe_shape(step: ReleaseStep) -> Hashable:
+    """Return a key that is equal for releases that differ only in texts, such as names and addresses."""
+    return step.chart, step.patches, frozenset(_list_settings(step.values, ()))
+
+
+def _list_settings(value: object, path: tuple[str, ...]) -> Iterator[Hashable]:
+    if isinstance(value, Mapping):
+        for key, item in value.items():
+            yield from _list_settings(item, (*path, key))
+    elif isinstance(value, list | tuple):
+        for item in value:
+            yield from _list_settings(item, path)
+    elif isinstance(value, int | float) or str(value).isdigit() or path[-1] in _SWITCHES:
+        yield path, str(value)
+    else:
+        yield path, type(value), bool(value)

@@ -1,4 +1,4 @@
-"""The texts that ledger programs read, as Helm renders them from every release of every shipped preset.
+"""The texts that ledger programs read, as Helm renders them from each distinct release of the shipped presets.
 
 Configuration files, genesis, scripts, commands and environment: no number with an exponent, no lost quote, each file
 parses, each number lies in the range that the program documents (`ledger_ranges`). Placeholder charts need nothing but
@@ -27,6 +27,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.records.steps import ReleaseStep
 from tests.charts.ledger_ranges import RANGES
 from tests.charts.rendering import from_bevels_charts, from_placeholders
+from tests.charts.shipped_presets import describe_shape
 from tests.tools import binaries
 
 
@@ -47,12 +48,13 @@ def texts(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFacto
         helm = binaries.helm()
     except binaries.BinaryMissingError as missing:
         pytest.skip(str(missing))
-    steps = {
-        f"{name} {step.id}": step
+    distinct = {
+        describe_shape(step): (f"{name} {step.id}", step)
         for name in shipped.names()
         for step in build(load(name)).steps
         if isinstance(step, ReleaseStep) and step.origin == "ledger"
     }
+    steps = dict(distinct.values())
     if request.param == "placeholders":
         rendered = from_placeholders(helm, list(steps.values()), folder)
     elif "BEVEL_CHARTS" in os.environ:

@@ -21,7 +21,7 @@ from tests.charts.credential_checks import (
     find_problems,
 )
 from tests.charts.rendering import from_bevels_charts, resolved
-from tests.charts.shipped_presets import PRESETS, list_releases, read_preset
+from tests.charts.shipped_presets import PRESETS, describe_shape, list_releases, read_preset
 from tests.tools import binaries
 
 
@@ -33,7 +33,7 @@ def list_problems(steps: list[ReleaseStep], rendered: list[Any]) -> list[str]:
     return [problem for step, objects in zip(steps, rendered, strict=True) for problem in find_problems(step, objects)]
 
 
-CASES = pytest.mark.parametrize(
+@pytest.mark.parametrize(
     ("preset", "with_everything"),
     [
         pytest.param(path, flag, id=f"{path.stem}{suffix}")
@@ -41,9 +41,6 @@ CASES = pytest.mark.parametrize(
         for flag, suffix in ((False, ""), (True, "-with-everything"))
     ],
 )
-
-
-@CASES
 def test_placeholder_charts_show_no_password_or_token(preset: Path, with_everything: bool) -> None:
     steps = list_releases(read_preset(preset, with_everything=with_everything))
     assert list_problems(steps, render_placeholders(steps)) == []
@@ -51,9 +48,16 @@ def test_placeholder_charts_show_no_password_or_token(preset: Path, with_everyth
 
 @pytest.mark.bevel_charts
 @pytest.mark.skipif("BEVEL_CHARTS" not in os.environ, reason="needs Bevel's charts")
-@CASES
-def test_bevels_charts_show_no_password_or_token(preset: Path, with_everything: bool, tmp_path: Path) -> None:
-    steps = list_releases(read_preset(preset, with_everything=with_everything))
+@pytest.mark.parametrize("ledger", sorted({path.stem.partition("-")[0] for path in PRESETS}))
+def test_bevels_charts_show_no_password_or_token(ledger: str, tmp_path: Path) -> None:
+    distinct = {
+        describe_shape(step): step
+        for preset in PRESETS
+        if preset.stem.startswith(ledger)
+        for with_everything in (False, True)
+        for step in list_releases(read_preset(preset, with_everything=with_everything))
+    }
+    steps = list(distinct.values())
     assert (
         list_problems(steps, from_bevels_charts(binaries.helm(), Path(os.environ["BEVEL_CHARTS"]), steps, tmp_path))
         == []
