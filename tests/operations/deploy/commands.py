@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import asyncio
-import sys
+import os
 
 from bevel_tui.sandbox.process import RunningSandbox
+from tests import preloaded
 
 
 async def run_bevel_tui(running: RunningSandbox, *arguments: str) -> tuple[int, str, str]:
-    """The exit code, the output and the error output of a command that changes clusters without a question."""
-    line = (sys.executable, "-m", "bevel_tui", *arguments, "--kubeconfig", str(running.kubeconfig), "--yes")
-    process = await asyncio.create_subprocess_exec(*line, stdout=-1, stderr=-1)
-    output, errors = await process.communicate()
-    assert process.returncode is not None
-    return process.returncode, output.decode(), errors.decode()
+    """The exit code, the output and the error output of a command that changes clusters without a question.
+
+    It runs in the project's folder.
+    """
+    words = (*arguments, "--kubeconfig", str(running.kubeconfig), "--yes")
+    process = await asyncio.to_thread(preloaded.run, words, dict(os.environ), 500)
+    return process.returncode, process.stdout, process.stderr

@@ -9,6 +9,7 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.records.events import RunFinished
+from tests.operations.simulated_runs import HELM_PROCESSES
 from tests.platforms.networks import build_network
 
 
@@ -19,7 +20,7 @@ def make_network(**fields: Any) -> Network:
 
 
 async def deploy(wanted: Network, kubeconfig: str) -> RunFinished:
-    options = RunOptions(kubeconfig=kubeconfig, journal=False, vantage="here")
+    options = RunOptions(kubeconfig=kubeconfig, journal=False, vantage="here", helm_processes=HELM_PROCESSES)
     finished = [event async for event in api.deploy(wanted, options)][-1]
     assert isinstance(finished, RunFinished)
     return finished

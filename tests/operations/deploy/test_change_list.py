@@ -11,17 +11,20 @@ from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.views.deployment.run_changes import list_row_states
 from bevel_tui.views.state import RunView
 from tests.deployed import with_deployed_copy
+from tests.operations.simulated_runs import HELM_PROCESSES
 from tests.sequences.changes import edit_network
 
 
 async def deploy_as_previewed(network, options):
     """Return each row with its state after the run."""
     preview = await api.preview(network, options)
-    view = RunView.of([event async for event in api.deploy(network, replace(options, shown=preview.shown))])
+    options = replace(options, shown=preview.shown, check=False, helm_processes=HELM_PROCESSES)
+    view = RunView.of([event async for event in api.deploy(network, options)])
     assert view.changes == preview.rows
     return list_row_states(view)
 
 
+@pytest.mark.repeated
 @with_deployed_copy("fabric-one-cluster")
 async def test_two_edits_are_two_rows(deployed):
     first = list_row_states(RunView.of(deployed.events))

@@ -12,6 +12,7 @@ from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.ledgers.fabric.outside_changes import commit_definition, update_channel
 from tests.deployed import with_deployed_copy
+from tests.operations.simulated_runs import HELM_PROCESSES
 
 PRESET = str(Path(__file__).parents[2] / "sandbox" / "fabric_with_chaincode.yaml")
 
@@ -25,7 +26,8 @@ def find_channel(deployed):
 async def deploy_as_previewed(deployed) -> list[str]:
     """Deploy the unchanged preset, check that nothing is left to do, and return the announced reverts."""
     preview = await api.preview(deployed.network, deployed.options)
-    events = [event async for event in api.deploy(deployed.network, replace(deployed.options, shown=preview.shown))]
+    options = replace(deployed.options, shown=preview.shown, vantage="here", helm_processes=HELM_PROCESSES)
+    events = [event async for event in api.deploy(deployed.network, options)]
     assert events[-1].outcome == "ok", events[-1]
     after = await api.preview(deployed.network, deployed.options)
     assert (after.rows, after.effects) == ((), ())

@@ -1,6 +1,7 @@
 """Repeating a failed run does not change whether the network counts as deployed."""
 
 from dataclasses import replace
+from pathlib import Path
 
 import pytest
 
@@ -8,6 +9,8 @@ from bevel_tui import api
 from bevel_tui.sandbox.faults.inject import activate_fault
 from tests.deployed import with_deployed_copy
 from tests.sequences.changes import edit_network
+
+TINY = str(Path(__file__).parents[2] / "faults" / "tiny.yaml")
 
 
 async def fail_deployment(deployed, network, **options):
@@ -21,7 +24,7 @@ async def destroy(deployed, network, **options):
     assert events[-1].outcome == "ok"
 
 
-@with_deployed_copy("besu-haproxy")
+@with_deployed_copy(TINY)
 async def test_a_network_that_never_ran_is_not_still_deployed(deployed):
     await destroy(deployed, deployed.network, purge_data=True)
     await activate_fault(deployed.sandbox.runtime.world, deployed.sandbox.clusters, "image-missing:*:26.11.99")

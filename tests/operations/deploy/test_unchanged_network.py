@@ -9,10 +9,11 @@ from pathlib import Path
 import pytest
 
 from bevel_tui import api
+from bevel_tui.network.save import dump
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.operations.deploy.commands import run_bevel_tui
+from tests.gateways.pairs import SITES, make_pair
+from tests.operations.simulated_runs import make_options
 
-PRESET = "besu-haproxy"
 #: the program, with a line for each plan that it builds
 COUNTING_PROGRAM = """
 import sys
@@ -28,14 +29,17 @@ main()
 """
 
 
+@pytest.mark.repeated
 @pytest.mark.sandbox
 @pytest.mark.timeout(300)
 async def test_commands_build_one_plan_and_import_no_installer(tmp_path: Path) -> None:
-    specs = [ClusterSpec(cluster.context) for cluster in api.load(PRESET).clusters]
+    preset = tmp_path / "pair.yaml"
+    preset.write_text(dump(make_pair("besu", "haproxy")))
+    specs = [ClusterSpec(name) for name in SITES]
     async with serve(specs, speed=25.0, state_dir=tmp_path / "state") as running:
-        code, output, _ = await run_bevel_tui(running, "deploy", PRESET)
-        assert code == 0, output
-        for words in (("deploy", PRESET, "--yes"), ("status", PRESET)):
+        options = make_options(running, check=True, vantage="here")
+        assert [event async for event in api.deploy(api.load(str(preset)), options)][-1].exit_code == 0
+        for words in (("deploy", preset, "--yes"), ("status", preset)):
             line = (sys.executable, "-X", "importtime", "-c", COUNTING_PROGRAM, *words)
             process = await asyncio.create_subprocess_exec(*line, "--kubeconfig", running.kubeconfig, stderr=-1)
             errors = (await process.communicate())[1].decode()

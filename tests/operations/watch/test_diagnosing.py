@@ -23,24 +23,26 @@ from bevel_tui.records.findings import Diagnosis
 from bevel_tui.sandbox.assembly import SandboxRuntime
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.views.checks import ledgers
+from tests.operations.simulated_runs import HELM_PROCESSES, in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(170)]
 
+SMALL = str(Path(__file__).parents[2] / "faults" / "small.yaml")
 FAULT = "crash:*genesis*"
 
 
 async def deploy(network: Any, kubeconfig: str) -> Any:
-    last = None
-    async for event in api.deploy(network, RunOptions(kubeconfig=kubeconfig, journal=False, timeout=120)):
-        last = event
-    return last
+    options = RunOptions(kubeconfig=kubeconfig, journal=False, timeout=120, helm_processes=HELM_PROCESSES)
+    return [event async for event in api.deploy(network, options)][-1]
 
 
+@pytest.mark.repeated
+@in_virtual_time
 async def test_a_broken_network_is_told_from_its_root_and_mended(tmp_path: Path) -> None:
-    network = api.load("besu-two-clusters")
+    network = api.load(SMALL)
     contexts = [cluster.context for cluster in network.clusters]
     specs = [ClusterSpec(context) for context in contexts]
-    async with serve(specs, speed=30, state_dir=tmp_path / "state", faults=[FAULT]) as running:
+    async with serve(specs, speed=5, state_dir=tmp_path / "state", faults=[FAULT]) as running:
         kubeconfig = str(running.kubeconfig)
         ended = await deploy(network, kubeconfig)
         assert ended.outcome == "failed" and "unknown option --frobnicate" in ended.error

@@ -6,11 +6,11 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.health.node_losses import list_node_losses
 from bevel_tui.diagnosis.health.stop_states import Restart, evaluate_restart
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
+from tests.operations.simulated_runs import make_options
 from tests.plan.planned_pods import make_network
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
@@ -21,7 +21,7 @@ async def test_four_validators_on_three_nodes_risk_the_ledger(tmp_path):
     network = make_network("besu", gateway={"type": "none"}, organizations=organizations)
     async with serve([ClusterSpec("east")], speed=50, state_dir=tmp_path) as running:
         kubeconfig = str(running.kubeconfig)
-        options = RunOptions(kubeconfig=kubeconfig, journal=False, check=False)
+        options = make_options(running)
         assert [event async for event in api.deploy(network, options)][-1].exit_code == 0
 
         async with api.watch([network], kubeconfig=kubeconfig) as watching, asyncio.timeout(60):

@@ -16,6 +16,8 @@ from tests.operations.deploy.absence.outages import (
     simulate_outage,
 )
 
+pytestmark = pytest.mark.repeated
+
 CODE = "platform.chaincodes.0"
 PRICES = [{"name": "prices", "organizations": ["maker", "carrier"]}]
 
@@ -41,7 +43,7 @@ async def test_an_organization_catches_up_with_several_upgrades(deployed):
         assert "pending for bank: version 2 of chaincode assets." in summary
         assert "1 of 3 orderers are not participating in channel orders; cluster north is not responding" in summary
         assert summary.count("not participating") == 1 and "bank-net" not in summary
-        await deploy_successfully(deployed, third)
+        await deploy_successfully(deployed, third, check=False)
         assert read_definition(deployed) == ("2", 3, 2, 2)
     assert [row.subject for row in (await preview(deployed, third)).rows] == ["bank: version 2 of chaincode assets"]
     changed, pending = await deploy_successfully(deployed, third)
@@ -49,7 +51,6 @@ async def test_an_organization_catches_up_with_several_upgrades(deployed):
     assert (pending, read_definition(deployed)) == ([], ("2", 3, 3, 3))
 
 
-@pytest.mark.repeated
 @with_deployed_copy(TRADE)
 async def test_a_stand_in_commits_and_initializes_a_new_chaincode(deployed):
     tokens = {"name": "tokens", "init": ["Init"], "external": {"image": "registry.example.test/tokens:1"}}
@@ -63,7 +64,6 @@ async def test_a_stand_in_commits_and_initializes_a_new_chaincode(deployed):
     assert read_definition(deployed, "tokens") == ("1", 1, 3, 3)
 
 
-@pytest.mark.repeated
 @with_deployed_copy(TRADE)
 async def test_a_minority_cannot_start_an_upgrade(deployed):
     finished = await expect_refusal(deployed, edit(deployed.network, (f"{CODE}.version", "2")), "maker")

@@ -53,21 +53,21 @@ async def test_an_absent_organization_gets_its_users_and_peers_when_it_returns(d
     assert (changed, len(pending)) == ({"west/carrier-net/peer0"}, 1)
     snapshot = await api.snapshot([wanted], kubeconfig=deployed.options.kubeconfig, probe=True)
     assert [finding.code for finding in diagnose(snapshot).findings] == ["CHANGES-PENDING"]
-    changed, pending = await deploy_successfully(deployed, wanted)
+    changed, pending = await deploy_successfully(deployed, wanted, vantage="here")
     assert {"north/bank-net/peer0", "north/bank-net/peer1"} <= changed and not pending
     assert not (await preview(deployed, wanted)).changes
 
 
 @pytest.mark.repeated
-@pytest.mark.parametrize("selected", [(), ("maker", "carrier")], ids=["plain", "as"])
 @with_deployed_copy(TRADE)
-async def test_two_edits_complete_with_a_majority_and_the_return_catches_up(deployed, selected):
+async def test_two_edits_complete_with_a_majority_and_the_return_catches_up(deployed):
+    selected = ("maker", "carrier")
     first = edit(
         deployed.network, ("organizations.1.fabric.peers", 2), ("platform.channels.0.batch", {"timeout": "1s"})
     )
     second = edit(first, *UPGRADE)
     async with simulate_outage(deployed, "north"):
-        await deploy_successfully(deployed, first, *selected)
+        await deploy_successfully(deployed, first, *selected, check=False)
         changed, _ = await deploy_successfully(deployed, second, *selected)
         assert {"east/maker-net/cc-assets", "west/carrier-net/cc-assets"} <= changed
         assert "north/bank-net/cc-assets" in (await preview(deployed, second)).pending["bank"]

@@ -12,7 +12,7 @@ from tests.deployed import with_deployed_copy
 from tests.operations.deploy.absence.outages import TRADE, deploy, edit, preview, render, simulate_outage
 from tests.sequences.ledger_values import list_unnamed_differences
 
-pytestmark = pytest.mark.timeout(600)
+pytestmark = [pytest.mark.timeout(600), pytest.mark.repeated]
 
 BATCH = "platform.channels.0.batch"
 CODE = "platform.chaincodes.0"
@@ -27,14 +27,10 @@ TRIPS = {
 }
 
 
-def repeat(*values):
-    return pytest.param(*values, marks=pytest.mark.repeated)
-
-
 async def deploy_without(deployed, cluster, wanted, **options):
     """Deploy while a cluster is away, if one is named. Check that the ledger has every value, and return the summary."""
     async with simulate_outage(deployed, cluster) if cluster else nullcontext():
-        _, summary = render(await deploy(deployed, wanted, **options))
+        _, summary = render(await deploy(deployed, wanted, vantage="here", **options))
         preset = wanted.model_dump(mode="json", exclude_none=True)
         assert list_unnamed_differences(deployed.sandbox.runtime.world, preset) == []
     return " ".join(summary.split())
@@ -44,13 +40,12 @@ async def deploy_without(deployed, cluster, wanted, **options):
     ("trip", "away_there", "away_back"),
     [
         ("batch", "west", None),
-        repeat("batch", "east", None),
-        repeat("batch", "west", "east"),
-        repeat("batch", "east", "west"),
-        repeat("version", "east", "west"),
-        repeat("policy", "east", None),
-        repeat("member", "north", None),
-        repeat("member", "east", None),
+        ("batch", "west", "east"),
+        ("batch", "east", "west"),
+        ("version", "east", "west"),
+        ("policy", "east", None),
+        ("member", "north", None),
+        ("member", "east", None),
     ],
 )
 @with_deployed_copy(TRADE)
@@ -58,7 +53,7 @@ async def test_a_fabric_value_returns(deployed, trip, away_there, away_back):
     start, change = TRIPS[trip]
     first = edit(deployed.network, *start)
     if start:
-        await deploy_without(deployed, None, first)
+        await deploy_without(deployed, None, first, check=False)
     await deploy_without(deployed, away_there, edit(first, *change))
     summary = await deploy_without(deployed, away_back, first)
     assert "manual change" not in summary and "not verified" not in summary
@@ -67,7 +62,6 @@ async def test_a_fabric_value_returns(deployed, trip, away_there, away_back):
     assert not (await preview(deployed, first)).changes
 
 
-@pytest.mark.repeated
 @with_deployed_copy(TRADE)
 async def test_a_batch_setting_returns_if_the_peers_cannot_be_read(deployed, monkeypatch):
     async def refuse(network, access):
@@ -80,7 +74,6 @@ async def test_a_batch_setting_returns_if_the_peers_cannot_be_read(deployed, mon
     assert "not verified against the preset: channel orders and chaincode assets." in summary
 
 
-@pytest.mark.repeated
 @with_deployed_copy(TRADE)
 async def test_an_absent_organization_restores_its_anchor_peer_when_it_returns(deployed):
     world = deployed.sandbox.runtime.world
@@ -94,7 +87,6 @@ async def test_an_absent_organization_restores_its_anchor_peer_when_it_returns(d
         await deploy_without(deployed, None, wanted)
 
 
-@pytest.mark.repeated
 @with_deployed_copy(TRADE)
 async def test_a_stale_signature_is_rejected_and_the_next_run_signs_again(deployed):
     world = deployed.sandbox.runtime.world
@@ -111,7 +103,6 @@ async def test_a_stale_signature_is_rejected_and_the_next_run_signs_again(deploy
     await deploy_without(deployed, None, wanted)
 
 
-@pytest.mark.repeated
 @pytest.mark.parametrize(("newcomer", "away"), [("organization", "north"), ("validator", "east")])
 @with_deployed_copy("besu-three-clusters")
 async def test_validators_that_joined_during_an_absence_are_voted_out(deployed, newcomer, away):

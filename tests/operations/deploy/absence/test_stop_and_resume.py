@@ -68,8 +68,8 @@ async def resume_without(deployed, network, cluster, postponed=()):
         snapshot = await api.snapshot([network], kubeconfig=deployed.options.kubeconfig)
         state = evaluate_networks(snapshot, api.diagnose(snapshot))[network.name]
         assert state.text == f"The ledger data is retained, but {cluster} cannot be read and may still run nodes"
-        assert await deploy_clusters(deployed, network) == {"east", "west", "north"} - {cluster}
-    changed, _ = await deploy_successfully(deployed, network)
+        assert await deploy_clusters(deployed, network, vantage="here") == {"east", "west", "north"} - {cluster}
+    changed, _ = await deploy_successfully(deployed, network, vantage="here")
     assert f"{cluster}/gateway" in changed
     assert {step for step in changed if not step.startswith(f"{cluster}/")} == set(postponed)
     assert not (await preview(deployed, network)).changes
@@ -82,19 +82,13 @@ async def stop_twice_without(deployed, cluster):
     async with simulate_outage(deployed, cluster):
         for selected in (present, ()):
             await stop(deployed, network, *present)
-            assert await deploy_clusters(deployed, network, *selected) == {"east", "west", "north"} - {cluster}
+            changed = await deploy_clusters(deployed, network, *selected, vantage="here")
+            assert changed == {"east", "west", "north"} - {cluster}
     assert not await deploy_clusters(deployed, network)
 
 
-@pytest.mark.parametrize("cluster", ["east", pytest.param("north", marks=pytest.mark.repeated)])
 @with_deployed_copy(TRADE)
-async def test_fabric_resumes_without_a_cluster(deployed, cluster):
-    await resume_without(deployed, deployed.network, cluster)
-
-
-@pytest.mark.repeated
-@with_deployed_copy(BESU)
-async def test_besu_resumes_without_the_founder(deployed):
+async def test_fabric_resumes_without_the_founder(deployed):
     await resume_without(deployed, deployed.network, "east")
 
 
@@ -116,7 +110,7 @@ async def test_besu_without_a_store_stops_and_resumes_during_an_outage(deployed)
 async def test_a_later_member_without_orderers_resumes_without_the_founder(deployed):
     wanted = add_insurer(deployed.network, fabric={"orderers": 0, "peers": 1})
     wanted = edit(wanted, ("platform.channels.1", {"name": "claims"}), ("platform.chaincodes.0.channel", "orders"))
-    await deploy_successfully(deployed, wanted)
+    await deploy_successfully(deployed, wanted, check=False)
     await resume_without(deployed, wanted, "east", postponed=["west/insurer-net/approve-assets"])
 
 

@@ -6,9 +6,9 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.clusters.options import RunOptions
 from bevel_tui.operations.deploy.dns.first_node import NO_NODES
 from bevel_tui.sandbox.process import ClusterSpec, serve
+from tests.operations.simulated_runs import make_options
 from tests.platforms.networks import besu
 
 pytestmark = pytest.mark.sandbox
@@ -21,7 +21,7 @@ async def test_an_empty_autopilot_cluster_gets_a_node_and_an_address(tmp_path):
         organizations=[{"name": "north", "cluster": "east", "besu": {"validators": 1}}],
     )
     async with serve([ClusterSpec("east")], speed=50, state_dir=tmp_path, imitations=["empty-autopilot"]) as sandbox:
-        options = RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False, check=False)
+        options = make_options(sandbox)
         async with await KubeClient.connect("east", str(sandbox.kubeconfig)) as client:
             assert await client.list("v1", "Node") == []
             events = [event async for event in api.deploy(network, options)]

@@ -21,6 +21,8 @@ from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
 from bevel_tui.records.steps import AddressStep, ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.text import address_names
+from tests.gateways.pairs import make_pair
+from tests.operations.simulated_runs import HELM_PROCESSES, in_virtual_time
 
 SPEED = 25.0
 GATEWAY = AddressStep(
@@ -122,12 +124,13 @@ async def run(events: Any) -> list[Any]:
 @pytest.mark.repeated
 @pytest.mark.sandbox
 @pytest.mark.timeout(300)
-@pytest.mark.parametrize("name", ["besu-two-clusters", "fabric-two-clusters"])
-async def test_second_deployment_with_domain_auto_writes_nothing(name: str, tmp_path: Path) -> None:
-    network = load_auto(name)
+@pytest.mark.parametrize(("ledger", "gateway"), [("besu", "ambassador"), ("fabric", "haproxy")])
+@in_virtual_time
+async def test_second_deployment_with_domain_auto_writes_nothing(ledger: str, gateway: str, tmp_path: Path) -> None:
+    network = make_pair(ledger, gateway, ("clusters.0.domain", "auto"), ("clusters.1.domain", "auto"))
     specs = [ClusterSpec(cluster.context) for cluster in network.clusters]
     async with serve(specs, speed=SPEED, state_dir=tmp_path / "state") as running:
-        options = RunOptions(kubeconfig=str(running.kubeconfig))
+        options = RunOptions(kubeconfig=str(running.kubeconfig), helm_processes=HELM_PROCESSES)
         first = await run(api.deploy(network, options))
         assert first[-1].exit_code == 0, first[-1]
         assert [event.type for event in first].count("run-started") == 1
@@ -152,10 +155,10 @@ async def test_second_deployment_with_domain_auto_writes_nothing(name: str, tmp_
         heights = [entry for entry in entries if isinstance(entry, NodeHeight)]
         assert heights and not [entry.problem for entry in heights if entry.problem]
         assert [entry for entry in entries if isinstance(entry, LedgerBlock)]
-        if name != "besu-two-clusters":
+        if ledger != "besu":
             return
 
-        await assert_option_need_not_be_repeated(api.load(name), options)
+        await assert_option_need_not_be_repeated(make_pair(ledger, gateway), options)
 
         # the service blocks the address
         running.runtime.world.names.block_address("sslip.io", "127.101.1.1", "127.101.9.9")

@@ -10,14 +10,15 @@ from bevel_tui import api
 from bevel_tui.backup import save_volumes
 from bevel_tui.backup.backup_folder import BackupOptions, write_backups
 from bevel_tui.clusters.nodes import node_stops
-from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.records.errors import BevelError
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.marks import repeated
+from tests.deployed import with_deployed_copy
 from tests.network.documents import BESU, FABRIC, build_network, with_values
+from tests.operations.deploy.absence.outages import TRADE
+from tests.operations.simulated_runs import in_virtual_time, make_options
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 
@@ -33,54 +34,63 @@ def spread_fabric(east, west):
     return with_values(FABRIC, *counts)
 
 
+async def cut_off_last_cluster(whole, running, answer):
+    """Return once `status` would show the split with this answer."""
+    await activate_fault(running.runtime.world, running.clusters, f"partition:{whole.clusters[-1].context}")
+    while True:
+        await asyncio.sleep(2)
+        snapshot = await api.snapshot([whole], kubeconfig=str(running.kubeconfig), probe=True)
+        health = evaluate_health(snapshot, snapshot.networks[0])
+        if health.is_split and health.quorums[0].answer == answer:
+            return
+
+
 @asynccontextmanager
 async def separate_clusters(whole, folder, answer):
-    """Deploy, cut the clusters apart, and yield the run's options once `status` would show that with this answer."""
+    """Deploy, cut the clusters apart, and yield the run's options."""
     specs, domains = [ClusterSpec(c.context) for c in whole.clusters], [c.domain for c in whole.clusters]
     async with serve(specs, speed=50, state_dir=folder / "state", domains=domains) as running:
-        options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, check=False)
+        options = make_options(running)
         assert [event async for event in api.deploy(whole, options)][-1].exit_code == 0
-        await activate_fault(running.runtime.world, running.clusters, f"partition:{whole.clusters[1].context}")
-        while True:
-            await asyncio.sleep(2)
-            snapshot = await api.snapshot([whole], kubeconfig=options.kubeconfig, probe=True)
-            health = evaluate_health(snapshot, snapshot.networks[0])
-            if health.is_split and health.quorums[0].answer == answer:
-                break
+        await cut_off_last_cluster(whole, running, answer)
         yield options
 
 
-@pytest.mark.parametrize(
-    ("document", "needed", "cut_off"),
-    [
-        (spread_fabric(2, 1), "orderer1", "orderer-carrier-1"),
-        repeated(spread_besu(3, 1), "validator-1", "validator-carrier-1"),
-    ],
-    ids=["fabric", "besu"],
-)
-async def test_a_backup_skips_the_needed_voter_and_saves_the_one_that_is_cut_off(
-    document, needed, cut_off, tmp_path, monkeypatch
-):
-    monkeypatch.setenv("B", "a-long-password")
-    monkeypatch.setattr(save_volumes, "_SKIP_SECONDS", 0.0)
-    whole = build_network(document)
+async def expect_only_cut_off_voter_saved(whole, kubeconfig, folder, needed, cut_off):
     key = str(pyrage.x25519.Identity.generate().to_public())
-    folder = tmp_path / "backup"
-    async with separate_clusters(whole, tmp_path, "yes") as options:
-        backup = BackupOptions(
-            recipients=[key], folder=folder, volumes="copy", releases=(needed, cut_off), kubeconfig=options.kubeconfig
-        )
-        with pytest.raises(BevelError) as raised:
-            await write_backups(whole, backup, Cancellation(), tell=print, warn=print)
+    backup = BackupOptions(
+        recipients=[key], folder=folder, volumes="copy", releases=(needed, cut_off), kubeconfig=kubeconfig
+    )
+    with pytest.MonkeyPatch.context() as monkeypatch, pytest.raises(BevelError) as raised:
+        monkeypatch.setattr(save_volumes, "_SKIP_SECONDS", 0.0)
+        await write_backups(whole, backup, Cancellation(), tell=print, warn=print)
     assert raised.value.exit_code == 1
     (skipped,) = raised.value.details
-    assert f"{needed}-0 is not saved" in skipped and skipped.endswith(f"carrier/{cut_off} is cut off.")
+    assert f"{needed}-0 is not saved" in skipped
+    assert skipped.endswith(f"{whole.organizations[-1].name}/{cut_off} is cut off.")
     (archive,) = folder.glob("*.tar.gz.age")
     assert cut_off in archive.name
 
 
+@with_deployed_copy(TRADE)
+async def test_a_backup_skips_the_needed_orderer_and_saves_the_one_that_is_cut_off(deployed, tmp_path):
+    await cut_off_last_cluster(deployed.network, deployed.sandbox, "yes")
+    voters = ("orderer1", "orderer-bank-1")
+    await expect_only_cut_off_voter_saved(deployed.network, deployed.options.kubeconfig, tmp_path / "backup", *voters)
+
+
+@pytest.mark.repeated
+@in_virtual_time
+async def test_a_backup_skips_the_needed_validator_and_saves_the_one_that_is_cut_off(tmp_path):
+    whole = build_network(spread_besu(3, 1))
+    async with separate_clusters(whole, tmp_path, "yes") as options:
+        voters = ("validator-1", "validator-carrier-1")
+        await expect_only_cut_off_voter_saved(whole, options.kubeconfig, tmp_path / "backup", *voters)
+
+
 @pytest.mark.repeated
 @pytest.mark.parametrize("document", [spread_fabric(2, 2), spread_besu(2, 2)], ids=["fabric", "besu"])
+@in_virtual_time
 async def test_a_change_reaches_every_voter_while_none_has_a_quorum(document, tmp_path, monkeypatch):
     monkeypatch.setenv("B", "a-long-password")
     monkeypatch.setattr(node_stops, "TIMEOUT_SECONDS", 20.0)

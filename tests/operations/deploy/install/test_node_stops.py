@@ -2,17 +2,14 @@
 
 import asyncio
 import time
-from dataclasses import replace
 
 import pytest
-import yaml
 
 from bevel_tui import api
 from bevel_tui.clusters.connect_clusters import close_connections, connect_all
 from bevel_tui.clusters.nodes import node_stops
 from bevel_tui.clusters.nodes.node_stops import NodeStops
-from bevel_tui.clusters.options import RunOptions
-from bevel_tui.network.save import dump
+from bevel_tui.network.ownership import seen_by
 from bevel_tui.plan.build import build
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import STEP_AWAITED
@@ -22,8 +19,9 @@ from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.state import RunView
 from tests.deployed import with_deployed_copy
-from tests.marks import repeated
-from tests.network.documents import BESU, FABRIC, build_network, with_values
+from tests.network.documents import BESU, build_network, with_values
+from tests.operations.deploy.absence.outages import TRADE, deploy, edit
+from tests.operations.simulated_runs import in_virtual_time, make_options
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 
@@ -31,11 +29,6 @@ SHARED_BESU = with_values(
     BESU,
     ("organizations.0.besu", {"validators": 3, "members": 0}),
     ("organizations.1.besu", {"validators": 1, "members": 0}),
-)
-SHARED_FABRIC = with_values(
-    FABRIC,
-    ("organizations.0.fabric", {"orderers": 2, "peers": 1}),
-    ("organizations.1.fabric", {"orderers": 1, "peers": 0}),
 )
 
 
@@ -48,82 +41,74 @@ async def scale(access, ref, replicas):
             return
 
 
-@pytest.mark.parametrize(
-    ("document", "own_id", "foreign_set"),
-    [
-        (SHARED_BESU, "east/supplychain-bes/validator-1", ("besu-node-validator-carrier-1", "carrier-bes")),
-        repeated(
-            SHARED_FABRIC, "east/supplychain-net/orderer1", ("fabric-orderernode-orderer-carrier-1", "carrier-net")
-        ),
-    ],
-    ids=["besu", "fabric"],
-)
-async def test_a_stop_waits_for_another_members_voter(document, own_id, foreign_set, tmp_path, monkeypatch):
-    whole, own = build_network(document), build_network(with_values(document, ("organizations.1.managed", False)))
+async def scale_down(network, kubeconfig, cluster, *stateful_set):
+    clusters = await connect_all(network, {cluster}, kubeconfig)
+    await scale(clusters[cluster], ObjectRef("apps/v1", "StatefulSet", *stateful_set), 0)
+    await close_connections(clusters.values())
+
+
+async def wait_for_foreign_voter(whole, kubeconfig, own_id, foreign_set):
+    own = seen_by(whole, [whole.organizations[0].name])
+    clusters = await connect_all(whole, {"east", "west"}, kubeconfig)
+    stops = NodeStops(own, build(whole).steps, {"east": clusters["east"]})
+    node, foreign_ref = stops.find_node(own_id), ObjectRef("apps/v1", "StatefulSet", *foreign_set)
+    async with asyncio.timeout(60):  # a validator that has just joined may not have taken a turn yet
+        assert {report.kind async for report in stops.wait_for_turn(node)} <= {"waits"}
+    assert [report async for report in stops.wait_for_turn(node)] == []
+
+    await scale(clusters["west"], foreign_ref, 0)
+    with pytest.MonkeyPatch.context() as impatient, pytest.raises(BevelError, match=r"carrier/\S+ is down"):
+        impatient.setattr(node_stops, "TIMEOUT_SECONDS", 0.0)
+        await anext(stops.wait_for_turn(node))
+
+    reports = stops.wait_for_turn(node)
+    assert (await anext(reports)).kind == "waits"
+    await scale(clusters["west"], foreign_ref, 1)
+    async with asyncio.timeout(60):
+        assert {report.kind async for report in reports} <= {"waits"}
+    await close_connections(clusters.values())
+
+
+@with_deployed_copy(TRADE)
+async def test_a_stop_waits_for_another_members_orderer(deployed):
+    foreign_set = ("fabric-orderernode-orderer-carrier-1", "carrier-net")
+    await wait_for_foreign_voter(deployed.network, deployed.options.kubeconfig, "east/maker-net/orderer1", foreign_set)
+
+
+@pytest.mark.repeated
+@in_virtual_time
+async def test_a_stop_waits_for_another_members_validator(tmp_path):
+    whole = build_network(SHARED_BESU)
     specs, domains = [ClusterSpec(c.context) for c in whole.clusters], [c.domain for c in whole.clusters]
     async with serve(specs, speed=50, state_dir=tmp_path, domains=domains) as running:
-        options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, check=False)
-        assert [event async for event in api.deploy(whole, options)][-1].exit_code == 0
-        clusters = await connect_all(whole, {"east", "west"}, str(running.kubeconfig))
-        stops = NodeStops(own, build(whole).steps, {"east": clusters["east"]})
-        node, foreign_ref = stops.find_node(own_id), ObjectRef("apps/v1", "StatefulSet", *foreign_set)
-        async with asyncio.timeout(60):  # a validator that has just joined may not have taken a turn yet
-            assert {report.kind async for report in stops.wait_for_turn(node)} <= {"waits"}
-        assert [report async for report in stops.wait_for_turn(node)] == []
-
-        await scale(clusters["west"], foreign_ref, 0)
-        with monkeypatch.context() as impatient, pytest.raises(BevelError, match=r"carrier/\S+ is down"):
-            impatient.setattr(node_stops, "TIMEOUT_SECONDS", 0.0)
-            await anext(stops.wait_for_turn(node))
-
-        reports = stops.wait_for_turn(node)
-        assert (await anext(reports)).kind == "waits"
-        await scale(clusters["west"], foreign_ref, 1)
-        async with asyncio.timeout(60):
-            assert {report.kind async for report in reports} <= {"waits"}
-        await close_connections(clusters.values())
+        assert [event async for event in api.deploy(whole, make_options(running))][-1].exit_code == 0
+        foreign_set = ("besu-node-validator-carrier-1", "carrier-bes")
+        await wait_for_foreign_voter(whole, str(running.kubeconfig), "east/supplychain-bes/validator-1", foreign_set)
 
 
-async def test_a_broken_leaving_peer_holds_back_no_other_peer(tmp_path, monkeypatch):
-    monkeypatch.setenv("B", "a-long-password")
-    before = build_network(with_values(FABRIC, ("organizations.0.fabric", {"orderers": 1, "peers": 2})))
-    fewer_peers = ("organizations.0.fabric", {"orderers": 1, "peers": 1})
-    after = build_network(
-        with_values(FABRIC, fewer_peers, ("pods", {"roles": {"peer": {"labels": {"team": "ledger"}}}}))
-    )
-    specs, domains = [ClusterSpec(c.context) for c in before.clusters], [c.domain for c in before.clusters]
-    async with serve(specs, speed=50, state_dir=tmp_path, domains=domains) as running:
-        options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, check=False)
-        assert [event async for event in api.deploy(before, options)][-1].exit_code == 0
-        clusters = await connect_all(before, {"east"}, str(running.kubeconfig))
-        await scale(
-            clusters["east"], ObjectRef("apps/v1", "StatefulSet", "fabric-peernode-peer1", "supplychain-net"), 0
-        )
-        await close_connections(clusters.values())
-
-        monkeypatch.setattr(node_stops, "TIMEOUT_SECONDS", 0.0)
-        events = [event async for event in api.deploy(after, replace(options, allow_destructive=("peer1",)))]
+@pytest.mark.repeated
+@with_deployed_copy("fabric-two-clusters")
+async def test_a_broken_leaving_peer_holds_back_no_other_peer(deployed, monkeypatch):
+    labels = ("pods", {"roles": {"peer": {"labels": {"team": "ledger"}}}})
+    after = edit(deployed.network, ("organizations.0.fabric.peers", 1), labels)
+    await scale_down(deployed.network, deployed.options.kubeconfig, "east", "fabric-peernode-peer1", "supplychain-net")
+    monkeypatch.setattr(node_stops, "TIMEOUT_SECONDS", 0.0)
+    events = await deploy(deployed, after, check=False, allow_destructive=("peer1",))
     assert events[-1].exit_code == 0, events[-1]
     assert "east/supplychain-net/peer0" in [e.step for e in events if e.type == "step-finished" and e.outcome == "ok"]
 
 
+@pytest.mark.repeated
+@in_virtual_time
 async def test_a_members_broken_validator_changes_before_the_founders(tmp_path, monkeypatch):
     two_each = [(f"organizations.{number}.besu", {"validators": 2, "members": 0}) for number in (0, 1)]
-    document = with_values(BESU, ("gateway", {"type": "haproxy"}), *two_each)
-    before, after = (
-        build_network(document),
-        build_network(with_values(document, ("pods", {"labels": {"team": "ledger"}}))),
-    )
+    before = build_network(BESU, ("gateway", {"type": "haproxy"}), *two_each)
+    after = edit(before, ("pods", {"labels": {"team": "ledger"}}))
     specs, domains = [ClusterSpec(c.context) for c in before.clusters], [c.domain for c in before.clusters]
     async with serve(specs, speed=50, state_dir=tmp_path, domains=domains) as running:
-        options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, check=False)
+        options = make_options(running)
         assert [event async for event in api.deploy(before, options)][-1].exit_code == 0
-        clusters = await connect_all(before, {"west"}, str(running.kubeconfig))
-        await scale(
-            clusters["west"], ObjectRef("apps/v1", "StatefulSet", "besu-node-validator-carrier-2", "carrier-bes"), 0
-        )
-        await close_connections(clusters.values())
-
+        await scale_down(before, options.kubeconfig, "west", "besu-node-validator-carrier-2", "carrier-bes")
         monkeypatch.setattr(node_stops, "TIMEOUT_SECONDS", 20.0)
         events = [event async for event in api.deploy(after, options)]
     assert events[-1].exit_code == 0
@@ -134,9 +119,8 @@ async def test_a_members_broken_validator_changes_before_the_founders(tmp_path, 
 @with_deployed_copy("besu-two-clusters")
 async def test_a_repeated_upgrade_does_not_wait_for_the_node_that_has_failed(deployed):
     await activate_fault(deployed.sandbox.runtime.world, deployed.sandbox.clusters, "image-missing:*:26.11.99")
-    document = yaml.safe_load(dump(deployed.network))
-    network = build_network(with_values(document, ("platform.version", "26.11.99")))
-    assert [event async for event in api.deploy(network, deployed.options)][-1].exit_code == 1
+    network = edit(deployed.network, ("platform.version", "26.11.99"))
+    assert (await deploy(deployed, network, check=False))[-1].exit_code == 1
 
     began = time.monotonic()
     view = RunView()

@@ -66,6 +66,7 @@ async def restart_beside_a_dead_validator(operator):
     await assert_succeeds(operator)
 
 
+@pytest.mark.repeated
 @operator_scenario("besu", 1)
 async def test_besu_restarts_once_a_dead_outside_validator_is_voted_out(operator):
     set_node_counts(operator, validators=2)

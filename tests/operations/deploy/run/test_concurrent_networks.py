@@ -8,12 +8,12 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui import api
-from bevel_tui.clusters.options import RunOptions
 from bevel_tui.records.errors import Code
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.network.documents import BESU, build_network, with_values
+from tests.operations.simulated_runs import make_options
 from tests.virtual_clock import run_in_virtual_time
 
 pytestmark = pytest.mark.sandbox
@@ -40,10 +40,7 @@ def play_in_cluster(folder, scene):
     async def run():
         domains = ["dev.example.test", "stage.example.test"]
         async with serve([ClusterSpec("east")], speed=30, state_dir=folder, domains=domains) as sandbox:
-            await scene(
-                sandbox.runtime.world.sites["east"].client,
-                RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False),
-            )
+            await scene(sandbox.runtime.world.sites["east"].client, make_options(sandbox))
 
     run_in_virtual_time(run())
 
