@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
 import shlex
+import sys
 from pathlib import Path
 
 import pyrage
@@ -11,13 +13,13 @@ import pytest_asyncio
 
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.views.deployment.next_steps import suggest_for_open_items
 from tests.operations.deploy.commands import run_bevel_tui
+from tests.operations.simulated_runs import make_options
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.asyncio(loop_scope="module")]
 
@@ -40,8 +42,7 @@ async def running(tmp_path_factory: pytest.TempPathFactory):
 
 
 async def deploy(running: RunningSandbox, network=NETWORK) -> None:
-    options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, check=False)
-    last = [event async for event in api.deploy(network, options)][-1]
+    last = [event async for event in api.deploy(network, make_options(running))][-1]
     assert isinstance(last, RunFinished) and last.exit_code == 0, last
 
 
@@ -57,11 +58,12 @@ def saved(folder: Path) -> dict[str, set[str]]:
 
 
 @pytest.mark.repeated
-async def test_the_suggested_command_creates_a_key_that_opens_the_backup(running, tmp_path, monkeypatch) -> None:
-    monkeypatch.chdir(tmp_path)
+async def test_the_suggested_command_creates_a_key_that_opens_the_backup(running, tmp_path) -> None:
     _, *words = shlex.split(suggest_for_open_items(NETWORK, None)["back-up"].command)
-    code, _, told = await run_bevel_tui(running, *words)
-    assert code == 0, told
+    line = (sys.executable, "-m", "bevel_tui", *words, "--kubeconfig", running.kubeconfig, "--yes")
+    process = await asyncio.create_subprocess_exec(*line, cwd=tmp_path, stdout=-1, stderr=-2)
+    output, _ = await process.communicate()
+    assert process.returncode == 0, output
     key = (tmp_path / "backup-key.txt").read_bytes()
     opened = {api.unseal_backup(file.read_bytes(), [key]).organization for file in tmp_path.glob("*.age")}
     assert opened == {"supplychain", "carrier"}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import base64
 import json
 from dataclasses import replace
 from pathlib import Path
@@ -22,6 +23,14 @@ SECRET = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "keys"}, "d
 BACKUP = Backup(
     network="net", organization="org", cluster="east", context="east", taken="2027-03-01T00:00:00Z", objects=(SECRET,)
 )
+#: a key file with the passphrase "secret" and a small scrypt work factor; the default factor takes seconds
+LOCKED_KEY_FILE = base64.b64decode(
+    "YWdlLWVuY3J5cHRpb24ub3JnL3YxCi0+IHNjcnlwdCBpY3hoZGxOc2d1VUtDaFJvNFdoZDNBIDEwCkUzaXZrK1ovMlVIKzM5aXE3"
+    "TXFXL241cjNNeEpkWXY5NllBRWtudGltRW8KLS0tIFhBTzBDZkV2SU55aklYNENvdnNYUHdFekZEa3ZOS25NZ2dJTnQrVENoWFkK"
+    "Nca3x7UjvRRwxmSWCxY1QJzNVelHQhh4Mc8kKZWCKayC5ABX3ugR2e7Sz5qhA+kjnxiILwkgOKlk3n1s5nYDKCM4gKlbI5h7CYpu"
+    "B68DlxBOlUmMy1SwvogjRP4BBGl5DLz4qJfjkUgfcqGIu3ZbAdNXLU9SFUj8C/AC"
+)
+LOCKED_RECIPIENT = "age1acfjlss923u9wdjltwjs4thcm449u75wvwvdgdlqxx8ljg4x3shqry3z38"
 
 
 def test_the_private_key_opens_it_and_another_one_does_not() -> None:
@@ -59,13 +68,12 @@ def test_an_ssh_key_with_a_passphrase_opens_a_backup(kind: serialization.Private
 
 
 def test_a_key_file_of_age_with_a_passphrase_opens_a_backup() -> None:
-    mine = pyrage.x25519.Identity.generate()
-    locked = pyrage.passphrase.encrypt(f"# created today\n{mine}\n".encode(), "secret")
-    sealed = api.seal_backup(BACKUP, [str(mine.to_public())])
-    assert api.unseal_backup(sealed, [unlock_key_file(locked, lambda: "secret")]) == BACKUP
-    assert unlock_key_file(str(mine).encode(), pytest.fail) == str(mine).encode()
+    sealed = api.seal_backup(BACKUP, [LOCKED_RECIPIENT])
+    unlocked = unlock_key_file(LOCKED_KEY_FILE, lambda: "secret")
+    assert api.unseal_backup(sealed, [unlocked]) == BACKUP
+    assert unlock_key_file(unlocked, pytest.fail) == unlocked
     with pytest.raises(BevelError, match="encrypted with a passphrase"):
-        api.unseal_backup(sealed, [locked])
+        api.unseal_backup(sealed, [LOCKED_KEY_FILE])
 
 
 def test_post_quantum_keys_are_refused_by_name_with_a_remedy_that_works() -> None:

@@ -1,6 +1,7 @@
 """The record of a backup counts only for the keys that were saved, and never makes a backup fail."""
 
 import asyncio
+from dataclasses import replace
 
 import pytest
 
@@ -14,6 +15,7 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.views.dashboard.recorded_backups import list_backed_up
 from tests.deployed import with_deployed_copy
 from tests.faults.disaster import DisasterTestbed
+from tests.operations.simulated_runs import HELM_PROCESSES
 
 
 async def back_up(deployed, folder):
@@ -36,11 +38,13 @@ async def test_a_record_outlasts_a_deployment_but_does_not_cover_a_new_node(depl
     await asyncio.sleep(2)  # creation times are whole seconds
     grown = deployed.network.model_dump(by_alias=True, exclude_unset=True)
     grown["organizations"][1]["besu"]["members"] = 2
-    *_, end = [event async for event in api.deploy(Network.model_validate(grown), deployed.options)]
+    options = replace(deployed.options, vantage="here", helm_processes=HELM_PROCESSES)
+    *_, end = [event async for event in api.deploy(Network.model_validate(grown), options)]
     assert (end.outcome, end.open_items) == ("ok", ())
     assert await read_backed_up(deployed) == {"supplychain"}
 
 
+@pytest.mark.repeated
 @with_deployed_copy("besu-two-clusters")
 async def test_a_restored_organization_counts_as_backed_up(deployed, tmp_path):
     testbed = DisasterTestbed(deployed, tmp_path)

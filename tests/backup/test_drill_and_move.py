@@ -16,6 +16,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import Workload
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from tests.operations.deploy.commands import run_bevel_tui
+from tests.operations.simulated_runs import make_options
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -42,7 +43,7 @@ MOVED = use_contexts(NETWORK, ["west=spare"])
 
 async def deploy(sandbox: RunningSandbox, network: Network) -> str | None:
     """The code of the error, if there is one."""
-    options = api.RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False, check=False, timeout=200)
+    options = make_options(sandbox, timeout=200)
     last = [event async for event in api.deploy(network, options)][-1]
     assert last.code or last.exit_code == 0, last
     return last.code

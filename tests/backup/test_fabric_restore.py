@@ -20,6 +20,9 @@ from bevel_tui.network.model import Network
 from bevel_tui.records.events import AnyEvent, Notice, ReleaseApplied, RunFinished
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
+from tests.deployed import with_deployed_copy
+from tests.operations.deploy.absence.outages import TRADE
+from tests.operations.simulated_runs import HELM_PROCESSES, in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -36,7 +39,8 @@ def network(orderers: tuple[int, int]) -> Network:
 
 
 async def deploy(wanted: Network, kubeconfig: str) -> list[AnyEvent]:
-    return [event async for event in api.deploy(wanted, RunOptions(kubeconfig=kubeconfig, journal=False))]
+    options = RunOptions(kubeconfig=kubeconfig, journal=False, vantage="here", helm_processes=HELM_PROCESSES)
+    return [event async for event in api.deploy(wanted, options)]
 
 
 async def lose(wanted: Network, index: int, kubeconfig: str) -> None:
@@ -80,6 +84,7 @@ def texts(events: Iterable[AnyEvent]) -> str:
 
 
 @pytest.mark.repeated
+@in_virtual_time
 async def test_restored_organization_joins_its_channel_and_chaincode_again(tmp_path: Path) -> None:
     wanted = network((3, 1))
     specs = [ClusterSpec(cluster.context) for cluster in wanted.clusters]
@@ -115,18 +120,15 @@ async def test_restored_organization_joins_its_channel_and_chaincode_again(tmp_p
 
 
 @pytest.mark.repeated
-async def test_orderer_returns_with_an_older_copy_of_its_volume(tmp_path):
-    wanted = network((3, 1))
-    specs, domains = [ClusterSpec(c.context) for c in wanted.clusters], [c.domain for c in wanted.clusters]
-    async with serve(specs, speed=50, state_dir=tmp_path / "state", domains=domains) as running:
-        kubeconfig = str(running.kubeconfig)
-        assert (await deploy(wanted, kubeconfig))[-1].exit_code == 0
-        _, backup = await api.take_backup(wanted, kubeconfig=kubeconfig)
-        backup = await api.save_volumes(wanted, backup, [str(KEY.to_public())], tmp_path, kubeconfig=kubeconfig)
-        api.publish_volumes(backup, tmp_path)
+@with_deployed_copy(TRADE)
+async def test_orderer_returns_with_an_older_copy_of_its_volume(deployed, tmp_path):
+    wanted, kubeconfig = deployed.network, deployed.options.kubeconfig
+    _, backup, _ = await api.take_backup(wanted, kubeconfig=kubeconfig)
+    backup = await api.save_volumes(wanted, backup, [str(KEY.to_public())], tmp_path, kubeconfig=kubeconfig)
+    api.publish_volumes(backup, tmp_path)
 
-        await lose(wanted, 1, kubeconfig)
-        await api.restore_volumes(backup, "bevel-west", tmp_path, [str(KEY).encode()], kubeconfig=kubeconfig)
-        events = await deploy(wanted, kubeconfig)
+    await lose(wanted, 1, kubeconfig)
+    await api.restore_volumes(backup, "bevel-west", tmp_path, [str(KEY).encode()], kubeconfig=kubeconfig)
+    events = await deploy(wanted, kubeconfig)
     assert events[-1].exit_code == 0, texts(events)
     assert "the Raft leader no longer expects blocks that orderer-carrier-1 may have lost" in texts(events)

@@ -19,6 +19,7 @@ from bevel_tui.operations.deploy.remove.cleanup_cluster import clean_up, find_cl
 from bevel_tui.records.errors import Code
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.process import ClusterSpec, serve
+from tests.operations.simulated_runs import in_virtual_time, make_options
 from tests.sequences.networks import make_preset
 
 pytestmark = pytest.mark.sandbox
@@ -30,6 +31,7 @@ class Mover:
     """Runs the commands that move the last cluster. Each returns the code of its error, or None."""
 
     def __init__(self, sandbox, document, folder):
+        self.sandbox = sandbox
         self.kubeconfig = str(sandbox.kubeconfig)
         self.network = Network.model_validate(document)
         self.folder = folder
@@ -38,7 +40,7 @@ class Mover:
         return use_contexts(self.network, [f"{self.network.clusters[-1].name}={context}"])
 
     async def _finish(self, command, subject, *more, **options):
-        run_options = api.RunOptions(kubeconfig=self.kubeconfig, journal=False, check=False, timeout=60, **options)
+        run_options = make_options(self.sandbox, timeout=60, **options)
         last = [event async for event in command(subject, run_options, *more)][-1]
         print(last)
         assert last.code or last.exit_code == 0
@@ -85,6 +87,7 @@ def start_clusters(folder):
 # Indy cannot move to other IP addresses, because they are in its genesis.
 @pytest.mark.repeated
 @pytest.mark.parametrize("platform", ["besu", "fabric", "quorum", "substrate"])
+@in_virtual_time
 async def test_a_network_moves_and_returns_without_consent(platform, tmp_path):
     async with start_clusters(tmp_path) as sandbox:
         mover = Mover(sandbox, make_preset(platform, 1), tmp_path)
@@ -106,6 +109,7 @@ async def test_a_network_moves_and_returns_without_consent(platform, tmp_path):
 # The sandbox keeps the database of Corda's network map outside its volume, so only a member can move.
 @pytest.mark.repeated
 @pytest.mark.parametrize("platform", ["corda", "corda-enterprise"])
+@in_virtual_time
 async def test_a_corda_member_moves_without_consent(platform, tmp_path):
     async with start_clusters(tmp_path) as sandbox:
         mover = Mover(sandbox, make_preset(platform, 2), tmp_path)
@@ -116,6 +120,7 @@ async def test_a_corda_member_moves_without_consent(platform, tmp_path):
         assert await mover.clean_up("west") is None
 
 
+@in_virtual_time
 async def test_a_copy_is_outdated_once_a_stopped_network_has_run_again(tmp_path):
     document = make_preset("besu", 1)
     del document["organizations"][1]

@@ -10,23 +10,23 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.wait_until_gone import wait_for_pods
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
+from tests.operations.simulated_runs import in_virtual_time, make_options
+from tests.sequences.changes import edit_network
 
 pytestmark = pytest.mark.sandbox
 
-NETWORK = api.load("besu-one-cluster")
+NETWORK = edit_network(api.load("besu-one-cluster"), {"organization.besu": {"validators": 1, "members": 0}})
 CONTEXT = NETWORK.clusters[0].context
 SPACE = "supplychain-bes"
 
 
 async def deploy(running: RunningSandbox) -> None:
-    options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, check=False)
-    last = [event async for event in api.deploy(NETWORK, options)][-1]
+    last = [event async for event in api.deploy(NETWORK, make_options(running))][-1]
     assert isinstance(last, RunFinished) and last.exit_code == 0, last
 
 
@@ -37,6 +37,7 @@ async def data(running: RunningSandbox, kind: str, name: str) -> object:
     return found["data"]
 
 
+@in_virtual_time
 async def test_a_restored_organization_has_its_keys_and_its_genesis(tmp_path: Path) -> None:
     domains = [cluster.domain for cluster in NETWORK.clusters if cluster.domain]
     key = pyrage.x25519.Identity.generate()

@@ -27,7 +27,6 @@ from bevel_tui.backup.decide.damaged_volumes import (
 from bevel_tui.backup.volume_encryption import compute_digest, decrypt, encrypt
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.nodes import node_stops
-from bevel_tui.clusters.options import RunOptions
 from bevel_tui.kubernetes_objects.argocd import TRACKING
 from bevel_tui.operations.volumes import volume_pod
 from bevel_tui.records.errors import BevelError, Code
@@ -40,6 +39,7 @@ from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from tests.backup.snapshot_controller import VERSION, SnapshotController
 from tests.operations.deploy.commands import run_bevel_tui
 from tests.operations.deploy.raft_logs import log_leadership
+from tests.operations.simulated_runs import make_options
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300), pytest.mark.asyncio(loop_scope="module")]
 
@@ -64,8 +64,7 @@ def cluster(folder: Path) -> AbstractAsyncContextManager[RunningSandbox]:
 
 
 async def events(running: RunningSandbox) -> list[object]:
-    options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, check=False)
-    return [event async for event in api.deploy(NETWORK, options)]
+    return [event async for event in api.deploy(NETWORK, make_options(running))]
 
 
 async def deploy(running: RunningSandbox) -> None:
@@ -150,14 +149,16 @@ async def killed_restore(empty: RunningSandbox, backup: Backup) -> None:
 
 async def interrupted_restore(empty: RunningSandbox, backup: Backup, folder: Path) -> None:
     """A restore that ends before the first volume is complete; a deployment is refused then."""
-    told: list[str] = []
+
+    def cancel_once(message: str) -> None:
+        if not filling.cancelling():
+            filling.cancel()
+
     filling = asyncio.create_task(
-        api.restore_volumes(backup, CONTEXT, folder, PRIVATE, kubeconfig=str(empty.kubeconfig), tell=told.append)
+        api.restore_volumes(backup, CONTEXT, folder, PRIVATE, kubeconfig=str(empty.kubeconfig), tell=cancel_once)
     )
-    while not told:
-        await asyncio.sleep(0.01)
-    filling.cancel()
     await asyncio.wait({filling})
+    assert filling.cancelled()
     assert "its volumes are incomplete" in str(await events(empty))
 
 

@@ -29,6 +29,7 @@ from bevel_tui.ui.deployment.session import Deployment
 from tests.docs.pages import ROOT
 from tests.explorer.evm import COMPILED
 from tests.offline.attempts import guard_environment
+from tests.operations.simulated_runs import HELM_PROCESSES
 from tests.sandbox.conftest import start_plan_runner
 from tests.sandbox.conftest import start_sandbox as run_sandbox
 from tests.ui.snapshot import read_screen, run_app
@@ -52,7 +53,7 @@ async def test_network_with_a_token_serves_screens_and_client(tmp_path):
     network = api.load(str(preset))
     async with run_sandbox(tmp_path, "bevel-east", "bevel-west", speed=20.0) as box:
         kubeconfig = str(box.kubeconfig)
-        options = api.RunOptions(kubeconfig=kubeconfig)
+        options = api.RunOptions(kubeconfig=kubeconfig, helm_processes=HELM_PROCESSES)
         screen = DeployScreen(Deployment(network=network, options=options, preset="network.yaml"))
         async with run_app(BevelApp(screen), (80, 24)) as pilot:
             await wait_for_text(pilot, "i Send")

@@ -1,14 +1,15 @@
-"""A fixture that starts simulated clusters and runs commands against them."""
+"""Starts simulated clusters and runs commands against them."""
 
 from __future__ import annotations
 
-import pytest
+from contextlib import asynccontextmanager
 
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.records.events import StepFinished
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.gateways.pairs import SITES
+from tests.operations.simulated_runs import HELM_PROCESSES
 
 
 class Clusters:
@@ -16,7 +17,9 @@ class Clusters:
         self.east, self.kubeconfig = east, kubeconfig
 
     async def run(self, command, network, exit_code=0, **options):
-        settings = RunOptions(kubeconfig=self.kubeconfig, journal=False, fail_on_exposure=True, **options)
+        settings = RunOptions(
+            kubeconfig=self.kubeconfig, journal=False, fail_on_exposure=True, helm_processes=HELM_PROCESSES, **options
+        )
         events = [event async for event in command(network, settings)]
         failed = [each for each in events if isinstance(each, StepFinished) and each.outcome in ("failed", "timed-out")]
         assert events[-1].exit_code == exit_code, (failed, events[-1])
@@ -31,11 +34,11 @@ class Clusters:
         return {pod["metadata"]["uid"] for pod in pods if pod["metadata"]["name"].endswith("-1-0")}
 
 
-@pytest.fixture
-async def clusters(tmp_path):
+@asynccontextmanager
+async def start_clusters(folder):
     domains = [f"{name}.example.test" for name in SITES]
     async with (
-        serve([ClusterSpec(name) for name in SITES], speed=50, state_dir=tmp_path, domains=domains) as running,
+        serve([ClusterSpec(name) for name in SITES], speed=50, state_dir=folder, domains=domains) as running,
         await KubeClient.connect("east", str(running.kubeconfig)) as east,
     ):
         yield Clusters(east, str(running.kubeconfig))

@@ -14,6 +14,7 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from tests.gateways.pairs import SITES, make_pair
+from tests.operations.simulated_runs import HELM_PROCESSES, in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 HAPROXY = ObjectRef("v1", "Service", "haproxy-ingress", "ingress-controller")
@@ -31,7 +32,9 @@ async def start_clusters(folder, *imitations):
     ):
 
         async def run(command, network, exit_code=0, **options):
-            settings = RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False, **options)
+            settings = RunOptions(
+                kubeconfig=str(sandbox.kubeconfig), journal=False, helm_processes=HELM_PROCESSES, **options
+            )
             events = [event async for event in command(network, settings)]
             failed = [each for each in events if isinstance(each, StepFinished) and each.outcome == "failed"]
             assert events[-1].exit_code == exit_code, (failed, list_complaints(events), events[-1])
@@ -54,6 +57,7 @@ async def read_node_ports(client):
     return {port["port"]: port["nodePort"] for port in (await client.get(HAPROXY))["spec"]["ports"]}
 
 
+@in_virtual_time
 async def test_node_ports_survive_a_new_node_and_a_stop(tmp_path):
     async with start_clusters(tmp_path, "no-load-balancer") as (run, east):
         spec = {"type": "NodePort", "ports": [{"port": 80, "nodePort": 30080}]}
@@ -87,6 +91,7 @@ async def test_node_ports_survive_a_new_node_and_a_stop(tmp_path):
         assert failed == ["east/address"]
 
 
+@in_virtual_time
 async def test_split_dns_helps_behind_nat_without_hairpin(tmp_path):
     network = make_pair("besu", "ambassador", *ADDRESSES, ("dns", {"mode": "external-dns"}), ("probe", {"retry": 0}))
     async with start_clusters(tmp_path, "no-hairpin:east") as (run, east):
@@ -103,6 +108,7 @@ async def test_split_dns_helps_behind_nat_without_hairpin(tmp_path):
 
 
 @pytest.mark.repeated
+@in_virtual_time
 async def test_automatic_domain_contains_the_public_address_for_good(tmp_path):
     settings = (*NODE_PORTS, ("clusters.0.domain", "auto"), ("clusters.1.gateway_address", "router.example.net"))
     async with start_clusters(tmp_path, "no-load-balancer") as (run, _):

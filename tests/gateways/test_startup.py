@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+from dataclasses import replace
 
 import pytest
 
@@ -10,6 +11,7 @@ from bevel_tui.charts.corrections import mark_correction
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.gateways import haproxy
 from bevel_tui.records.steps import ObjectRef
+from tests.operations.simulated_runs import HELM_PROCESSES
 from tests.sandbox.imitated_clusters import make_options, start, write_network
 from tests.virtual_clock import run_in_virtual_time
 
@@ -36,8 +38,8 @@ async def start_k3s_without_traefik(folder):
         yield sandbox
 
 
-async def deploy(network, sandbox):
-    options = api.RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False, timeout=300)
+async def deploy(network, sandbox, timeout_seconds=300, *, check=False):
+    options = replace(make_options(sandbox), timeout=timeout_seconds, check=check, helm_processes=HELM_PROCESSES)
     async with asyncio.timeout(1000):
         *_, finished = [event async for event in api.deploy(network, options)]
     return finished.outcome
@@ -51,9 +53,10 @@ def test_the_next_deployment_fixes_a_gateway_that_is_stuck_on_k3s(tmp_path):
     async def run():
         async with start_k3s_without_traefik(tmp_path) as sandbox:
             with plan_like_older_version():
-                assert await deploy(write_network(tmp_path, "east"), sandbox) != "ok"
+                assert await deploy(write_network(tmp_path, "east"), sandbox, timeout_seconds=30, check=True) != "ok"
+            assert list_gateway_pods(sandbox)
             network = write_network(tmp_path, "east")
-            assert await deploy(network, sandbox) == "ok"
+            assert await deploy(network, sandbox, check=True) == "ok"
             assert not await api.changes(network, make_options(sandbox))
 
     run_in_virtual_time(run())
@@ -73,6 +76,7 @@ def test_a_working_gateway_keeps_its_pods_when_a_new_node_needs_a_port(tmp_path)
     run_in_virtual_time(run())
 
 
+@pytest.mark.repeated
 def test_removing_the_gateway_address_does_not_make_an_older_gateway_wait_for_one(tmp_path):
     async def run():
         async with start_k3s_without_traefik(tmp_path) as sandbox:

@@ -15,7 +15,6 @@ from cryptography import x509
 
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import RunFinished
@@ -24,6 +23,7 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledgers.fabric.ca_database import find_database
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
+from tests.operations.simulated_runs import make_options
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.asyncio(loop_scope="module")]
 
@@ -56,8 +56,7 @@ async def running(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Run
 
 async def deployed(running: RunningSandbox) -> None:
     os.environ["VAULT_TOKEN"] = "root"
-    options = RunOptions(kubeconfig=str(running.kubeconfig), journal=False, check=False)
-    last = [event async for event in api.deploy(NETWORK, options)][-1]
+    last = [event async for event in api.deploy(NETWORK, make_options(running))][-1]
     assert isinstance(last, RunFinished) and last.exit_code == 0, last
 
 
@@ -92,7 +91,8 @@ async def test_an_interrupted_ca_renewal_keeps_its_new_certificate(running: Runn
     assert after == {"tls.crt": cut_off["tls.crt"], "tls.key": before["tls.key"]}
 
 
-async def test_channels_hold_the_new_ca_before_any_node_restarts(running: RunningSandbox) -> None:
+async def test_channels_get_the_new_ca_before_any_restart_and_the_new_administrator(running: RunningSandbox) -> None:
+    old = (await data(running, "council-net", "admin-msp"))["signcerts"]
     told = [one for one in await renewed(running, authorities=True) if one.state != "due"]
     steps = [(one.state, one.role) for one in told if one.organization == "carrier"]
     assert steps[:3] == [("enrolled", "ca"), ("published", "ca"), ("renewed", "ca")]
@@ -101,6 +101,9 @@ async def test_channels_hold_the_new_ca_before_any_node_restarts(running: Runnin
         ca = (await data(running, f"{organization}-net", "fabric-ca-server-certs"))["tls.crt"]
         shown = hashlib.sha256(ca.strip()).hexdigest()
         assert ledgers(running).channels["trade"].authorities[f"{organization}MSP"] == shown
+    new = (await data(running, "council-net", "admin-msp"))["signcerts"]
+    known = ledgers(running).channels["trade"].administrators
+    assert old != new and known == {"councilMSP": {hashlib.sha256(new.strip()).hexdigest()}}
 
 
 @pytest.mark.repeated
@@ -129,14 +132,6 @@ async def test_every_copy_of_the_ca_certificate_is_replaced(running: RunningSand
     assert (await data(running, "council-net", "orderer-tls-cacert", "ConfigMap"))["cacert"].strip() == ca.strip()
     await deployed(running)  # Helm changes what belongs to a release
     assert (await data(running, "carrier-net", "peer0-orderer-tls-cacert", "ConfigMap"))["cacert"].strip() == ca.strip()
-
-
-async def test_channels_learn_the_new_certificate_of_an_administrator(running: RunningSandbox) -> None:
-    old = (await data(running, "council-net", "admin-msp"))["signcerts"]
-    await renewed(running, authorities=True)
-    new = (await data(running, "council-net", "admin-msp"))["signcerts"]
-    known = ledgers(running).channels["trade"].administrators
-    assert old != new and known == {"councilMSP": {hashlib.sha256(new.strip()).hexdigest()}}
 
 
 async def test_a_vault_that_refuses_leaves_secrets_as_they_are(running: RunningSandbox) -> None:

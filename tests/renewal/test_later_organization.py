@@ -10,6 +10,7 @@ import yaml
 from bevel_tui import api
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.deployed import with_deployed_copy
+from tests.operations.simulated_runs import make_options
 
 PRESET = Path(__file__).parents[2] / "presets" / "fabric-one-cluster.yaml"
 
@@ -21,7 +22,7 @@ async def test_the_channel_gets_the_renewed_ca_of_a_later_organization(deployed,
     preset["organizations"].append({"name": "store", "cluster": "east", "fabric": {"peers": 1}})
     (tmp_path / "larger.yaml").write_text(yaml.safe_dump(preset))
     network = api.load(str(tmp_path / "larger.yaml"))
-    events = [event async for event in api.deploy(network, deployed.options)]
+    events = [event async for event in api.deploy(network, make_options(deployed.sandbox))]
     assert events[-1].outcome == "ok"
     (channel,) = deployed.sandbox.runtime.world.ledger(Ledgers).channels.values()
     first_ca = channel.authorities["storeMSP"]

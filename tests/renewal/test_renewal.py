@@ -13,7 +13,6 @@ import pytest_asyncio
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.nodes.node_control import restart_node
-from bevel_tui.clusters.options import RunOptions
 from bevel_tui.platforms.fabric.certificates.enrolment import STATES
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import RunFinished
@@ -23,6 +22,7 @@ from bevel_tui.renewal import node_replacements
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
+from tests.operations.simulated_runs import make_options
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.asyncio(loop_scope="module")]
 
@@ -38,8 +38,7 @@ async def running(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Run
     folder: Path = tmp_path_factory.mktemp("renewal")
     domains = [cluster.domain for cluster in NETWORK.clusters if cluster.domain]
     async with serve([ClusterSpec(CONTEXT)], speed=50, state_dir=folder, domains=domains, certificate_age=340) as up:
-        options = RunOptions(kubeconfig=str(up.kubeconfig), journal=False, check=False)
-        last = [event async for event in api.deploy(NETWORK, options)][-1]
+        last = [event async for event in api.deploy(NETWORK, make_options(up))][-1]
         assert isinstance(last, RunFinished) and last.exit_code == 0, last
         up.runtime.world.clock.speed = 10  # type: ignore[attr-defined]  # an ended Job stays for 60 s of this clock
         yield up

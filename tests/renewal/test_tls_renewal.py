@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import asyncio
 import base64
 import contextlib
-import sys
 from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager
 from pathlib import Path
@@ -16,7 +14,6 @@ from cryptography.hazmat.primitives import serialization
 
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.certificates.enrolment_records import BEFORE
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -26,6 +23,8 @@ from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledger_certificates import create_authority
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
+from tests.operations.deploy.commands import run_bevel_tui
+from tests.operations.simulated_runs import make_options
 from tests.renewal.network_documents import ethereum
 
 pytestmark = pytest.mark.sandbox
@@ -39,8 +38,7 @@ async def deployed(network: Network, folder: Path, age: float) -> AsyncIterator[
     domains = [cluster.domain for cluster in network.clusters if cluster.domain]
     contexts = [ClusterSpec(cluster.context) for cluster in network.clusters]
     async with serve(contexts, speed=10, state_dir=folder, domains=domains, certificate_age=age) as up:
-        options = RunOptions(kubeconfig=str(up.kubeconfig), journal=False, check=False)
-        last = [event async for event in api.deploy(network, options)][-1]
+        last = [event async for event in api.deploy(network, make_options(up))][-1]
         assert isinstance(last, RunFinished) and last.exit_code == 0, last
         up.runtime.world.clock.speed = 10  # type: ignore[attr-defined]  # an ended Job stays for 60 s of this clock
         yield up
@@ -114,12 +112,8 @@ async def test_the_database_restarts_before_its_services(tmp_path: Path) -> None
         await change(network, running, {"rootcacert": root})
         (left,) = await api.due_renewals(network, 90 * DAY, kubeconfig=str(running.kubeconfig))
         assert left.state == "left" and "the ledger stops working on that date" in left.text
-        arguments = ("renew", network.name, "--kubeconfig", str(running.kubeconfig), "--yes")
-        process = await asyncio.create_subprocess_exec(
-            sys.executable, "-m", "bevel_tui", *arguments, stdout=-1, stderr=-2
-        )
-        output, _ = await process.communicate()
-        assert (process.returncode, b"[step-failed]" in output) == (1, True), output
+        code, output, errors = await run_bevel_tui(running, "renew", network.name)
+        assert (code, "[step-failed]" in output + errors) == (1, True), output + errors
 
 
 @pytest.mark.repeated
