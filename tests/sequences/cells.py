@@ -1,4 +1,7 @@
-"""The checks for each cell of the table, and the choice of cells that every CI run executes.
+"""The checks for each cell of the table, and the choice of cells that are executed.
+
+Every cell is decided. Cells in which the same kind of command gets the same decision in a similar state would run the same
+steps, so only one of them is executed (see `Cell.equivalence`).
 
 `expected/PLATFORM.yaml` holds each cell's decision, or its exit codes if the command is always executed. After you
 change a rule, run the table with ``BEVEL_TUI_RECORD=1`` and review the diff.
@@ -15,6 +18,7 @@ import pytest
 import yaml
 
 from tests.sequences import table
+from tests.sequences.commands import COMMAND_LINES
 from tests.sequences.decisions import DELETES_DATA, NOT_APPLICABLE, REFUSED, decide_commands
 from tests.sequences.operator_environment import Setup
 from tests.sequences.saved_states import SavedStates
@@ -25,24 +29,23 @@ _SAMPLE = {
     "besu": {
         "changed-rules": ("revert-preset", "export-name", "stop-as-first", "purge-as-last"),
         "lost-records": ("deploy-file", "purge-namesake", "copy-volumes-as-last"),
-        "stopped": ("deploy-file",),
         "restored": ("deploy-as-last",),
         "upgraded": ("rollback", "force-rollback", "restart-pod", "rerun-job", "export-as-last"),
         "killed-run": ("retry-release",),
         "manual-change": ("put-back", "deploy-as-first", "copy-volumes"),
         "shared-gateway": ("stop", "close"),
-        "allowlist": ("revert-preset", "stop-as-last"),
+        "allowlist": ("stop-as-last",),
         "token": ("close-as-last",),
     },
     "fabric": {
         "changed-rules": ("export-name", "renew-all"),
         "lost-records": ("deploy-file", "renew-as-last"),
         "stopped": ("copy-volumes",),
-        "restored": ("deploy-file",),
-        "killed-run": ("deploy-file",),
         "half-founded": ("drop-organization",),
     },
 }
+#: In the other states, all nodes run, the records exist, and the last deployment has completed.
+_UNSETTLED_STATES = {"lost-records", "stopped", "restored", "killed-run", "half-founded"}
 
 
 class Cell(NamedTuple):
@@ -67,6 +70,30 @@ class Cell(NamedTuple):
             or DELETES_DATA in self.expected
         )
 
+    @property
+    def equivalence(self) -> tuple[object, ...]:
+        """What equivalent cells have in common.
+
+        An unsettled state makes a difference to a command that acts on the whole network. `close` runs a deployment.
+        """
+        verb, *options = COMMAND_LINES.get(self.command, self.command).split()
+        is_partial = "--as" in options
+        is_state_relevant = self.state in _UNSETTLED_STATES and not is_partial and not self.expected.startswith(REFUSED)
+        kind = ("deploy" if verb == "close" else verb, is_partial, "--purge-data" in options)
+        return kind, self.expected, self.state if is_state_relevant else None
+
+
+def list_executed_cells(platform: str) -> list[Cell]:
+    """The cells of CI, a deployment in every state, and one cell from each other group of equivalent ones."""
+    cells = [Cell(platform, state, command) for state in table.list_states(platform) for command in table.COMMANDS]
+    executed = [cell for cell in cells if cell.is_executed_in_ci or cell.command == "deploy-file"]
+    covered = {cell.equivalence for cell in executed}
+    for cell in cells:
+        if cell.expected != NOT_APPLICABLE and cell.equivalence not in covered:
+            covered.add(cell.equivalence)
+            executed.append(cell)
+    return executed
+
 
 def list_checks(platform: str) -> list[Any]:
     """The pytest parameters (check, cell)."""
@@ -76,12 +103,11 @@ def list_checks(platform: str) -> list[Any]:
             cell = Cell(platform, state, command)
             marks = [mark_sequence(platform, 1, steps)]
             checks.append(pytest.param(check_decision, cell, id=f"{state}:{command}:decide", marks=marks))
-        for command in table.COMMANDS:
-            cell = Cell(platform, state, command)
-            marks = [mark_sequence(platform, 1, (*steps, command))]
-            if not cell.is_executed_in_ci:
-                marks.append(pytest.mark.repeated)
-            checks.append(pytest.param(check_execution, cell, id=f"{state}:{command}:execute", marks=marks))
+    for cell in list_executed_cells(platform):
+        marks = [mark_sequence(platform, 1, (*cell.steps_to_state, cell.command))]
+        if not cell.is_executed_in_ci:
+            marks.append(pytest.mark.repeated)
+        checks.append(pytest.param(check_execution, cell, id=f"{cell.state}:{cell.command}:execute", marks=marks))
     return checks
 
 

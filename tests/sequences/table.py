@@ -34,9 +34,14 @@ ALWAYS_EXECUTED: Steps = ("restore-oldest", "deploy-contract", "exchange-bundle"
 COMMANDS: Steps = (*DECIDED, *ALWAYS_EXECUTED)
 
 
+def _choose_founding(platform: str) -> str:
+    """`found-consortium` only differs for Besu. With `found`, Fabric's states share a deployment with other sequences."""
+    return "found-consortium" if platform == "besu" else "found"
+
+
 def list_states(platform: str) -> dict[str, Steps]:
     """The steps to each state, by its name."""
-    running = ("found-consortium", "backup")
+    running = (_choose_founding(platform), "backup")
     changed = (*running, f"set:{_RULES[platform]}", "wait-for-rules")
     exposed = ("found-with-gateway", "backup")
     states = {
@@ -57,10 +62,13 @@ def list_states(platform: str) -> dict[str, Steps]:
 
 
 def list_edits(platform: str) -> list[Steps]:
-    """An edit of each field in a running network."""
+    """An edit of each field in a running network, except for those that lead to a state."""
     beginnings = {"chaincode": ("found", "set:platform.chaincodes"), "exposure": ("found-with-gateway",)}
+    steps_to_states = {step for steps in list_states(platform).values() for step in steps}
     return [
-        (*beginnings.get(path.partition(".")[0], ("found-consortium",)), f"set:{path}") for path in CHANGES[platform]
+        (*beginnings.get(path.partition(".")[0], (_choose_founding(platform),)), f"set:{path}")
+        for path in CHANGES[platform]
+        if f"set:{path}" not in steps_to_states
     ]
 
 
@@ -139,9 +147,20 @@ async def kill_change_of_rules(operator: Operator, _: Random) -> bool:
     if document in (None, operator.preset):
         return False
     operator.write_preset(document or {}, f"another {path}")
-    # Helm is still waiting for the response when its Job appears, so the result does not depend on Helm's speed.
     known = {obj["metadata"]["uid"] for kind in ("Pod", "Job") for _, obj in list_objects(operator.world, kind)}
-    await _kill_deployment(operator, lambda kind, obj: kind in {"pods", "jobs.batch"} and obj["uid"] not in known)
+    created: set[str] = set()
+    pending_releases: set[str] = set()
+
+    def is_moment(kind: str, meta: dict[str, Any]) -> bool:
+        """The state must not depend on Helm's speed. Helm waits for its Job, but may end before or after a node restarts."""
+        if meta["uid"] not in known:
+            created.add(kind)
+        if kind == "secrets":
+            is_pending = (meta.get("labels") or {}).get("status", "").startswith("pending")
+            (pending_releases.add if is_pending else pending_releases.discard)(meta["uid"])
+        return "jobs.batch" in created or ("pods" in created and not pending_releases)
+
+    await _kill_deployment(operator, is_moment)
     return True
 
 

@@ -109,6 +109,13 @@ def test_ci_executes_every_command_in_a_state_that_allows_it():
 
 
 @pytest.mark.parametrize("platform", PARTS)
+def test_every_decision_is_executed(platform):
+    checks = [parameter.values for parameter in list_checks(platform)]
+    executed = {cell.expected for check, cell in checks if check is check_execution}
+    assert {cell.expected for _, cell in checks} - executed <= {NOT_APPLICABLE}
+
+
+@pytest.mark.parametrize("platform", PARTS)
 def test_ci_executes_every_cell_that_deletes_data(platform):
     cells = [parameter.values[1] for parameter in list_checks(platform)]
     deleting = {cell for cell in cells if DELETES_DATA in cell.expected}
