@@ -1,7 +1,7 @@
 """The table's states on three clusters: the last cluster is away, or a firewall has cut it off from the others.
 
-Every command is executed in these states, because what matters is how a run ends: it either completes, or it has changed
-nothing.
+Commands are executed in these states and not only decided, because what matters is how a run ends: it either completes, or
+it has changed nothing.
 """
 
 from __future__ import annotations
@@ -43,12 +43,35 @@ _EDITS = {
     "besu": ("pods.labels", "platform.block_period", "platform.node_allowlist", "organization.besu.members"),
     "fabric": ("pods.labels", "channel.batch.timeout", "platform.chaincodes", "organization.fabric.users"),
 }
+#: These need an earlier revision, a manual change or an earlier preset, and the states have none.
+_NOT_APPLICABLE = ("rollback", "force-rollback", "put-back", "revert-preset")
+#: These only differ from `deploy-file` and `deploy-as-last` in ways that the absent cluster does not affect.
+_OTHER_DEPLOYMENTS = ("retry-release", "close-as-last")
+#: While all API servers respond, the purges, `deploy-file` and `deploy-as-present` do all that these do.
+_INCLUDED_IN_OTHERS = ("stop", "stop-as-first", "stop-as-last", "close", "deploy-as-first")
+#: by platform, the commands that only have something to do on the other one
+_FOREIGN = {"besu": ("edit-with-short-retry", "renew-as-last"), "fabric": ("deploy-contract",)}
+#: These handle an absent cluster in the same way for every ledger, so they only run on Besu, which is cheaper.
+_SAME_FOR_ALL_LEDGERS = (
+    "close",
+    "deploy-as-first",
+    "deploy-as-last",
+    "stop-as-last",
+    "purge-namesake",
+    "rerun-job",
+    "copy-volumes-as-last",
+)
 
 
-def list_commands(platform: str) -> Steps:
-    """The operations that are executed in each of the `STATES`."""
-    shared = [command for command in table.COMMANDS if not command.startswith("export-")]
-    return (*shared, *_OWN_COMMANDS, *(f"set:{path}" for path in _EDITS[platform]))
+def list_commands(platform: str, state: str) -> Steps:
+    """The operations that are executed in one of the `STATES`."""
+    omitted = ("export-name", "export-as-last", *_NOT_APPLICABLE, *_OTHER_DEPLOYMENTS, *_FOREIGN[platform])
+    if platform != "besu":
+        omitted += _SAME_FOR_ALL_LEDGERS
+    if state == "cluster-cut-off":
+        omitted += _INCLUDED_IN_OTHERS
+    commands = (*table.COMMANDS, *_OWN_COMMANDS, *(f"set:{path}" for path in _EDITS[platform]))
+    return tuple(command for command in commands if command not in omitted)
 
 
 @operation(0)
@@ -144,5 +167,5 @@ def _read_contents(operator: Operator) -> dict[str, str]:
     return {name: text for name, text in contents.items() if not name.endswith("/kube-root-ca.crt")}
 
 
-for _name in dict.fromkeys(name for platform in _EDITS for name in list_commands(platform)):
+for _name in dict.fromkeys(name for platform in _EDITS for name in list_commands(platform, "cluster-away")):
     register(CHECKED + _name, _check_completion(OPERATIONS[_name].perform), weight=0)

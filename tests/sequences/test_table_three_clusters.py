@@ -1,6 +1,6 @@
-"""Every command on the wizard's three clusters, while one of them is away or cut off.
+"""Commands on the wizard's three clusters, while one of them is away or cut off.
 
-`expected/three-clusters.yaml` holds each cell's exit codes. Record it like the other tables (see `cells`).
+`expected/three-clusters.yaml` holds each cell's exit codes. Record it like the other tables (see `cells`), but without `-m`.
 """
 
 import os
@@ -13,39 +13,30 @@ from tests.sequences.absent_clusters import CHECKED, STATES, list_commands
 from tests.sequences.decisions import NOT_APPLICABLE
 from tests.sequences.sequence_runner import check_sequence, mark_sequence
 
-pytestmark = pytest.mark.sandbox
+pytestmark = [pytest.mark.repeated, pytest.mark.sandbox]
 
 EXPECTED = Path(__file__).with_name("expected") / "three-clusters.yaml"
-#: the cells that every CI run executes
-SAMPLE = (
-    "fabric:cluster-away:stop",
-    "fabric:cluster-away:forget-last-cluster",
-    "fabric:cluster-cut-off:edit-with-short-retry",
-)
-CELLS = [
-    f"{platform}:{state}:{command}"
-    for platform in ("besu", "fabric")
-    for state in STATES
-    for command in list_commands(platform)
-]
 
 
 def list_steps(state, command):
     return (*STATES[state], CHECKED + command)
 
 
-def list_cases():
-    cases = []
-    for cell in CELLS:
-        platform, state, command = cell.split(":", 2)
-        marks = [mark_sequence(platform, 3, list_steps(state, command))]
-        if cell not in SAMPLE:
-            marks.append(pytest.mark.repeated)
-        cases.append(pytest.param(platform, state, command, id=cell, marks=marks))
-    return cases
+CELLS = [
+    pytest.param(
+        platform,
+        state,
+        command,
+        marks=mark_sequence(platform, 3, list_steps(state, command)),
+        id=f"{platform}:{state}:{command}",
+    )
+    for platform in ("besu", "fabric")
+    for state in STATES
+    for command in list_commands(platform, state)
+]
 
 
-@pytest.mark.parametrize(("platform", "state", "command"), list_cases())
+@pytest.mark.parametrize(("platform", "state", "command"), CELLS)
 def test_run_completes_or_changes_nothing(states, platform, state, command):
     *_, played = check_sequence(states, platform, 3, list_steps(state, command))
     outcome = f"exit {' '.join(map(str, played.exit_codes))}" if played.exit_codes else NOT_APPLICABLE

@@ -3,7 +3,6 @@ besu:cluster-away:
   deploy-as-first: exit 0
   deploy-as-last: exit 3
   close: exit 3
-  close-as-last: exit 3
   stop: exit 3
   stop-as-first: exit 0
   stop-as-last: exit 3
@@ -11,16 +10,10 @@ besu:cluster-away:
   purge-as-first: exit 0
   purge-as-last: exit 3
   renew-all: exit 3
-  renew-as-last: exit 3
   copy-volumes: exit 3
   copy-volumes-as-last: exit 3
   restart-pod: exit 0
   rerun-job: exit 0
-  retry-release: exit 3
-  rollback: not applicable
-  put-back: not applicable
-  force-rollback: not applicable
-  revert-preset: not applicable
   drop-organization: exit 3
   purge-namesake: exit 3
   restore-oldest: exit 3
@@ -34,30 +27,17 @@ besu:cluster-away:
   set:platform.node_allowlist: exit 3
   set:organization.besu.members: exit 3
   export-network-yaml: exit 0
-  edit-with-short-retry: not applicable
 besu:cluster-cut-off:
   deploy-file: exit 5
-  deploy-as-first: exit 0
   deploy-as-last: exit 5
-  close: exit 5
-  close-as-last: exit 5
-  stop: exit 0
-  stop-as-first: exit 0
-  stop-as-last: exit 0
   purge: exit 0
   purge-as-first: exit 0
   purge-as-last: exit 0
   renew-all: exit 0
-  renew-as-last: exit 0
   copy-volumes: exit 1
   copy-volumes-as-last: exit 0
   restart-pod: exit 0
   rerun-job: exit 0
-  retry-release: exit 5
-  rollback: not applicable
-  put-back: not applicable
-  force-rollback: not applicable
-  revert-preset: not applicable
   drop-organization: exit 2
   purge-namesake: exit 2
   restore-oldest: exit 0
@@ -71,34 +51,19 @@ besu:cluster-cut-off:
   set:platform.node_allowlist: exit 2
   set:organization.besu.members: exit 2
   add-node-to-present: exit 5
-  edit-with-short-retry: not applicable
 fabric:cluster-away:
   deploy-file: exit 3
-  deploy-as-first: exit 0
-  deploy-as-last: exit 3
-  close: exit 3
-  close-as-last: exit 3
   stop: exit 3
   stop-as-first: exit 0
-  stop-as-last: exit 3
   purge: exit 3
   purge-as-first: exit 0
   purge-as-last: exit 3
   renew-all: exit 2
   renew-as-last: exit 3
   copy-volumes: exit 3
-  copy-volumes-as-last: exit 3
   restart-pod: exit 0
-  rerun-job: exit 0
-  retry-release: exit 3
-  rollback: not applicable
-  put-back: not applicable
-  force-rollback: not applicable
-  revert-preset: not applicable
   drop-organization: exit 3
-  purge-namesake: exit 3
   restore-oldest: exit 3
-  deploy-contract: not applicable
   exchange-bundle: exit 0 3
   deploy-as-present: exit 0
   add-node-to-present: exit 0
@@ -111,16 +76,10 @@ fabric:cluster-away:
   edit-with-short-retry: exit 0
 fabric:cluster-cut-off:
   deploy-file: exit 5
-  deploy-as-first: exit 0
-  deploy-as-last: exit 5
-  close: exit 5
-  close-as-last: exit 5
   renew-all: exit 2
   renew-as-last: exit 2
   copy-volumes: exit 1
-  copy-volumes-as-last: exit 0
   drop-organization: exit 2
-  deploy-contract: not applicable
   deploy-as-present: exit 0
   add-node-to-present: exit 5
   forget-last-cluster: exit 0 0
@@ -128,20 +87,10 @@ fabric:cluster-cut-off:
   set:channel.batch.timeout: exit 5
   set:platform.chaincodes: exit 2
   set:organization.fabric.users: exit 5
-  stop: exit 0
-  stop-as-first: exit 0
-  stop-as-last: exit 0
   purge: exit 0
   purge-as-first: exit 0
   purge-as-last: exit 0
   restart-pod: exit 0
-  rerun-job: exit 0
-  retry-release: exit 5
-  rollback: not applicable
-  put-back: not applicable
-  force-rollback: not applicable
-  revert-preset: not applicable
-  purge-namesake: exit 2
   restore-oldest: exit 0
   exchange-bundle: exit 0 0
   export-network-yaml: exit 0
