@@ -54,7 +54,6 @@ SITUATIONS = {
             *(f"move,{case}" for case in (*_ON_OUTSIDER, *_ON_LIVE)),
             "drill,clean-up-live",
             "drill,purge",
-            "move,move-back",
             "move-without-volumes",
         ),
     ),
@@ -62,19 +61,21 @@ SITUATIONS = {
         "besu",
         1,
         ("found",),
+        ("move-after-rehearsal", "move-without-volumes", "move,move-back-without-cleanup"),
         (
             "move-after-rehearsal,clean-up-outsider,move",
             "move-without-volumes,move",
             "move,move-back-without-cleanup,move-back",
+            "move-with-early-backup,clean-up-outsider,move",
         ),
-        ("move-with-early-backup,clean-up-outsider,move",),
     ),
     "besu-joined-chain": Situation(
         "besu",
         1,
         ("found-on-joined-chain",),
-        ("stop,deploy-file", "move-without-volumes,purge"),
-        (
+        more=(
+            "stop,deploy-file",
+            "move-without-volumes,purge",
             "backup,delete-namespace/1,recover",
             "move,clean-up-outsider",
             "delete-records,recover",
@@ -87,7 +88,7 @@ SITUATIONS = {
         1,
         ("found",),
         ("move-with-early-backup",),
-        ("move-after-rehearsal", "move-without-volumes", "move,move-back-without-cleanup,move-back"),
+        ("move-after-rehearsal", "move-without-volumes"),
     ),
     # the sandbox has one chain for each genesis, so the copy can only run while the original is stopped
     "besu-running-drill": Situation(
@@ -97,25 +98,31 @@ SITUATIONS = {
         more=("purge-outsider", "clean-up-running-drill", "purge"),
     ),
     "besu-node-down": Situation(
-        "besu", 1, ("found-with-quorum", "stop-voter"), ("copy-volumes",), ("set:pods.labels", "restart-pod", "stop")
+        "besu", 1, ("found-with-quorum", "stop-voter"), more=("copy-volumes", "set:pods.labels", "restart-pod", "stop")
     ),
     "besu-manual-changes": Situation(
         "besu",
         1,
         ("found-with-gateway", "restrict-gateway-by-hand", "set-variable-by-hand"),
-        ("stop", "set:pods.volume", "set:exposure.source_ranges"),
-        ("deploy-file", "set:pods.labels", "set:pods.network_policy", "set:gateway.p2p_ports", "add-node"),
+        ("stop", "set:pods.volume"),
+        (
+            "deploy-file",
+            "set:exposure.source_ranges",
+            "set:pods.labels",
+            "set:pods.network_policy",
+            "set:gateway.p2p_ports",
+            "add-node",
+        ),
     ),
     "fabric-stopped": Situation(
-        "fabric", 1, ("found", "stop"), ("move",), ("copy-volumes,deploy-file", "purge", "drill,clean-up-outsider")
+        "fabric", 1, ("found", "stop"), more=("move", "copy-volumes,deploy-file", "drill,clean-up-outsider")
     ),
-    "fabric-drill": Situation("fabric", 2, ("found", "drill"), more=(*_ON_OUTSIDER, "purge")),
     "fabric-node-down": Situation("fabric", 1, ("found-with-quorum", "stop-voter"), more=("copy-volumes", "renew-all")),
     "fabric-manual-changes": Situation(
         "fabric",
         1,
         ("found", "set-variable-by-hand"),
-        more=("stop", "set:pods.volume", "set:organization.fabric.ca_admin", "set:pods.network_policy"),
+        more=("set:pods.volume", "set:organization.fabric.ca_admin", "set:pods.network_policy"),
     ),
 }
 

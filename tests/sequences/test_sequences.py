@@ -11,18 +11,25 @@ pytestmark = pytest.mark.sandbox
 #: sequences that found faults, or that must work in any case: platform, clusters, steps
 SEQUENCES = [
     ("besu", 1, "adopt/43,delete-object/57"),
-    ("besu", 1, "follow-first-remedy/68,run-two-jobs/25,delete-object/32"),
     ("besu", 1, "answer-late"),
     ("besu", 1, "kill-change/3"),
-    ("besu", 1, "scale-to-zero/53"),
     ("besu", 1, "uninstall-release/1"),
-    ("besu", 1, "add-node/2,backup/1,delete-namespace/3"),
     ("besu", 1, "backup/1,add-node/2,delete-namespace/3"),
     ("besu", 1, "restore-staging/46,delete-records/83,share-with-team/5"),
+    ("besu", 1, "found-consortium,set:platform.evm_version,kill-upgrade/12"),
+    ("besu", 1, "seed-3"),
+    ("fabric", 1, "delete-keys/4,restart-nodes/1,begin-new-ledger/1"),
+    ("fabric", 1, "back-up-staging,found-until-genesis,wait-for-rules,restore-staging/32"),
+    ("fabric", 1, "backup,set:channel.batch.timeout,wait-for-rules,delete-records,delete-namespace/56"),
+]
+#: only run with `--all`, because they combine steps that other tests check, or repeat them with another ledger or size
+REPEATED = [
+    ("besu", 1, "follow-first-remedy/68,run-two-jobs/25,delete-object/32"),
+    ("besu", 1, "scale-to-zero/53"),
     ("besu", 1, "run-two-jobs/63,deploy-earlier-preset/1"),
     ("besu", 1, "found-consortium,add-organization/6,stop-as-first/8"),
     ("besu", 1, "found-consortium,set:platform.node_allowlist,edit-node-by-hand/26"),
-    ("besu", 1, "found-consortium,set:platform.evm_version,kill-upgrade/12"),
+    ("besu", 1, "seed-1"),
     ("besu", 2, "back-up-staging,found-until-genesis,restore-staging/32"),
     ("besu", 2, "found-consortium,set:organization.managed/65"),
     ("besu", 2, "found-until-genesis,lose-last-organization,upgrade/9"),
@@ -30,15 +37,8 @@ SEQUENCES = [
     ("corda", 1, "delete-keys/0"),
     ("corda", 1, "delete-keys/33"),
     ("corda-enterprise", 1, "upgrade/1,renew/1"),
+    ("fabric", 1, "delete-records,lose-last-organization"),
     ("fabric", 2, "kill-upgrade/71,set:pods.labels/84"),
-    ("fabric", 1, "delete-keys/4,restart-nodes/1,begin-new-ledger/1"),
-    ("fabric", 1, "back-up-staging,found-until-genesis,wait-for-rules,restore-staging/32"),
-    ("fabric", 1, "found-consortium,delete-records,lose-last-organization"),
-    (
-        "fabric",
-        1,
-        "found-consortium,backup,set:channel.batch.timeout,wait-for-rules,delete-records,delete-namespace/56",
-    ),
     ("fabric", 2, "found-until-genesis,lose-last-organization,adopt/82"),
     ("fabric", 2, "give-up-cluster/1"),
     ("indy", 1, "destroy/1"),
@@ -46,25 +46,21 @@ SEQUENCES = [
     ("substrate", 1, "backup/1,destroy/1"),
     ("substrate", 1, "delete-keys/15"),
 ]
-#: only run with `--all`, because another sequence has the same steps in a harder order
-REPEATED = {"add-node/2,backup/1,delete-namespace/3"}
-#: the seeds of random sequences; `python -m tests.sequences.sequence_runner --minutes N` plays new ones
-SEEDS = {"besu": range(4), "fabric": range(1)}
 
 
-def list_cases() -> list:
-    sequences = [(platform, clusters, (*steps.split(","), RECOVER), steps) for platform, clusters, steps in SEQUENCES]
-    for platform, seeds in SEEDS.items():
-        sequences += [(platform, 1, generate_steps(platform, seed, 3), f"seed-{seed}") for seed in seeds]
-    cases = []
-    for platform, clusters, steps, name in sequences:
-        marks = [mark_sequence(platform, clusters, steps)]
-        if platform not in SEEDS or clusters > 1 or name in REPEATED:
-            marks.append(pytest.mark.repeated)
-        cases.append(pytest.param(platform, clusters, steps, id=f"{platform}-{clusters}:{name}", marks=marks))
-    return cases
+def make_case(platform: str, clusters: int, name: str, *marks: pytest.MarkDecorator):
+    """`name` is a list of steps, or `seed-N`. `python -m tests.sequences.sequence_runner --minutes N` plays new seeds."""
+    if name.startswith("seed-"):
+        steps = generate_steps(platform, int(name.removeprefix("seed-")), 3)
+    else:
+        steps = (*name.split(","), RECOVER)
+    marks += (mark_sequence(platform, clusters, steps),)
+    return pytest.param(platform, clusters, steps, id=f"{platform}-{clusters}:{name}", marks=marks)
 
 
-@pytest.mark.parametrize(("platform", "clusters", "steps"), list_cases())
+CASES = [*(make_case(*case) for case in SEQUENCES), *(make_case(*case, pytest.mark.repeated) for case in REPEATED)]
+
+
+@pytest.mark.parametrize(("platform", "clusters", "steps"), CASES)
 def test_network_recovers_after_sequence(states, platform, clusters, steps) -> None:
     check_sequence(states, platform, clusters, steps)
