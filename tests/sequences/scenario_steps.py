@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import copy
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Any
 
 import pytest
 
+from tests.sandbox.older_volumes import write_blocks
 from tests.sequences.invariants import is_record, is_rendered_by_chart
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.operator_environment import OperatorEnvironment, Setup
@@ -62,6 +64,15 @@ class _RunScenario:
 
 async def deploy_first_preset(operator: Operator) -> None:
     await assert_succeeds(operator)
+
+
+async def deploy_three_peers(operator: Operator) -> None:
+    """A Fabric network in which most peers can outvote one, with some blocks."""
+    document = copy.deepcopy(operator.preset)
+    document["organizations"][1]["fabric"] = {"orderers": 0, "peers": 2}
+    operator.write_preset(document, "three peers")
+    await assert_succeeds(operator)
+    write_blocks(operator.world, 30)
 
 
 def read_data(operator: Operator, context: str, namespace: str) -> dict[str, Any]:

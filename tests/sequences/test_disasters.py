@@ -15,7 +15,7 @@ from tests.sequences.disasters import lose_first_cluster, restore_first_cluster
 from tests.sequences.operator import PRESET
 from tests.sequences.operator_environment import Setup, make_scratch_folder, open_environment
 from tests.sequences.scenario_steps import assert_succeeds
-from tests.sequences.sequence_runner import check_sequence
+from tests.sequences.sequence_runner import check_sequence, mark_sequence
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 REPEATED = pytest.mark.repeated
@@ -23,18 +23,24 @@ MVCC_READ_CONFLICT = 11
 PAGE = Path(__file__).parents[2] / "docs/recovery.md"
 
 
+def make_case(platform, clusters, founding, exit_code, *marks):
+    steps = (founding, "back-up-under-load", "keep-writing", "disaster")
+    marks += (mark_sequence(platform, clusters, steps),)
+    return pytest.param(platform, clusters, steps, exit_code, id=f"{platform}-{clusters}:{founding}", marks=marks)
+
+
 @pytest.mark.parametrize(
     ("platform", "clusters", "steps", "exit_code"),
     [
-        pytest.param("besu", 1, "found,back-up-under-load", 0, marks=REPEATED),
-        pytest.param("besu", 2, "found,back-up-under-load", REFUSED, marks=REPEATED),
-        pytest.param("besu", 2, "found-with-quorum,back-up-under-load", 0, marks=REPEATED),
-        ("fabric", 1, "found-with-quorum,back-up-under-load", 0),
-        pytest.param("fabric", 2, "found,back-up-under-load", REFUSED, marks=REPEATED),
+        make_case("besu", 1, "found", 0, REPEATED),
+        make_case("besu", 2, "found", REFUSED),
+        make_case("besu", 2, "found-with-quorum", 0, REPEATED),
+        make_case("fabric", 1, "found-with-quorum", 0, REPEATED),
+        make_case("fabric", 2, "found", REFUSED, REPEATED),
     ],
 )
 def test_restoring_the_voters_does_not_fork_the_ledger(states, platform, clusters, steps, exit_code):
-    *_, recovery = check_sequence(states, platform, clusters, (*steps.split(","), "keep-writing", "disaster"))
+    *_, recovery = check_sequence(states, platform, clusters, steps)
     assert recovery.exit_codes[-1] == exit_code, str(recovery)
 
 

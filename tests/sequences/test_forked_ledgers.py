@@ -16,6 +16,7 @@ from bevel_tui.sandbox.ledgers.fabric.lost_state import drop_database
 from tests.sandbox.older_volumes import find_nodes, restart_from, scale, write_blocks
 from tests.sequences.backup_steps import assert_succeeds, back_up, run_backup_scenario
 from tests.sequences.operator import PRESET
+from tests.sequences.scenario_steps import deploy_three_peers, scenario_starting_from
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -69,8 +70,9 @@ async def fork_first_orderer(operator):
     branch_off(operator.world, find_nodes(operator.world, "orderernode")[0], first=7, last=16)
 
 
-async def add_peer_beside_stopped_fork(operator):
-    await fork_first_orderer(operator)
+@pytest.mark.repeated
+@scenario_starting_from(fork_first_orderer, "fabric", 1)
+async def test_no_peer_is_added_if_a_restarted_orderer_turns_out_to_have_forked(operator):
     await scale(operator.world, find_nodes(operator.world, "orderernode")[:1], 0)
     grown = copy.deepcopy(operator.preset)
     grown["organizations"][1]["fabric"]["peers"] = 2
@@ -85,13 +87,8 @@ async def add_peer_beside_stopped_fork(operator):
     assert len(find_nodes(operator.world, "peernode")) == 3
 
 
-@pytest.mark.repeated
-def test_no_peer_is_added_if_a_restarted_orderer_turns_out_to_have_forked():
-    run_backup_scenario("fabric", 1, add_peer_beside_stopped_fork)
-
-
-async def repair_forked_orderer(operator):
-    await fork_first_orderer(operator)
+@scenario_starting_from(fork_first_orderer, "fabric", 1)
+async def test_orderer_on_a_minority_branch_rejoins_the_majority(operator):
     healthy_peer, false_peer = find_nodes(operator.world, "peernode")
     branch_off(operator.world, false_peer, first=7, last=None)
 
@@ -122,10 +119,6 @@ async def repair_forked_orderer(operator):
     nodes = [*find_nodes(operator.world, "orderernode"), *find_nodes(operator.world, "peernode")]
     assert len(nodes) == 5
     assert len({disks[node.site.name, node.volume].copies["goods"].hash_block(30) for node in nodes}) == 1
-
-
-def test_orderer_on_a_minority_branch_rejoins_the_majority():
-    run_backup_scenario("fabric", 1, repair_forked_orderer)
 
 
 async def repair_forked_member(operator):
@@ -159,17 +152,8 @@ def unwrap(output):
     return " ".join(output.split())
 
 
-async def deploy_three_peers(operator):
-    document = copy.deepcopy(operator.preset)
-    document["organizations"][0]["fabric"] = {"orderers": 1, "peers": 1}
-    document["organizations"][1]["fabric"] = {"orderers": 0, "peers": 2}
-    operator.write_preset(document, "three peers")
-    await assert_succeeds(operator.deploy())
-    write_blocks(operator.world, 30)
-
-
-async def repair_wrong_state(operator):
-    await deploy_three_peers(operator)
+@scenario_starting_from(deploy_three_peers, "fabric", 1)
+async def test_peer_with_the_wrong_state_is_marked_in_backups_and_rebuilt(operator):
     channel = operator.world.ledger(Ledgers).channels["goods"]
     first = channel.height
     drop_database(operator.world, channel)
@@ -198,12 +182,8 @@ async def repair_wrong_state(operator):
         assert warning in unwrap(restored.output)
 
 
-def test_peer_with_the_wrong_state_is_marked_in_backups_and_rebuilt():
-    run_backup_scenario("fabric", 1, repair_wrong_state)
-
-
-async def compare_after_lost_connection(operator):
-    await deploy_three_peers(operator)
+@scenario_starting_from(deploy_three_peers, "fabric", 1)
+async def test_comparison_is_repeated_on_a_new_connection(operator):
     hash_commits = deliver.lost_state.hash_commits
     failures = [GrpcError(Status.UNAVAILABLE, "the connection was lost")]
 
@@ -218,12 +198,8 @@ async def compare_after_lost_connection(operator):
     assert not failures and "Not tested" not in output
 
 
-def test_comparison_is_repeated_on_a_new_connection():
-    run_backup_scenario("fabric", 1, compare_after_lost_connection)
-
-
-async def add_peer_beside_uncompared_nodes(operator):
-    await deploy_three_peers(operator)
+@scenario_starting_from(deploy_three_peers, "fabric", 1)
+async def test_slow_node_delays_an_addition_but_a_missing_permission_does_not(operator):
     status = Status.DEADLINE_EXCEEDED
 
     def fail(*arguments):
@@ -241,7 +217,3 @@ async def add_peer_beside_uncompared_nodes(operator):
         status = Status.PERMISSION_DENIED
         output = unwrap(await assert_succeeds(operator.deploy()))
         assert "The blocks of alpha/peer0, beta/peer0 and beta/peer1 could not be compared" in output
-
-
-def test_slow_node_delays_an_addition_but_a_missing_permission_does_not():
-    run_backup_scenario("fabric", 1, add_peer_beside_uncompared_nodes)

@@ -9,7 +9,13 @@ import pytest
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.sequences.operator import Operator
-from tests.sequences.scenario_steps import DIFF, assert_succeeds, operator_scenario
+from tests.sequences.scenario_steps import (
+    DIFF,
+    assert_succeeds,
+    deploy_first_preset,
+    operator_scenario,
+    scenario_starting_from,
+)
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -30,25 +36,26 @@ async def vote_member_in(operator: Operator) -> None:
 
 
 async def remove_voted_member(operator: Operator) -> str:
-    await assert_succeeds(operator)
     operator.write_preset({**operator.preset, "organizations": operator.preset["organizations"][:1]}, "beta leaves")
     assert "validators" not in (await operator.run(f"{DIFF} --allow-destructive beta")).output
     await vote_member_in(operator)
     return (await operator.run(f"{DIFF} --allow-destructive beta")).output
 
 
-@operator_scenario("besu", 1)
+@scenario_starting_from(deploy_first_preset, "besu", 1)
 async def test_a_besu_member_voted_in_by_hand_is_needed(operator: Operator) -> None:
     assert "without beta/member-beta-1, the ledger would stop permanently" in await remove_voted_member(operator)
     assert (await operator.deploy("--allow-destructive beta")).code != 0
 
 
-@operator_scenario("quorum", 2)
+@pytest.mark.repeated
+@scenario_starting_from(deploy_first_preset, "quorum", 2)
 async def test_a_goquorum_member_voted_in_stays_listed(operator: Operator) -> None:
     output = " ".join((await remove_voted_member(operator)).split())
     assert "will still count beta/member-beta-0 as failed among its 5 validators" in output
 
 
+@pytest.mark.repeated
 @operator_scenario("fabric", 1)
 async def test_a_consenter_added_by_hand_counts(operator: Operator) -> None:
     count_nodes(operator, 0, orderers=2)
@@ -60,6 +67,7 @@ async def test_a_consenter_added_by_hand_counts(operator: Operator) -> None:
     assert (refused.code != 0, "orderer.example.test" in refused.output) == (True, True)
 
 
+@pytest.mark.repeated
 @operator_scenario("substrate", 1)
 async def test_substrate_authorities_are_recognized_by_key(operator: Operator) -> None:
     count_nodes(operator, 0, validators=4)

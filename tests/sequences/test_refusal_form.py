@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import copy
 
+import pytest
+
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.scenario_steps import DIFF, assert_succeeds, operator_scenario
+from tests.sequences.scenario_steps import DIFF, assert_succeeds, deploy_first_preset, scenario_starting_from
+
+pytestmark = pytest.mark.sandbox
 
 
-@operator_scenario("besu", 2)
+@scenario_starting_from(deploy_first_preset, "besu", 2)
 async def test_a_refusal_leads_to_the_deployment(operator: Operator) -> None:
-    await assert_succeeds(operator)
     document = copy.deepcopy(operator.preset)
     del document["organizations"][1]
     del document["clusters"][1]

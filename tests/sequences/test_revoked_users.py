@@ -19,7 +19,7 @@ from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.ledgers.fabric.outside_changes import update_channel
 from tests.sandbox.manifests import operator_kind
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.scenario_steps import assert_refused, assert_succeeds, operator_scenario
+from tests.sequences.scenario_steps import assert_refused, assert_succeeds, operator_scenario, scenario_starting_from
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -60,10 +60,13 @@ def list_refusing(operator: Operator, pem: bytes) -> set[str]:
     }
 
 
-@operator_scenario("fabric", 1)
-async def test_revocations_outlast_an_older_backup_and_reach_new_channels(operator: Operator) -> None:
+async def deploy_three_users(operator: Operator) -> None:
     write_users(operator, ALICE, BOB, CAROL)
     await assert_succeeds(operator)
+
+
+@scenario_starting_from(deploy_three_users, "fabric", 1)
+async def test_revocations_outlast_an_older_backup_and_reach_new_channels(operator: Operator) -> None:
     first = [read_secret(operator, f"{name}-msp") for name in ("alice", "bob", "carol")]
     password = read_secret(operator, "fabric-passwords", "user.bob").decode()
     await operator.back_up()
@@ -144,15 +147,13 @@ async def test_forgotten_users_and_strangers_are_revoked_by_name(operator: Opera
     assert (await api.invoke_contract(operator.network, ContractCall(organization="beta", user="bob"))).block
 
 
-@operator_scenario("fabric", 1)
+@scenario_starting_from(deploy_three_users, "fabric", 1)
 async def test_a_deviating_user_is_not_revoked_without_consent(operator: Operator) -> None:
-    write_users(operator, BOB)
-    await assert_succeeds(operator)
     ca = [read_secret(operator, CA_SECRET, key) for key in ("tls.crt", "tls.key")]
-    without_attributes = issue_certificate(make_subject("", "alice@beta-net", "client"), [], *ca)[0]
+    without_attributes = issue_certificate(make_subject("", "dave@beta-net", "client"), [], *ca)[0]
     values = f"--from-literal=keystore=key '--from-literal=signcerts={without_attributes.decode()}'"
-    await assert_succeeds(operator, f"kubectl --context east -n beta-net create secret generic alice-msp {values}")
-    write_users(operator, BOB, ALICE)
+    await assert_succeeds(operator, f"kubectl --context east -n beta-net create secret generic dave-msp {values}")
+    write_users(operator, ALICE, BOB, CAROL, {**ALICE, "name": "dave"})
     await operator.deploy()
     assert not list_refusing(operator, without_attributes)
 
