@@ -27,13 +27,11 @@ from tests.interop.adoption.adopted_network import Operator
 
 @dataclass(frozen=True, kw_only=True)
 class ExpectedAdoption:
-    """`unknown`: fields that the clusters do not tell. `routes`: releases that the first deployment adds, because Bevel's
-    charts lack them. `joins`: the organization that is added then, and `installs` some of its releases.
-    `fails`: checks that the charts' network does not pass."""
+    """`unknown`: fields that the clusters do not tell. `joins`: the organization that is added after the adoption, and
+    `installs` some of its releases. `fails`: checks that the charts' network does not pass."""
 
     namespaces: Sequence[str]
     unknown: Sequence[str] = ()
-    routes: frozenset[str] = frozenset()
     joins: Mapping[str, Any] | None = None
     installs: frozenset[str] = frozenset()
     fails: Sequence[str] = ()
@@ -48,17 +46,16 @@ async def check_adoption(user: ControlPlaneUser, planes: Sequence[ControlPlane],
     await _offered_elsewhere(user, found.network, expected.namespaces)
     operator = Operator(user, found.network)
     operator.options = replace(operator.options, charts=os.environ.get("BEVEL_CHARTS"))
-    assert {change.step.rpartition("/")[2] for change in await operator.diff()} == expected.routes
-    if not expected.routes:
-        assert await operator.check() == []
+    assert await operator.diff() == []
+    assert await operator.check() == []
 
     before = [plane.mutations() for plane in planes]
-    assert await operator.deploy() == dict.fromkeys(expected.routes, "install")
+    assert await operator.deploy() == {}
     written = [
         place
         for plane, was in zip(planes, before, strict=True)
         for place in plane.mutations() - was
-        if "bevel-tui" not in place and not any(route in place for route in expected.routes)
+        if "bevel-tui" not in place
     ]
     assert written == []
     assert await operator.check() == []

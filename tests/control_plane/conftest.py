@@ -20,12 +20,15 @@ from tests.control_plane import binary, contract, planes
 from tests.control_plane.contract import ApiRecorder, Server
 from tests.control_plane.planes import ControlPlane
 from tests.control_plane.simulator_process import SimulatorProcess
+from tests.marks import repeated
 
 _ONE = "test_real_control_planes_are_built"
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Without the binary one skipped test says so, instead of each of many."""
+    """Keep the users of `shared_plane` in one worker. Without the binary, one skipped test stands for all that need it."""
+    for item in filter(_uses_shared_plane, items):
+        item.add_marker(pytest.mark.starts_from("shared control plane"))
     if binary.find() is not None:
         return
     left_out = [item for item in items if _needs_binary(item)]
@@ -36,11 +39,17 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
             item.add_marker(pytest.mark.skip(reason=reason))
 
 
+def _uses_shared_plane(item: pytest.Item) -> bool:
+    if not isinstance(item, pytest.Function):
+        return False
+    is_real = hasattr(item, "callspec") and item.callspec.params.get("server") == "real"
+    return is_real or "shared_plane" in item.fixturenames
+
+
 def _needs_binary(item: pytest.Item) -> bool:
     if not isinstance(item, pytest.Function) or item.name == _ONE:
         return False
-    real = hasattr(item, "callspec") and item.callspec.params.get("server") == "real"
-    return real or "control_plane" in item.fixturenames
+    return _uses_shared_plane(item) or "control_plane" in item.fixturenames
 
 
 StartPlanes = Callable[..., list[ControlPlane]]
@@ -135,9 +144,9 @@ def print_uncaptured(request: pytest.FixtureRequest) -> Callable[[str], None]:
 # ---------------------------------------------------------------- the contract of the API servers
 
 
-@pytest.fixture(params=["sandbox", "real"])
+@pytest.fixture(params=["sandbox", repeated("real")])
 async def server(request: pytest.FixtureRequest) -> AsyncIterator[Server]:
-    """Each API server in turn, with the users of `planes.USERS`."""
+    """Each API server in turn, with the users of `planes.USERS`. The real one only confirms the recordings."""
     if request.param == "real":
         plane: ControlPlane = request.getfixturevalue("shared_plane")
         yield Server(plane.server, plane.ca.decode(), plane.tokens, plane.forget)

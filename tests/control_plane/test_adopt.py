@@ -1,6 +1,6 @@
 """A Fabric 2.2 network that `helm install` made on one real control plane, adopted: nothing but the inventory is written.
 
-test_adopt_in_two_clusters.py adopts a network of each platform, and tests/interop/adoption one without Vault on simulated clusters.
+test_adopt_in_two_clusters.py adopts networks with Vault, and tests/interop/adoption those of each platform on simulated clusters.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Networks that `helm install` made on two real control planes behind gateways, with keys in Vault, adopted."""
+"""Networks that `helm install` made on two real control planes behind gateways, with keys in Vault, adopted.
+
+tests/interop/adoption adopts and grows these and the other ledgers on simulated clusters.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +16,7 @@ from tests.control_plane.helm_user import ControlPlaneUser, open_control_plane_u
 from tests.control_plane.planes import ControlPlane
 from tests.control_plane.simulator_process import SimulatorProcess
 from tests.control_plane.vault_server import TOKEN, VaultServer, run_vault_server
-from tests.interop.adoption import besu, corda, corda_enterprise, indy, quorum
+from tests.interop.adoption import besu, quorum
 from tests.interop.adoption.fabric import ReadmeInstaller
 from tests.vault_program import VAULT
 
@@ -36,34 +39,6 @@ NETWORKS: dict[str, tuple[Callable[[ControlPlaneUser], Awaitable[None]], Expecte
             joins={"name": "broker", "cluster": "west"},
             installs=frozenset({"genesis", "member-broker-0"}),
             fails=quorum.UNNAMED_MANAGERS,
-        ),
-    ),
-    "indy": (
-        indy.install_in_two_clusters,
-        ExpectedAdoption(
-            namespaces=["authority-ns", "university-ns"],
-            unknown=["vault.token"],
-            joins={"name": "store", "cluster": "west", "indy": {"endorser": True}},
-            installs=frozenset({"store-keys", "store-endorser-id"}),
-        ),
-    ),
-    "corda": (
-        corda.install_in_two_clusters,
-        ExpectedAdoption(
-            namespaces=["supplychain-ns", "manufacturer-ns"],
-            unknown=["vault.token"],
-            routes=frozenset({"notary-p2p", "manufacturer-p2p"}),
-            joins={"name": "broker", "cluster": "west"},
-            installs=frozenset({"init", "node-broker-1"}),
-        ),
-    ),
-    "corda-enterprise": (
-        corda_enterprise.install_in_two_clusters,
-        ExpectedAdoption(
-            namespaces=["supplychain-ent", "manufacturer-ent"],
-            unknown=["vault.token"],
-            joins={"name": "broker", "cluster": "west"},
-            installs=frozenset({"init", "node-broker-1"}),
         ),
     ),
     "fabric-2.5": (

@@ -1,4 +1,4 @@
-"""Contract: every Helm driver against real API servers, with the very tests that run against the sandbox."""
+"""Contract: every Helm driver against real API servers, with tests that also run against the sandbox."""
 
 from __future__ import annotations
 
@@ -8,13 +8,26 @@ from pathlib import Path
 import pytest
 
 from tests.clusters.helm.conftest import driver, east, namespace, west  # noqa: F401 - fixtures
-from tests.clusters.helm.driver_contract import *  # noqa: F403 - the tests
-from tests.clusters.helm.driver_contract import site  # noqa: F401 - a fixture
+from tests.clusters.helm.driver_contract import (  # noqa: F401 - a fixture, and the tests in which the server matters
+    site,
+    test_a_field_that_someone_else_manages,
+    test_a_hook_that_does_not_end_in_its_time,
+    test_a_hook_that_fails,
+    test_a_killed_helm_leaves_a_pending_release_that_others_respect,
+    test_a_namespace_that_is_not_there,
+    test_an_object_that_belongs_to_someone_else,
+    test_cancel_leaves_a_failed_release_and_applies_nothing_more,
+    test_hooks_can_be_left_out,
+    test_install_upgrade_rollback_uninstall,
+    test_kinds_that_the_cluster_does_not_know,
+    test_objects_have_the_field_manager_helm,
+    test_render_gives_hooks_and_crds_and_writes_nothing,
+    test_values_arrive_whole,
+)
 from tests.control_plane.conftest import StartPlanes, StartSimulator
 from tests.control_plane.planes import write_kubeconfig
 
-# The marks of the imported tests do not apply here.
-pytestmark: list[pytest.MarkDecorator] = []
+pytestmark = pytest.mark.repeated
 
 
 @pytest.fixture(scope="module")

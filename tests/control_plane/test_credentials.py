@@ -8,6 +8,8 @@ import json
 from collections.abc import Callable
 from pathlib import Path
 
+import pytest
+
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.steps import ObjectRef
 from tests.control_plane.planes import ControlPlane, write_kubeconfig
@@ -19,6 +21,7 @@ printf '{{"apiVersion":"client.authentication.k8s.io/v1","kind":"ExecCredential"
 KINDS = (("v1", "ConfigMap"), ("v1", "Secret"), ("v1", "Service"), ("apps/v1", "StatefulSet"), ("batch/v1", "Job"))
 
 
+@pytest.mark.repeated
 async def test_rotated_credentials(start_planes: Callable[..., list[ControlPlane]], tmp_path: Path) -> None:
     (plane,) = start_planes("rotating")
     calls, token, plugin = tmp_path / "calls", tmp_path / "token", tmp_path / "plugin"

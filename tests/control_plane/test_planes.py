@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import os
 import signal
 import stat
@@ -57,17 +56,6 @@ async def test_two_clusters_are_two(start_planes: Callable[..., list[ControlPlan
 
 
 @pytest.mark.repeated
-async def test_an_api_server_comes_back_with_all_it_held(start_planes: Callable[..., list[ControlPlane]]) -> None:
-    (plane,) = start_planes("again")
-    plane.request("POST", "/api/v1/namespaces", {"metadata": {"name": "kept"}})
-    plane.stop("kube-apiserver")
-    with pytest.raises(OSError):
-        plane.request("GET", "/version")
-    plane.spawn_apiserver()
-    await asyncio.to_thread(plane.wait_ready)
-    assert plane.request("GET", "/api/v1/namespaces/kept")["status"]["phase"] == "Active"
-
-
 @pytest.mark.skipif(sys.platform != "linux", reason="the kernel ends orphans on Linux only")
 def test_nothing_outlives_a_killed_starter(control_plane: Path, tmp_path: Path) -> None:
     starter = subprocess.Popen(

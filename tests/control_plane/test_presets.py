@@ -1,8 +1,9 @@
 """Shipped presets deploy on real control planes: strict validation, real RBAC, real controllers, real Helm.
 
-Only nodes, kubelets, gateways and DNS are played. With placeholder charts, each platform over two clusters and every other
-preset whose objects have fields of their own; with Bevel's charts, where BEVEL_CHARTS is set, every preset.
-tests/sandbox/test_shipped_presets.py deploys all of them on simulated clusters.
+Only nodes, kubelets, gateways and DNS are simulated. The default run deploys one small network with placeholder charts.
+`--all` adds each platform over two clusters and every other preset whose objects have fields of their own. Those use
+Bevel's charts if BEVEL_CHARTS is set.
+tests/sandbox/test_shipped_presets.py deploys every preset on simulated clusters.
 """
 
 from __future__ import annotations
@@ -23,11 +24,11 @@ from bevel_tui.records.steps import ReleaseStep
 from tests import preloaded
 from tests.control_plane.planes import ControlPlane, write_kubeconfig
 from tests.control_plane.simulator_process import SimulatorProcess
-from tests.marks import repeat_except
+from tests.marks import repeated
 
 ROOT = Path(__file__).parents[2]
 PRESETS = sorted(path.stem for path in (ROOT / "presets").glob("*.yaml"))
-#: presets that are deployed with placeholder charts
+#: presets that `--all` deploys
 CHOSEN = (
     "besu-consortium",
     "besu-haproxy",
@@ -89,23 +90,17 @@ def test_other_presets_have_no_fields_of_their_own() -> None:
     }
 
 
-BEVEL_CHARTS = [
-    pytest.mark.bevel_charts,
-    pytest.mark.skipif("BEVEL_CHARTS" not in os.environ, reason="BEVEL_CHARTS is not set"),
-]
-
-
 @pytest.mark.timeout(900)
 @pytest.mark.parametrize(
     ("preset", "charts"),
     [
-        *repeat_except(((preset, "stand-in") for preset in CHOSEN), ("fabric-chaincode", "stand-in")),
-        *(pytest.param(preset, "bevel", marks=[*BEVEL_CHARTS, pytest.mark.repeated]) for preset in PRESETS),
+        pytest.param("besu-laptop", None, id="besu-laptop"),
+        *(repeated(preset, os.environ.get("BEVEL_CHARTS"), id=preset) for preset in CHOSEN),
     ],
 )
 def test_a_preset_deploys_is_reachable_and_stays_as_it_is(
     preset: str,
-    charts: str,
+    charts: str | None,
     start_planes: Callable[..., list[ControlPlane]],
     start_simulator: Callable[..., SimulatorProcess],
     tmp_path: Path,
@@ -116,8 +111,8 @@ def test_a_preset_deploys_is_reachable_and_stays_as_it_is(
     try:
         kubeconfig = str(write_kubeconfig(tmp_path / "kubeconfig", clusters))
         common = ["--preset", preset, "--kubeconfig", kubeconfig]
-        if charts == "bevel":
-            common += ["--charts", os.environ["BEVEL_CHARTS"]]
+        if charts:
+            common += ["--charts", charts]
 
         first = bevel(*common, "--yes", "-o", "jsonl", "--timeout", BUDGET)
         assert first.returncode == 0, told(first, simulator)

@@ -38,6 +38,7 @@ async def left(client: KubeClient, name: str) -> list[str]:
     return [o["metadata"]["name"] for version, kind in kinds for o in await client.list(version, kind, name)]
 
 
+@pytest.mark.repeated
 @pytest.mark.timeout(300)
 async def test_pods_look_where_pod_security_is_restricted_and_nothing_stays(
     start_planes: Callable[..., list[ControlPlane]], start_simulator: Callable[..., Any], tmp_path: Path

@@ -1,7 +1,8 @@
 """One contract for every driver: the helm 4 CLI, the newest helm 3 CLI and the SDK in its worker process.
 
 `test_drivers_contract.py` runs these tests against a simulated cluster, and `tests/control_plane/test_contract_drivers.py`
-runs them against real API servers. The charts are small because the tests only cover what the engine relies on.
+runs those in which the server matters against real API servers. The charts are small because the tests only cover what
+the engine relies on.
 """
 
 from __future__ import annotations
