@@ -17,22 +17,24 @@ import yaml
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMAP_NAMESPACE, Simulation
 from bevel_tui.records.steps import ObjectRef
-from tests.cli.preset_operator import CONTEXTS, Operator
+from tests.cli.virtual_operator import CONTEXTS, VirtualOperator
 
 
-def read_profiles(operator: Operator, folder: Path) -> dict[str, dict[str, Any]]:
+async def read_profiles(operator: VirtualOperator, folder: Path) -> dict[str, dict[str, Any]]:
     """The Fabric connection profile of each organization, as `bevel-tui connect` writes it now; JSON and YAML agree."""
-    done = operator("connect", "--output", str(folder), "--force")
-    assert (done.returncode, done.stderr) == (0, ""), done.stderr
+    await operator.run("connect", "--output", str(folder), "--force")
     found = {path.stem: json.loads(path.read_text()) for path in folder.glob("*.json")}
     assert found == {path.stem: yaml.safe_load(path.read_text()) for path in folder.glob("*.yaml")}
     return found
 
 
-def check_tls_handshakes(kubeconfig: str, profile: dict[str, Any]) -> list[str]:
+async def check_tls_handshakes(kubeconfig: str, profile: dict[str, Any]) -> list[str]:
     """Greets every orderer, peer and CA of a profile as an SDK does: its address, the name it overrides, its CA
     certificate and no other. Raises ssl.SSLError for a name or a certificate that is not what the gateway serves."""
-    simulation = asyncio.run(_simulation(kubeconfig))
+    return await asyncio.to_thread(_greet_nodes, await _simulation(kubeconfig), profile)
+
+
+def _greet_nodes(simulation: Simulation, profile: dict[str, Any]) -> list[str]:
     greeted = []
     for kind in ("orderers", "peers", "certificateAuthorities"):
         for name, node in profile[kind].items():
@@ -52,10 +54,10 @@ def check_tls_handshakes(kubeconfig: str, profile: dict[str, Any]) -> list[str]:
     return greeted
 
 
-def find_leaked_secrets(kubeconfig: str, folder: Path) -> list[str]:
+async def find_leaked_secrets(kubeconfig: str, folder: Path) -> list[str]:
     """Secrets of the clusters of which a private value stands in a file of the folder."""
     texts = "\n".join(path.read_text() for path in folder.rglob("*") if path.is_file())
-    return [name for name, value in asyncio.run(_private(kubeconfig)) if value in texts]
+    return [name for name, value in await _private(kubeconfig) if value in texts]
 
 
 def _dialled(simulation: Simulation, host: str, port: int) -> tuple[str, int]:

@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
+LEAVES = {ast.Name, ast.Constant, ast.Load, ast.Store}
 OTHER_CODE_FIELDS = {("CheckResult", "id"), ("Correction", "name"), ("Note", "kind"), ("Renewal", "state")}
 
 
@@ -37,10 +38,20 @@ class Scope:
         self.types = {}
 
     @cached_property
+    def nodes(self):
+        """All nodes of a function, or the statements of a module. Leaves are omitted, because they define and pass nothing."""
+        if not self.parent:
+            return self.node.body
+        nodes = [self.node]
+        for node in nodes:
+            nodes += (child for child in ast.iter_child_nodes(node) if type(child) not in LEAVES)
+        return nodes
+
+    @cached_property
     def bindings(self):
         """Map each name to the nodes that define it, each with its position if a tuple is unpacked."""
         bindings = defaultdict(list)
-        for node in ast.walk(self.node) if self.parent else self.node.body:
+        for node in self.nodes:
             match node:
                 case (
                     ast.Assign(targets=[target], value=value)
@@ -84,7 +95,7 @@ class Source:
         for module in self.modules.values():
             for owner, statement in list_statements(module):
                 scope = Scope(statement, module.path, module)
-                for node in ast.walk(statement):
+                for node in scope.nodes:
                     yield from self._list_uses_in(node, scope, owner)
 
     def _list_uses_in(self, node, scope, owner):

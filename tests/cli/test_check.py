@@ -73,6 +73,7 @@ async def check(deployed: DeployedNetwork, options: str = "", exit_code: int = 0
 async def test_clusters_look_at_each_other_and_leave_nothing(deployed: DeployedNetwork) -> None:
     document = await check(deployed)
     assert bad(document) == {}
+    assert (document["exit_code"], document["simulated"]) == (0, ["east", "west"])
     row = {"east": "ok", "west": "ok"}
     assert document["matrix"] == {"here": row, "east": row, "west": row}
     assert {r["id"] for r in document["results"]} >= {
@@ -91,6 +92,18 @@ async def test_clusters_look_at_each_other_and_leave_nothing(deployed: DeployedN
     # without a preset, the network in the contexts
     output = await run_command(f"bevel-tui check --kubeconfig {deployed.sandbox.kubeconfig} --from here -o json")
     assert json.loads(output)["network"] == PRESET
+
+
+@with_deployed_copy(PRESET)
+async def test_a_missing_route_is_the_only_failure(deployed: DeployedNetwork) -> None:
+    route = ObjectRef("getambassador.io/v3alpha1", "Mapping", "besu-node-validator-2-json-rpc", SPACES[EAST])
+    async with await KubeClient.connect(EAST, str(deployed.sandbox.kubeconfig)) as client:
+        await client.delete(route)
+    results = (await check(deployed, exit_code=5))["results"]
+    failed = {(r["id"], r["code"], "validator-2rpc" in r["target"]) for r in results if r["status"] == "failed"}
+    assert failed == {("route-object", "route-missing", True)}
+    (behind,) = [r for r in results if r["id"] == "protocol" and r["status"] == "skipped"]
+    assert all(fact in behind["summary"] for fact in ("404", "Mapping", "validator-2rpc"))
 
 
 @with_deployed_copy(PRESET)

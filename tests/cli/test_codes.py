@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import subprocess
 import sys
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -43,8 +44,13 @@ def list_headings(*words):
     return re.findall(r"^# (.*)", run_help(*words).output, re.MULTILINE)
 
 
+@cache
+def list_kinds(name):
+    return {entry.kind for entry in find_entries(name) if entry.name == name or entry.pattern or "/" in name}
+
+
 def is_explained(name, use):
-    kinds = {entry.kind for entry in find_entries(name) if entry.name == name or entry.pattern or "/" in name}
+    kinds = list_kinds(name)
     expected = "consent" if use.is_consent else KINDS.get(use.receiver)
     return expected in kinds if expected else bool(kinds - {"consent"})
 

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import fcntl
 import json
 import os
+import pty
 import signal
+import struct
 import subprocess
 import sys
-import time
+import termios
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -19,23 +22,27 @@ import yaml
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.contexts import read
-from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
+from bevel_tui.sandbox.workloads.active_faults import FaultEffect
+from tests.cli.virtual_commands import in_virtual_time, run_command
+from tests.deployed import DeployedNetwork, with_deployed_copy
 
 pytestmark = pytest.mark.sandbox
 
 Run = Callable[..., subprocess.CompletedProcess[str]]
 ROOT = Path(__file__).parents[2]
-PRESET = "besu-two-clusters"
+PRESET = str(ROOT / "tests" / "faults" / "small.yaml")
+TINY = ROOT / "tests" / "faults" / "tiny.yaml"
+HELD_STEP = "east/alpha-bes/validator-1"
 CONTEXTS = ("bevel-east", "bevel-west")
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def kubeconfig(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """A sandbox kept up by the command that users type; ended by Ctrl-C, after which nothing of it is left."""
     state = tmp_path_factory.mktemp("state")
-    began = time.monotonic()
     process = subprocess.Popen(
-        [sys.executable, "-m", "bevel_tui", "sandbox", "up", "--preset", PRESET, "--speed", "10"],
+        [sys.executable, "-m", "bevel_tui", "sandbox", "up", "--preset", PRESET, "--speed", "20"],
         cwd=ROOT,
         env={**os.environ, "XDG_STATE_HOME": str(state)},
         stdin=subprocess.DEVNULL,
@@ -45,7 +52,6 @@ def kubeconfig(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     )
     assert process.stdout is not None
     path = process.stdout.readline().strip()
-    print(f"sandbox up after {time.monotonic() - began:.1f} s")
     assert Path(path).stat().st_mode & 0o777 == 0o600
     yield path
     process.send_signal(signal.SIGINT)
@@ -55,6 +61,28 @@ def kubeconfig(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
 def rows(result: subprocess.CompletedProcess[str]) -> list[dict[str, Any]]:
     return [json.loads(line) for line in result.stdout.splitlines()]
+
+
+def confirm_in_terminal(*arguments: str) -> None:
+    """Run bevel-tui in an 80x24 terminal, answer its question with yes, and assert that it succeeds."""
+    master, slave = pty.openpty()
+    fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("HHHH", 24, 80, 0, 0))
+    process = subprocess.Popen(
+        [sys.executable, "-m", "bevel_tui", *arguments],
+        env={**os.environ, "TERM": "xterm-256color"},
+        stdin=slave,
+        stdout=slave,
+        stderr=slave,
+        start_new_session=True,
+    )
+    os.close(slave)
+    os.write(master, b"y\n")
+    output = b""
+    with contextlib.suppress(OSError):  # the other end is closed: the process has exited
+        while block := os.read(master, 65536):
+            output += block
+    os.close(master)
+    assert process.wait() == 0, output.decode(errors="replace")
 
 
 async def objects(kubeconfig: str) -> dict[tuple[str, ...], str]:
@@ -96,6 +124,7 @@ async def writes(kubeconfig: str) -> int:
 
 
 def test_the_whole_life_of_a_network(bevel: Run, kubeconfig: str, tmp_path: Path) -> None:
+    assert sorted(context.name for context in read(kubeconfig).contexts) == sorted(CONTEXTS)
     before = (Path(kubeconfig).read_bytes(), Path(kubeconfig).stat().st_mtime_ns)
 
     # deployed and reachable, told as JSON lines only
@@ -107,7 +136,7 @@ def test_the_whole_life_of_a_network(bevel: Run, kubeconfig: str, tmp_path: Path
     assert events[-1]["exit_code"] == 0
     assert events[0]["simulated"] == ["east", "west"]
     applied = [event for event in events if event["type"] == "release-applied"]
-    assert len(applied) == 16
+    assert len(applied) == 12
     assert all(event["chart_source"] and event["chart_digest"].startswith("sha256:") for event in applied)
     checks = [event["result"] for event in events if event["type"] == "check-done"]
     assert [(check["id"], check["summary"]) for check in checks if check["status"] != "ok"] == []
@@ -116,44 +145,25 @@ def test_the_whole_life_of_a_network(bevel: Run, kubeconfig: str, tmp_path: Path
     # again: nothing moves
     state = asyncio.run(objects(kubeconfig))
     counted = asyncio.run(writes(kubeconfig))
-    again = bevel("--preset", PRESET, "--kubeconfig", kubeconfig, "--yes")
-    assert again.returncode == 0, again.stderr
+    confirm_in_terminal("--preset", PRESET, "--kubeconfig", kubeconfig)
     assert asyncio.run(objects(kubeconfig)) == state
     assert asyncio.run(writes(kubeconfig)) == counted > 0
     assert bevel("plan", "--preset", PRESET, "--kubeconfig", kubeconfig, "--exit-code").returncode == 0
 
-    # checked by itself, as text and as JSON
+    # checked by itself
     table = bevel("check", "--preset", PRESET, "--kubeconfig", kubeconfig)
     assert table.returncode == 0, table.stdout + table.stderr
-    answer = json.loads(bevel("check", "--preset", PRESET, "--kubeconfig", kubeconfig, "-o", "json").stdout)
-    assert answer["exit_code"] == 0
-    assert answer["simulated"] == ["east", "west"]
-
-    # one route taken away: deployed, not reachable
-    route = ObjectRef("getambassador.io/v3alpha1", "Mapping", "besu-node-validator-2-json-rpc", "supplychain-bes")
-    taken = asyncio.run(take_away(kubeconfig, route))
-    broken = bevel("check", "--preset", PRESET, "--kubeconfig", kubeconfig, "-o", "json")
-    assert broken.returncode == 5, broken.stdout
-    results = json.loads(broken.stdout)["results"]
-    failed = [r for r in results if r["status"] == "failed"]
-    assert {(r["id"], r["code"], "validator-2rpc" in r["target"]) for r in failed} == {
-        ("route-object", "route-missing", True)
-    }
-    (behind,) = [r for r in results if r["id"] == "protocol" and r["status"] == "skipped"]
-    assert all(fact in behind["summary"] for fact in ("404", "Mapping", "validator-2rpc"))
-    asyncio.run(put_back(kubeconfig, taken))
 
     # what changed in the preset, and only that, is what a plan shows and a run does
     changed = tmp_path / "changed.yaml"
-    text = (ROOT / "presets" / f"{PRESET}.yaml").read_text()
-    document = yaml.safe_load(text)
+    document = yaml.safe_load(Path(PRESET).read_text())
     document["organizations"][1]["besu"]["members"] = 2
     changed.write_text(yaml.safe_dump(document))
     diff = bevel("plan", "--preset", str(changed), "--kubeconfig", kubeconfig, "--exit-code", "-o", "json")
     assert diff.returncode == 6, diff.stderr
     steps = {change["step"] for change in json.loads(diff.stdout)["changes"]}
-    assert "west/carrier-bes/member-carrier-2" in steps
-    assert not any("supplychain" in step for step in steps), steps
+    assert "west/beta-bes/member-beta-2" in steps
+    assert not any("alpha" in step for step in steps), steps
 
     # taken away: ledger data stays, then goes
     gone = bevel("destroy", "--preset", PRESET, "--kubeconfig", kubeconfig, "--yes", "-o", "jsonl")
@@ -161,109 +171,83 @@ def test_the_whole_life_of_a_network(bevel: Run, kubeconfig: str, tmp_path: Path
     left = asyncio.run(objects(kubeconfig))
     assert not [key for key in left if key[1] in {"StatefulSet", "Deployment", "Mapping"}]
     assert [key for key in left if key[1] == "PersistentVolumeClaim"]
-    assert ("bevel-east", "Secret", "supplychain-bes", "besu-node-validator-1-keys") in left
+    assert ("bevel-east", "Secret", "alpha-bes", "besu-node-validator-1-keys") in left
     repeated = bevel("destroy", "--preset", PRESET, "--kubeconfig", kubeconfig, "--yes")
     assert f"bevel-tui destroy --preset {PRESET} --kubeconfig {kubeconfig} --purge-data" in repeated.stdout
-    purged = bevel("destroy", "--preset", PRESET, "--kubeconfig", kubeconfig, "--yes", "--purge-data")
-    assert purged.returncode == 0, purged.stderr
+    confirm_in_terminal("destroy", "--preset", PRESET, "--kubeconfig", kubeconfig, "--purge-data")
     left = asyncio.run(objects(kubeconfig))
-    assert not [key for key in left if key[2] in {"supplychain-bes", "carrier-bes"}], left
+    assert not [key for key in left if key[2] in {"alpha-bes", "beta-bes"}], left
 
     assert before == (Path(kubeconfig).read_bytes(), Path(kubeconfig).stat().st_mtime_ns)
 
 
-async def take_away(kubeconfig: str, ref: ObjectRef) -> dict[str, Any]:
-    async with await KubeClient.connect("bevel-east", kubeconfig) as client:
-        obj = await client.get(ref)
-        assert obj is not None
-        await client.delete(ref)
-        return obj
+def hold_first_validator(sandbox: RunningSandbox) -> None:
+    """Keep the pod of validator-1's hook from starting, and so keep Helm running, until the fault "hold" is healed."""
+    sandbox.runtime.world.active_faults.activate("hold", FaultEffect("mount"), "*validator-1*")
 
 
-async def put_back(kubeconfig: str, obj: dict[str, Any]) -> None:
-    for key in ("resourceVersion", "uid", "creationTimestamp", "managedFields", "generation"):
-        obj["metadata"].pop(key, None)
-    async with await KubeClient.connect("bevel-east", kubeconfig) as client:
-        await client.create(obj)
+@in_virtual_time
+async def test_a_budget_that_is_too_small_exits_4(tmp_path: Path) -> None:
+    async with serve([ClusterSpec("bevel-east")], speed=10, state_dir=tmp_path) as sandbox:
+        hold_first_validator(sandbox)
+        command = f"bevel-tui --preset {TINY} --kubeconfig {sandbox.kubeconfig} --yes --timeout 2s"
+        assert "time limit" in await run_command(command, 4)
 
 
-def test_a_budget_that_is_too_small_exits_4(bevel: Run, kubeconfig: str) -> None:
-    result = bevel("--preset", PRESET, "--kubeconfig", kubeconfig, "--yes", "--timeout", "2s")
-    assert result.returncode == 4, result.stderr
-    assert "time limit" in result.stdout + result.stderr
-
-
-def test_next_run_continues_after_ctrl_c(kubeconfig: str, bevel: Run) -> None:
-    # the run that timed out in these clusters has left failed releases if the machine is fast
-    purged = bevel("destroy", "--preset", PRESET, "--kubeconfig", kubeconfig, "--yes", "--purge-data")
-    assert purged.returncode == 0, purged.stdout + purged.stderr
-    process = subprocess.Popen(
-        [sys.executable, "-m", "bevel_tui", "--preset", PRESET, "--kubeconfig", kubeconfig, "--yes", "-o", "jsonl"],
-        cwd=ROOT,
-        stdin=subprocess.DEVNULL,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.PIPE,
-        text=True,
-        start_new_session=True,
-    )
-    assert process.stdout is not None
-    for line in process.stdout:
-        event = json.loads(line)
-        if event["type"] == "step-started" and event["release"] == "validator-2":
-            os.killpg(process.pid, signal.SIGINT)  # as a terminal does: to the whole group
-            break
-    output, errors = process.communicate(timeout=60)
-    last = json.loads(output.splitlines()[-1])
-    assert process.returncode == 130, errors
-    assert (last["type"], last["exit_code"]) == ("run-finished", 130)
-    assert "Traceback" not in errors
-    status = asyncio.run(release_states(kubeconfig))
-    assert set(status.values()) == {"deployed"}, status
-    again = bevel("--preset", PRESET, "--kubeconfig", kubeconfig, "--yes", "-o", "jsonl")
+async def test_next_run_continues_after_ctrl_c(bevel: Run, tmp_path: Path) -> None:
+    preset = tmp_path / "preset.yaml"
+    preset.write_text(TINY.read_text() + "  - {name: beta, cluster: east, besu: {validators: 0, members: 1}}\n")
+    async with serve([ClusterSpec("bevel-east")], speed=20, state_dir=tmp_path / "state") as sandbox:
+        hold_first_validator(sandbox)
+        arguments = ("--preset", str(preset), "--kubeconfig", str(sandbox.kubeconfig), "--yes", "-o", "jsonl")
+        process = await asyncio.create_subprocess_exec(
+            *(sys.executable, "-m", "bevel_tui", *arguments),
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
+            start_new_session=True,
+        )
+        assert process.stdout is not None
+        async for line in process.stdout:
+            event = json.loads(line)
+            if event["type"] == "resource-changed" and (event["step"], event["kind"]) == (HELD_STEP, "Job"):
+                os.killpg(process.pid, signal.SIGINT)  # as a terminal does: to the whole group
+                break
+        sandbox.runtime.world.active_faults.heal("hold")
+        output, errors = await process.communicate()
+        last = json.loads(output.splitlines()[-1])
+        assert process.returncode == 130, errors
+        assert (last["type"], last["exit_code"]) == ("run-finished", 130)
+        assert b"Traceback" not in errors
+        status = await release_states(str(sandbox.kubeconfig))
+        assert set(status.values()) == {"deployed"}, status
+        again = await asyncio.to_thread(bevel, *arguments)
     assert again.returncode == 0, again.stdout[-2000:]
-    installed = {(e["cluster"], e["release"]) for e in rows(again) if e["type"] == "release-applied"}
-    assert ("west", "member-carrier-1") in installed
-    assert "genesis" in status
-    assert installed.isdisjoint({("east", name) for name in status}), "they were deployed before"
+    installed = {event["step"] for event in rows(again) if event["type"] == "release-applied"}
+    assert "east/beta-bes/member-beta-1" in installed
+    assert {"east/alpha-bes/genesis", HELD_STEP} <= status.keys()
+    assert installed.isdisjoint(status), "they were deployed before"
 
 
 async def release_states(kubeconfig: str) -> dict[str, str]:
     async with await KubeClient.connect("bevel-east", kubeconfig) as client:
         found = await client.list("v1", "Secret", labels="owner=helm")
-        return {s["metadata"]["labels"]["name"]: s["metadata"]["labels"]["status"] for s in found}
+    records = [secret["metadata"] for secret in found]
+    return {f"east/{meta['namespace']}/{meta['labels']['name']}": meta["labels"]["status"] for meta in records}
 
 
-def test_object_of_another_program_is_refused_before_any_change(bevel: Run, kubeconfig: str, tmp_path: Path) -> None:
-    async def occupy() -> None:
-        async with await KubeClient.connect("bevel-west", kubeconfig) as client:
-            with contextlib.suppress(ApiError):  # an earlier test has deployed there
-                await client.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "carrier-bes"}})
-            await client.create(
-                {
-                    "apiVersion": "v1",
-                    "kind": "Service",
-                    "metadata": {"name": "besu-node-member-carrier-9", "namespace": "carrier-bes"},
-                    "spec": {"ports": [{"port": 80}]},
-                }
-            )
-
-    asyncio.run(occupy())
-    document = yaml.safe_load((ROOT / "presets" / f"{PRESET}.yaml").read_text())
-    document["organizations"][1]["besu"]["members"] = 9
-    path = tmp_path / "nine.yaml"
+@with_deployed_copy("besu-two-clusters")
+async def test_object_of_another_program_is_refused_before_any_change(
+    deployed: DeployedNetwork, tmp_path: Path
+) -> None:
+    kubeconfig = deployed.sandbox.kubeconfig
+    async with await KubeClient.connect("bevel-west", str(kubeconfig)) as client:
+        metadata = {"name": "besu-node-member-carrier-2", "namespace": "carrier-bes"}
+        await client.create(
+            {"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": {"ports": [{"port": 80}]}}
+        )
+    document = yaml.safe_load((ROOT / "presets" / "besu-two-clusters.yaml").read_text())
+    document["organizations"][1]["besu"]["members"] = 2
+    path = tmp_path / "grown.yaml"
     path.write_text(yaml.safe_dump(document))
-    result = bevel("--preset", str(path), "--kubeconfig", kubeconfig, "--yes")
-    assert result.returncode == 2, result.stderr[-2000:]
-    assert "besu-node-member-carrier-9" in result.stdout
-
-
-def test_kubeconfig_contexts_are_named_as_the_preset_names_them(kubeconfig: str) -> None:
-    assert sorted(c.name for c in read(kubeconfig).contexts) == sorted(CONTEXTS)
-
-
-def test_sandbox_flag_needs_nothing_and_leaves_nothing(bevel: Run, tmp_path: Path) -> None:
-    state = tmp_path / "state"
-    result = bevel("--preset", "tests/faults/tiny.yaml", "--sandbox", "--speed", "10", XDG_STATE_HOME=str(state))
-    assert result.returncode == 0, result.stderr
-    assert "simulated" in result.stdout
-    assert not list((state / "bevel-tui" / "sandbox").glob("*"))
+    assert metadata["name"] in await run_command(f"bevel-tui --preset {path} --kubeconfig {kubeconfig} --yes", 2)

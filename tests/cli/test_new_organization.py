@@ -3,17 +3,16 @@ sign them in, their peer joins. No kubeconfig is shared."""
 
 from __future__ import annotations
 
+import asyncio
 import json
-import time
 from pathlib import Path
-from typing import Any
 
 import pytest
 import yaml
 
-from tests.cli.handoff_operators import Operator, Run, operators, transfer_bundle
+from tests.cli.handoff_operators import exchange_bundles, serve_operators, transfer_bundle
+from tests.cli.virtual_commands import in_virtual_time, run_command
 
-__all__ = ["operators"]
 pytestmark = pytest.mark.sandbox
 
 ROOT = Path(__file__).parents[2]
@@ -36,38 +35,26 @@ def preset(tmp_path: Path) -> str:
 
 
 @pytest.mark.repeated
-def test_a_newcomer_with_a_cluster_of_its_own(
-    bevel: Run, preset: str, operators: tuple[Operator, ...], tmp_path: Path
-) -> None:
-    founder, newcomer = operators
-    alone = tmp_path / "alone.yaml"
+@in_virtual_time
+async def test_a_newcomer_with_a_cluster_of_its_own(preset: str, tmp_path: Path) -> None:
+    alone, bundle = tmp_path / "alone.yaml", tmp_path / "bundle.yaml"
     alone.write_text(document("supplychain"))
-    mine = [*founder.as_flags, "--kubeconfig", str(founder.kubeconfig)]
-    deployed = bevel("--preset", str(alone), *mine, "--yes", "-o", "jsonl")
-    assert deployed.returncode == 0, deployed.stdout[-2000:] + deployed.stderr
+    async with serve_operators(preset, tmp_path) as operators:
+        founder, newcomer = operators
+        await run_command(f"bevel-tui {founder.write_options(str(alone))} --yes")
 
-    founder.start(preset, tmp_path / "founder")
-    sent: dict[str, Any] = {}
-    bundle = tmp_path / "bundle.yaml"
-    deadline = time.monotonic() + 60
-    while not sent and time.monotonic() < deadline:
-        transfer_bundle(bevel, preset, founder, newcomer, bundle, sent)
-    told = yaml.safe_load(bundle.read_text())["memory"]
-    assert json.loads(told["updates.json"])[0]["signers"] == ["supplychain"]
-    newcomer.start(preset, tmp_path / "newcomer")
-    while (founder.runs or newcomer.runs) and time.monotonic() < deadline + 60:
-        for sender, receiver in ((founder, newcomer), (newcomer, founder)):
-            if receiver.runs and receiver.waits:
-                transfer_bundle(bevel, preset, sender, receiver, bundle, sent)
-        time.sleep(0.1)
-    for operator in operators:
-        assert operator.process is not None
-        assert operator.process.wait(60) == 0, operator.events[-1:]
-    installed = [e["release"] for o in operators for e in o.events if e["type"] == "release-applied"]
-    assert installed.count("allchannel-update-1") == 1
-    assert {"definition", "peer0-allchannel"} <= set(installed)
-    assert "genesis" not in installed
-    for operator in operators:
-        flags = ["--preset", preset, *operator.as_flags, "--kubeconfig", str(operator.kubeconfig)]
-        again = bevel("plan", *flags, "--exit-code")
-        assert again.returncode == 0, again.stdout + again.stderr
+        founder.start(preset)
+        while not founder.waits:
+            assert founder.runs, founder.events[-1:]
+            await asyncio.sleep(0.5)
+        await transfer_bundle(preset, founder, newcomer, bundle)
+        told = yaml.safe_load(bundle.read_text())["memory"]
+        assert json.loads(told["updates.json"])[0]["signers"] == ["supplychain"]
+        newcomer.start(preset)
+        await exchange_bundles(preset, founder, newcomer, bundle)
+        installed = [e["release"] for o in operators for e in o.events if e["type"] == "release-applied"]
+        assert installed.count("allchannel-update-1") == 1
+        assert {"definition", "peer0-allchannel"} <= set(installed)
+        assert "genesis" not in installed
+        for operator in operators:
+            await run_command(f"bevel-tui plan {operator.write_options(preset)} --exit-code")

@@ -10,6 +10,8 @@ from pathlib import Path
 
 import pytest
 
+from bevel_tui import cli
+
 Run = Callable[..., subprocess.CompletedProcess[str]]
 
 PRESET = """\
@@ -37,6 +39,18 @@ def refused(result: subprocess.CompletedProcess[str], code: int, *words: str) ->
     assert result.stdout == ""
     for word in words:
         assert word in result.stderr
+
+
+@pytest.fixture
+def in_process(capsys: pytest.CaptureFixture[str]) -> Run:
+    """Like `bevel`, but without a process, for tests that try many variants of one mistake."""
+
+    def run(*arguments: str) -> subprocess.CompletedProcess[str]:
+        with pytest.raises(SystemExit) as end:
+            cli.main("bevel-tui", list(arguments))
+        return subprocess.CompletedProcess(arguments, int(end.value.code or 0), *capsys.readouterr())
+
+    return run
 
 
 COMMANDS = (["--yes"], ["plan"], ["destroy", "--yes"])
@@ -67,11 +81,11 @@ COMMANDS = (["--yes"], ["plan"], ["destroy", "--yes"])
     ],
 )
 def test_presets_that_are_wrong_exit_2(
-    bevel: Run, tmp_path: Path, text: str | None, words: list[str], commands: list[list[str]]
+    in_process: Run, tmp_path: Path, text: str | None, words: list[str], commands: list[list[str]]
 ) -> None:
     path = str(tmp_path / "absent.yaml") if text is None else preset(tmp_path, text)
     for command in commands:
-        refused(bevel(*command, "--preset", path), 2, *words)
+        refused(in_process(*command, "--preset", path), 2, *words)
 
 
 def test_versions_that_cannot_start_are_refused_for_new_networks_only(bevel: Run, tmp_path: Path) -> None:
@@ -80,16 +94,16 @@ def test_versions_that_cannot_start_are_refused_for_new_networks_only(bevel: Run
     assert bevel("export", "--preset", path, "--format", "network-yaml").returncode == 0
 
 
-def test_the_command_line_that_is_wrong_exits_2(bevel: Run, tmp_path: Path) -> None:
+def test_the_command_line_that_is_wrong_exits_2(in_process: Run, tmp_path: Path) -> None:
     path = preset(tmp_path)
-    refused(bevel("--no-such-option"), 2)
-    refused(bevel("--preset", path, "--timeout", "soon"), 2, "duration")
-    refused(bevel("--preset", path, "plan"), 2, "must come after the command")
-    refused(bevel("plan"), 2, "--preset")
-    refused(bevel("--yes"), 2, "--preset")
-    refused(bevel("--preset", path, "--yes", "--charts", str(tmp_path / "absent")), 2, "chart-missing", "absent")
-    refused(bevel("--preset", path, "--yes", "--gateway-charts", "ftp://there"), 2, "not a chart source")
-    refused(bevel("sandbox", "up", "--clusters", "2", "--preset", path), 2, "cannot be used together")
+    refused(in_process("--no-such-option"), 2)
+    refused(in_process("--preset", path, "--timeout", "soon"), 2, "duration")
+    refused(in_process("--preset", path, "plan"), 2, "must come after the command")
+    refused(in_process("plan"), 2, "--preset")
+    refused(in_process("--yes"), 2, "--preset")
+    refused(in_process("--preset", path, "--yes", "--charts", str(tmp_path / "absent")), 2, "chart-missing", "absent")
+    refused(in_process("--preset", path, "--yes", "--gateway-charts", "ftp://there"), 2, "not a chart source")
+    refused(in_process("sandbox", "up", "--clusters", "2", "--preset", path), 2, "cannot be used together")
 
 
 def test_without_a_terminal_nothing_is_asked_and_nothing_done(bevel: Run, tmp_path: Path) -> None:
@@ -110,7 +124,7 @@ def kubeconfig(path: Path, server: str = "https://127.0.0.1:1", context: str = "
     return str(path)
 
 
-def test_clusters_that_cannot_be_used_exit_3(bevel: Run, tmp_path: Path) -> None:
+def test_clusters_that_cannot_be_used_exit_3(in_process: Run, tmp_path: Path) -> None:
     path = preset(tmp_path)
     other = kubeconfig(tmp_path / "other", context="elsewhere")
     dead = kubeconfig(tmp_path / "dead")
@@ -122,13 +136,13 @@ def test_clusters_that_cannot_be_used_exit_3(bevel: Run, tmp_path: Path) -> None
             (str(tmp_path / "broken"), ["not valid YAML"]),
             (str(tmp_path / "absent"), ["does not exist"]),
         ):
-            result = bevel(*command, "--kubeconfig", config)
+            result = in_process(*command, "--kubeconfig", config)
             assert result.returncode == 3, result.stderr
             assert "Traceback" not in result.stderr
             assert all(word in result.stderr + result.stdout for word in words), result.stderr + result.stdout
-    refused(bevel("check", "--preset", path, "--kubeconfig", dead), 3, "cluster-unreachable", "cannot be reached")
-    refused(bevel("check", "--preset", path, "--kubeconfig", other), 3, "context-unknown", "\n  - known contexts")
-    refused(bevel("plan", "--diff", "--preset", path, "--kubeconfig", dead), 3, "cannot be reached")
+    refused(in_process("check", "--preset", path, "--kubeconfig", dead), 3, "cluster-unreachable", "cannot be reached")
+    refused(in_process("check", "--preset", path, "--kubeconfig", other), 3, "context-unknown", "\n  - known contexts")
+    refused(in_process("plan", "--diff", "--preset", path, "--kubeconfig", dead), 3, "cannot be reached")
 
 
 def test_shared_failure_is_printed_once(bevel: Run, tmp_path: Path) -> None:
