@@ -24,7 +24,7 @@ from bevel_tui.sandbox.workloads.services import BALANCER_ZONE
 from tests.cli.virtual_commands import in_virtual_time, run_command
 from tests.docs.pages import ROOT, list_commands
 
-pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.repeated, pytest.mark.sandbox, pytest.mark.timeout(600)]
 
 PRESET = "besu-haproxy"
 REFUSED = BevelError(Code.NOT_ADMITTED, "").exit_code
@@ -90,14 +90,12 @@ async def test_eks_refuses_domain_auto_and_accepts_a_custom_domain(tmp_path: Pat
         assert await cloud.list_balancers() == [("127-101-1-1.elb.example.net",), ("127-101-2-1.elb.example.net",)]
 
 
-@pytest.mark.repeated
 @in_virtual_time
 async def test_the_command_works_unchanged_on_aks(tmp_path: Path) -> None:
     async with serve_cloud(tmp_path, AKS) as cloud:
         await cloud.run(AUTO, 0)
 
 
-@pytest.mark.repeated
 @pytest.mark.parametrize("nodes", [GKE, DOKS], ids=["gke", "doks"])
 @in_virtual_time
 async def test_small_default_nodes_need_the_small_size(nodes: tuple[str, str, str], tmp_path: Path) -> None:

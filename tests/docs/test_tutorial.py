@@ -15,7 +15,7 @@ from bevel_tui.tasks import stop_tasks
 from tests.cli.virtual_commands import in_virtual_time, run_command
 from tests.docs.pages import ROOT, Edit, list_edits, list_shell_blocks
 
-pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.repeated, pytest.mark.sandbox, pytest.mark.timeout(900)]
 
 PAGE = ROOT / "docs" / "tutorial.md"
 

@@ -12,6 +12,7 @@ import pytest
 
 ROOT = Path(__file__).parents[2]
 EXAMPLE = ROOT / "examples" / "pipeline.py"
+PRESET = str(ROOT / "tests" / "faults" / "tiny.yaml")
 
 
 @pytest.fixture
@@ -48,11 +49,11 @@ def run(*arguments: str, **environ: str) -> subprocess.CompletedProcess[str]:
 @pytest.mark.sandbox
 def test_from_nothing_to_a_report(kubeconfig: str, tmp_path: Path) -> None:
     report = tmp_path / "report.html"
-    done = run("besu-one-cluster", str(report), KUBECONFIG=kubeconfig)
+    done = run(PRESET, str(report), KUBECONFIG=kubeconfig)
     assert done.returncode == 0, done.stderr
     assert "will change: " in done.stdout
     assert "Simulated" in report.read_text()
-    again = run("besu-one-cluster", str(report), KUBECONFIG=kubeconfig)
+    again = run(PRESET, str(report), KUBECONFIG=kubeconfig)
     assert (again.returncode, "nothing to change" in again.stdout) == (0, True), again.stdout + again.stderr
 
 

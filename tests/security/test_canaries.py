@@ -161,6 +161,7 @@ def test_no_secret_is_found_anywhere(preset: str, tmp_path: Path) -> None:
     (tmp_path / "vault").write_text(VAULT + "\n")
     document = yaml.safe_load((ROOT / "presets" / f"{preset}.yaml").read_text())
     if preset.startswith("besu"):
+        document["organizations"][0]["besu"]["validators"] = 1
         document["platform"]["account_password"] = {"env": "CANARY_ACCOUNT"}
         document["vault"] = {"address": "https://vault.example.test:8200", "token": {"file": str(tmp_path / "vault")}}
     document["registry"] = {

@@ -19,6 +19,7 @@ from hypothesis import strategies as st
 from bevel_tui.clusters.kube import contexts, credentials
 from bevel_tui.network.load import parse
 from bevel_tui.records.errors import BevelError, Code, ExitCode
+from tests.marks import repeated
 
 ROOT = Path(__file__).parents[2]
 PRESETS = [path.read_text() for path in sorted((ROOT / "presets").glob("*.yaml"))]
@@ -147,13 +148,14 @@ async def use(path: Path) -> None:
         await credentials.load_credentials(merged, context.name)
 
 
-def test_kubeconfigs(tmp_path: Path) -> None:
+@pytest.mark.parametrize("count", [500, repeated(KUBECONFIG_EXAMPLES)])
+def test_kubeconfigs(tmp_path: Path, count: int) -> None:
     path = tmp_path / "kubeconfig"
     loop = asyncio.new_event_loop()
     refused = 0
 
     @seed(SEED)
-    @examples(KUBECONFIG_EXAMPLES)
+    @examples(count)
     @given(spoiled(KUBECONFIGS))
     def each(text: str | bytes) -> None:
         nonlocal refused
@@ -171,4 +173,4 @@ def test_kubeconfigs(tmp_path: Path) -> None:
         each()
     finally:
         loop.close()
-    assert refused > KUBECONFIG_EXAMPLES / 2
+    assert refused > count / 2

@@ -17,6 +17,8 @@ from bevel_tui.sandbox.process import ClusterSpec, serve
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 
+PRESET = str(Path(__file__).parents[1] / "faults" / "tiny.yaml")
+
 
 def changed(source: Path, target: Path, **cluster: Any) -> str:
     """The kubeconfig with other words about its servers' certificates."""
@@ -29,7 +31,7 @@ def changed(source: Path, target: Path, **cluster: Any) -> str:
 
 
 async def run(kubeconfig: str, **options: Any) -> list[Any]:
-    network = api.load("substrate-one-cluster")
+    network = api.load(PRESET)
     return [event async for event in api.deploy(network, RunOptions(kubeconfig=kubeconfig, **options))]
 
 
@@ -37,10 +39,9 @@ async def test_wrong_certificate_ends_the_run_unless_the_kubeconfig_skips_verifi
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "home"))
-    (cluster,) = api.load("substrate-one-cluster").clusters
+    (cluster,) = api.load(PRESET).clusters
     specs = [ClusterSpec(cluster.context)]
-    domains = [cluster.domain] if cluster.domain else []
-    async with serve(specs, speed=50, state_dir=tmp_path / "state", domains=domains) as running:
+    async with serve(specs, speed=50, state_dir=tmp_path / "state") as running:
         other = base64.b64encode(trustme.CA().cert_pem.bytes()).decode()
         wrong = changed(running.kubeconfig, tmp_path / "wrong", certificate_authority_data=other)
         (*_, ended) = await run(wrong)

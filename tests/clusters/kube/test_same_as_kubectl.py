@@ -13,6 +13,7 @@ import trustme
 from aiohttp import web
 from aiohttp.test_utils import TestServer as LoopbackServer
 
+from tests import preloaded
 from tests.offline.attempts import guard_environment
 from tests.tools import binaries
 
@@ -22,6 +23,7 @@ AUTHORITY = trustme.CA()
 CLIENT = AUTHORITY.issue_cert("jane.test")
 CERTIFICATE, KEY = CLIENT.cert_chain_pems[0].bytes().decode(), CLIENT.private_key_pem.bytes().decode()
 V1, V1BETA1 = "client.authentication.k8s.io/v1", "client.authentication.k8s.io/v1beta1"
+_PLAIN_OPTION = "--kubeconfig $PWD/config"
 
 
 def encode(text):
@@ -45,7 +47,7 @@ class Case:
     #: what the person types at the prompt "Code:"; None: there is no terminal
     typed: str | None = None
     #: how the shell passes the file `config`
-    option: str = "--kubeconfig $PWD/config"
+    option: str = _PLAIN_OPTION
     path: str = ""
 
 
@@ -99,6 +101,15 @@ async def run_in_shell(command, folder, typed):
     return output.decode(errors="replace")
 
 
+async def run_status(case, folder):
+    """Run `bevel-tui status` and return its output. Only a terminal or a pipe needs a shell, and so a new interpreter."""
+    if case.typed is not None or case.option != _PLAIN_OPTION:
+        return await run_in_shell(f"{sys.executable} -m bevel_tui status {case.option}", folder, case.typed)
+    environment = {**os.environ, "SSL_CERT_FILE": str(folder / "ca.pem")}
+    done = await asyncio.to_thread(preloaded.run, ["status", "--kubeconfig", str(folder / "config")], environment, 120)
+    return done.stdout + done.stderr
+
+
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 async def test_server_sees_the_same_user_as_with_kubectl(case, tmp_path):
     try:
@@ -136,7 +147,7 @@ async def test_server_sees_the_same_user_as_with_kubectl(case, tmp_path):
         output = await run_in_shell(f"{kubectl} {case.option} get --raw {case.path}/version", tmp_path, case.typed)
         assert "v1.34.0" in output
         expected, identities = identities, set()
-        output = await run_in_shell(f"{sys.executable} -m bevel_tui status {case.option}", tmp_path, case.typed)
+        output = await run_status(case, tmp_path)
     finally:
         await server.close()
     assert identities == expected, output
