@@ -29,10 +29,14 @@ from textual.widgets import Log
 
 from bevel_tui.text.display.text_width import measure
 from bevel_tui.ui.widgets.lines import Lines
+from tests.marks import repeated
 from tests.ui import screenshots as pictures
+from tests.ui.fast_textual import speed_up_textual
 
 #: one size for each layout: the smallest terminal, and one with room for a second column
 SIZES = ((80, 24), (120, 40))
+#: for a test of behaviour that is the same in both layouts, which other tests compare with their snapshots
+SIZES_WITH_WIDE_REPEATED = (SIZES[0], repeated(SIZES[1]))
 FOLDER = Path(__file__).parent / "snapshots"
 
 
@@ -40,9 +44,10 @@ FOLDER = Path(__file__).parent / "snapshots"
 async def run_app(app: App[Any], size: tuple[int, int]) -> AsyncIterator[Pilot[Any]]:
     """Run the app in a terminal of that size, without animations."""
     app.animation_level = "none"
-    async with app.run_test(size=size, notifications=True) as pilot:
-        await settle(pilot)
-        yield pilot
+    with speed_up_textual(app):
+        async with app.run_test(size=size, notifications=True) as pilot:
+            await settle(pilot)
+            yield pilot
 
 
 async def settle(pilot: Pilot[Any]) -> None:
@@ -84,8 +89,8 @@ def _busy(app: App[Any]) -> bool:
 
 def read_screen(app: App[Any]) -> str:
     """Return the text on the terminal, including screens below dialogs, as lines without trailing spaces."""
-    lines = _printed(app).export_text(styles=False).splitlines()
-    return "\n".join(line.rstrip() for line in lines[: app.size.height]) + "\n"
+    frame = app.screen._compositor.render_update(full=True, screen_stack=app._background_screens)
+    return "".join("".join(strip.text for strip in line).rstrip() + "\n" for line in frame.strips)
 
 
 def read_log(log: Log) -> list[str]:

@@ -9,6 +9,7 @@ import pytest
 from bevel_tui.cli.demo import build_app, start_demo
 from tests.ui.deploy_user import DeployScreenUser
 from tests.ui.pseudo_terminal import run_in_pseudo_terminal
+from tests.ui.served_sandbox import start_sandbox
 from tests.ui.snapshot import run_app, save_screenshot
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
@@ -23,6 +24,7 @@ async def follow(user: DeployScreenUser, *steps: tuple[str, ...]) -> None:
         save_screenshot(user.app, f"demo-{user.app.guide.step}-{keys}-{texts[0][:4]}")
 
 
+@pytest.mark.usefixtures("sandbox_in_process")
 async def test_following_every_suggestion_ends_healthy():
     async with start_demo() as demo, run_app(app := build_app(demo), (80, 24)) as pilot:
         user = DeployScreenUser(app, pilot)
@@ -44,9 +46,17 @@ async def test_following_every_suggestion_ends_healthy():
 
 
 @pytest.mark.repeated
-async def test_leaving_the_path_and_skipping_the_repair_ends_healthy():
+async def test_leaving_the_path_and_skipping_the_repair_ends_healthy(monkeypatch):
+    is_stopped = asyncio.Event()
+
+    async def start_after_stop(contexts, **options):
+        await is_stopped.wait()  # otherwise the first deployment could finish before it is stopped
+        return await start_sandbox(contexts, **options)
+
+    monkeypatch.setattr("bevel_tui.sandbox.process.start", start_after_stop)
     async with start_demo() as demo, run_app(app := build_app(demo), (140, 40)) as pilot:
         app.sessions[0].stop_now()
+        is_stopped.set()
         user = DeployScreenUser(app, pilot)
         await follow(
             user,

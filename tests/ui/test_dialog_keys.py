@@ -70,9 +70,7 @@ def test_only_the_common_keys_decline_and_no_menu_entry_takes_one():
     assert not {key.lower() for key in keys} & {"n", "q", "y"}
 
 
-async def test_y_does_not_confirm_a_dialog_that_has_just_opened_by_itself(monkeypatch):
-    now = 100.0
-    monkeypatch.setattr("bevel_tui.ui.widgets.dialog.monotonic", lambda: now)
+async def test_y_does_not_confirm_a_dialog_that_has_just_opened_by_itself():
     app = BevelApp(BaseScreen())
     results = []
 
@@ -85,4 +83,4 @@ async def test_y_does_not_confirm_a_dialog_that_has_just_opened_by_itself(monkey
             await pilot.press("y")
             await settle(pilot)
             assert results == expected
-            now += 1
+            await pilot.pause(1)

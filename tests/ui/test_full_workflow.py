@@ -21,12 +21,14 @@ from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.wizard.existing_networks import open_preset
 from bevel_tui.ui.wizard.start import StartScreen
 from bevel_tui.ui.wizard.task_screen import TaskScreen
+from tests.deployed import DeployedNetwork, with_deployed_copy
 from tests.platforms.ethereum.networks import with_open_defaults
 from tests.ui.deploy_user import DeployScreenUser
 from tests.ui.snapshot import read_screen, run_app, save_screenshot
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
 SPEED = 60.0
+SMALL = Path(__file__).parents[1] / "faults" / "small.yaml"
 
 
 class Operator(DeployScreenUser):
@@ -73,14 +75,12 @@ class Operator(DeployScreenUser):
 
 
 @pytest.mark.repeated
-@pytest.mark.parametrize("size", [(80, 24), (140, 45)], ids=["80x24", "140x45"])
-async def test_a_fabric_network_lives_and_ends_on_the_screens(
-    size, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+@pytest.mark.usefixtures("sandbox_in_process")
+async def test_a_fabric_network_lives_and_ends_on_the_screens(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     app, setup = build_wizard(str(tmp_path / "no-kubeconfig"), None, SPEED)
     app.theme = os.environ.get("BEVEL_TUI_THEME", "dark")
-    async with run_app(app, size) as pilot:
+    async with run_app(app, (80, 24)) as pilot:
         ann = Operator(app, pilot)
         await ann.press_keys("enter")
         await ann.expect_screen("clusters", "2 of 3 selected", "● ready")
@@ -109,8 +109,9 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.types("insurer")
         await ann.steps("ctrl+n", "4")
         await ann.expect_screen("changes", "channel claims is created", "+ organization insurer")
-        if size == (140, 45):  # the warnings come first, and fill a small screen
-            await ann.wait_for_text("insurer joins")
+        await pilot.resize_terminal(140, 45)  # the warnings come first, and fill a small screen
+        await ann.wait_for_text("insurer joins")
+        await pilot.resize_terminal(80, 24)
         await ann.press_keys("ctrl+n")
         await ann.expect_screen("changes-asked", "+ organization insurer")
         assert "handoff" not in read_screen(app)
@@ -176,65 +177,58 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
     assert not list(tmp_path.glob("*.yaml"))
 
 
+@with_deployed_copy(str(SMALL))
 async def test_a_network_of_an_earlier_session_is_found_and_compared(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    deployed: DeployedNetwork, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
     preset = tmp_path / "mine.yaml"
-    preset.write_text((Path(__file__).parents[1] / "faults" / "small.yaml").read_text() + "# my note\n")
-    network = api.load(str(preset))
-    contexts, domains = [ClusterSpec(c.context) for c in network.clusters], [str(c.domain) for c in network.clusters]
-    async with serve(contexts, speed=SPEED, state_dir=tmp_path / "state", domains=domains) as clusters:
-        kubeconfig = str(clusters.kubeconfig)
-        events = [
-            event
-            async for event in api.deploy(network, api.RunOptions(kubeconfig=kubeconfig, journal=False, check=False))
-        ]
-        assert events[-1].outcome == "ok"
+    preset.write_text(SMALL.read_text() + "# my note\n")
+    network, kubeconfig = deployed.network, deployed.options.kubeconfig
 
-        app, setup = build_wizard(kubeconfig, None, SPEED)
-        async with run_app(app, (140, 45)) as pilot:
-            ann = Operator(app, pilot)
-            await ann.expect_screen("found", "Your networks", network.name, "accepts transactions")
-            await ann.press_keys("enter")
-            await ann.expect_screen("blocks", "HEALTHY", "Logs: ", "No backup recorded", "B Back up")
-            await ann.press_keys("E")
-            await ann.wait_for_text("Who may connect through the gateways.")
-            await ann.press_keys("escape")
-            await ann.press_keys("o")
-            await ann.expect_screen("connection", "--connect-to ::127.")
-            await ann.steps("escape", "escape")
+    app, setup = build_wizard(kubeconfig, None, SPEED)
+    async with run_app(app, (140, 45)) as pilot:
+        ann = Operator(app, pilot)
+        await ann.expect_screen("found", "Your networks", network.name, "accepts transactions")
+        await ann.press_keys("enter")
+        await ann.expect_screen("blocks", "HEALTHY", "Logs: ", "No backup recorded", "B Back up")
+        await ann.press_keys("E")
+        await ann.wait_for_text("Who may connect through the gateways.")
+        await ann.press_keys("escape")
+        await ann.press_keys("o")
+        await ann.expect_screen("connection", "--connect-to ::127.")
+        await ann.steps("escape", "escape")
 
-            # its file, opened like any other preset
-            open_preset(app, setup, preset)
-            await ann.wait_for_text("Nothing would change")
-            setup.draft.add_organization()
-            await ann.wait_for_text("+ organization", "1 member node")
-            await ann.steps("ctrl+s", "enter")
-            assert preset.read_text().endswith("# my note\n") and api.load(str(preset)) != network
+        # its file, opened like any other preset
+        open_preset(app, setup, preset)
+        await ann.wait_for_text("Nothing would change")
+        setup.draft.add_organization()
+        await ann.wait_for_text("+ organization", "1 member node")
+        await ann.steps("ctrl+s", "enter")
+        assert preset.read_text().endswith("# my note\n") and api.load(str(preset)) != network
 
-        # the command `dashboard` has the same actions
-        app = BevelApp(build_screen(api.watch(kubeconfig=kubeconfig), kubeconfig=kubeconfig, probe=None))
-        async with run_app(app, (80, 24)) as pilot:
-            ann = Operator(app, pilot)
-            await ann.wait_for_text("UNKNOWN", "validator-1")  # without checks, no node is asked
-            await ann.steps("m", "E")
-            await ann.wait_for_text("You can change these")
-            await ann.steps("slash", *"beta", "space", *"members", "enter", "enter", "2", "enter")
-            await ann.wait_for_text("1 → 2", "+ beta/member-beta-2")
-            await ann.steps("backspace")
-            await ann.wait_for_text("Nothing would change")
-            await ann.steps("escape", "escape")
-            await app.screen.run_action("manage('close')")  # the menu omits it for a network that is closed already
-            await ann.wait_for_text("bevel-tui close ")
-            await ann.press_keys("c")
-            assert (await ann.waits_for_run(1)).deployment.options.close
+    # the command `dashboard` has the same actions
+    app = BevelApp(build_screen(api.watch(kubeconfig=kubeconfig), kubeconfig=kubeconfig, probe=None))
+    async with run_app(app, (80, 24)) as pilot:
+        ann = Operator(app, pilot)
+        await ann.wait_for_text("UNKNOWN", "validator-1")  # without checks, no node is asked
+        await ann.steps("m", "E")
+        await ann.wait_for_text("You can change these")
+        await ann.steps("slash", *"beta", "space", *"members", "enter", "enter", "2", "enter")
+        await ann.wait_for_text("1 → 2", "+ beta/member-beta-2")
+        await ann.steps("backspace")
+        await ann.wait_for_text("Nothing would change")
+        await ann.steps("escape", "escape")
+        await app.screen.run_action("manage('close')")  # the menu omits it for a network that is closed already
+        await ann.wait_for_text("bevel-tui close ")
+        await ann.press_keys("c")
+        assert (await ann.waits_for_run(1)).deployment.options.close
 
 
 @pytest.mark.repeated
 async def test_a_network_is_closed_and_restored_on_the_screens(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    network = api.load(str(Path(__file__).parents[1] / "faults" / "small.yaml"))
+    network = api.load(str(SMALL))
     contexts, domains = [ClusterSpec(c.context) for c in network.clusters], [str(c.domain) for c in network.clusters]
     async with serve(contexts, speed=SPEED, state_dir=tmp_path / "state", domains=domains) as clusters:
         kubeconfig = str(clusters.kubeconfig)

@@ -25,6 +25,7 @@ from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.wizard.session import Hooks, Setup
 from bevel_tui.ui.wizard.step import create_step_screen
 from bevel_tui.ui.wizard.task_screen import TaskScreen
+from tests.marks import repeat_except
 from tests.sample_events import T0
 from tests.ui import replayed_sessions
 from tests.ui.dashboard import sample_snapshots
@@ -38,7 +39,8 @@ MINUTES = float(os.environ.get("BEVEL_TUI_MONKEY_MINUTES", "0"))
 FIRST_SEED = int(os.environ.get("BEVEL_TUI_MONKEY_SEED", "0"))
 ACTIONS = 60 if MINUTES else 8
 
-pytestmark = pytest.mark.timeout(600 + 60 * MINUTES)
+# In real time, every frame is drawn, and the minutes are real ones.
+pytestmark = [pytest.mark.timeout(600 + 60 * MINUTES), pytest.mark.usefixtures("real_time")]
 
 
 def show_run(app, events, screen=DeployScreen):
@@ -127,6 +129,11 @@ SCENES = {
     "dashboard-changes": at_changes,
     "task": at_failed_task,
 }
+#: at least one for each screen; the others show the same screens with other data
+MAIN_SCENES = (
+    "start", "start-with-network", "wizard-organizations", "wizard-review", "settings-besu-haproxy", "run-failed", "reach-live",
+    "dashboard-with_failed_job", "dashboard-partitioned", "task",
+)  # fmt: skip
 
 
 async def walk(scene, seed, monkeypatch, folder):
@@ -155,7 +162,7 @@ async def walk(scene, seed, monkeypatch, folder):
     return reports
 
 
-@pytest.mark.parametrize("scene", SCENES)
+@pytest.mark.parametrize("scene", repeat_except(SCENES, *MAIN_SCENES))
 async def test_random_input_breaks_no_rule(scene, monkeypatch, tmp_path):
     async def find_no_charts(_network):  # the monkey may have typed the name of a repository
         return ()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import re
 import shutil
@@ -14,7 +15,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.records.steps import ReleaseStep
-from bevel_tui.sandbox.process import start
+from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.ui.pseudo_terminal import run_in_pseudo_terminal
 from tests.ui.terminal import TIMEOUT_SECONDS, Terminal, environment, run_in_tmux
 
@@ -162,17 +163,18 @@ def test_plain_questions_are_menus_on_a_capable_terminal(tmp_path: Path) -> None
     assert api.load(str(tmp_path / "besu-one-cluster.yaml")) == api.load("besu-one-cluster")
 
 
+@pytest.mark.usefixtures("real_time")
 async def test_a_command_continues_only_after_a_yes(tmp_path: Path) -> None:
-    clusters = await start(["bevel-east"], speed=60)
-    try:
-        arguments = ("destroy", "--preset", "besu-one-cluster", "--kubeconfig", str(clusters.kubeconfig))
+    def give_answers(kubeconfig: Path) -> None:
+        arguments = ("destroy", "--preset", "besu-one-cluster", "--kubeconfig", str(kubeconfig))
         for answer, exit_code in (("\r", 130), ("\x03", 130), ("y\r", 0)):
             with run_in_pseudo_terminal(tmp_path, *arguments, TERM="xterm") as person:
                 person.wait("Stop network", "(y/N)")
                 person.text(answer)
                 assert person.ended() == exit_code, answer
-    finally:
-        await clusters.stop()
+
+    async with serve([ClusterSpec("bevel-east")], speed=60, state_dir=tmp_path / "state") as clusters:
+        await asyncio.to_thread(give_answers, clusters.kubeconfig)
 
 
 def test_without_a_terminal_it_says_what_to_do(tmp_path: Path) -> None:
@@ -248,10 +250,12 @@ def test_in_a_browser_behind_textual_serve(tmp_path: Path) -> None:
 @pytest.mark.repeated
 def test_a_deployment_in_a_browser_ends_with_its_visitor(tmp_path: Path) -> None:
     """The live panels, and that a closed tab leaves no simulated cluster behind and a run that has a last word."""
-    with Browser(tmp_path, "--preset", "besu-two-clusters", "--sandbox", "--speed", SPEED, "-o", "screen") as visitor:
+    # At this speed, the deployment would take longer than the test's timeout, so it cannot end by itself.
+    with Browser(tmp_path, "--preset", "besu-two-clusters", "--sandbox", "--speed", "0.1", "-o", "screen") as visitor:
         visitor.wait(b"besu-two-clusters")
-        visitor.wait(b"validator")  # a node: the plan is there
+        visitor.wait(b"Validators")  # the plan is there
         visitor.closed()
     assert not sandboxes(tmp_path)
     (journal,) = (tmp_path / "xdg_state_home").rglob("events.jsonl")
-    assert json.loads(journal.read_text().splitlines()[-1])["type"] == "run-finished"
+    last_event = json.loads(journal.read_text().splitlines()[-1])
+    assert (last_event["type"], last_event["outcome"]) == ("run-finished", "interrupted")

@@ -18,7 +18,7 @@ from bevel_tui.tasks import run_tasks
 from bevel_tui.ui.dashboard.pulse_feed import PulseFeed
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.views.dashboard.pulse_history import PulseHistory
-from tests.deployed import DeployedNetwork, with_deployed_copy
+from tests.deployed import DeployedNetwork, mark_deployed_copy, with_deployed_copy
 
 
 async def wait_for_state(is_reached: Callable[[], object]) -> None:
@@ -84,12 +84,12 @@ def forbid_paths(deployed: DeployedNetwork, *parts: str) -> None:
         cluster.faults.append(refuse)
 
 
-@with_deployed_copy("besu-laptop")
+@with_deployed_copy("besu-one-cluster")
 async def test_besu_pulse_only_reads_and_its_requests_do_not_grow_with_traffic(deployed: DeployedNetwork) -> None:
     await compare_idle_and_busy(deployed)
 
 
-@with_deployed_copy("besu-laptop")
+@with_deployed_copy("besu-one-cluster")
 async def test_without_probing_only_usage_is_read(deployed: DeployedNetwork) -> None:
     before = count_api_requests(deployed)
     async with follow_pulse(deployed, probe=None) as feed:
@@ -106,7 +106,7 @@ async def test_fabric_pulse_only_reads_and_its_requests_do_not_grow_with_traffic
 
 
 @pytest.mark.repeated
-@with_deployed_copy("besu-haproxy")
+@with_deployed_copy("besu-two-clusters")
 async def test_another_node_takes_over_from_one_that_cannot_be_read(deployed: DeployedNetwork) -> None:
     async with follow_pulse(deployed) as feed:
         await wait_for_state(lambda: get_history(feed).intervals)
@@ -119,7 +119,7 @@ async def test_another_node_takes_over_from_one_that_cannot_be_read(deployed: De
 
 
 @pytest.mark.repeated
-@with_deployed_copy("besu-haproxy")
+@with_deployed_copy("besu-two-clusters")
 async def test_without_permissions_blocks_come_from_the_checks(deployed: DeployedNetwork) -> None:
     forbid_paths(deployed, "/portforward", "metrics.k8s.io")
     async with follow_pulse(deployed) as feed:
@@ -131,7 +131,10 @@ async def test_without_permissions_blocks_come_from_the_checks(deployed: Deploye
 
 
 @pytest.mark.repeated
-@pytest.mark.parametrize("preset", ["quorum-one-cluster", "substrate-one-cluster"])
+@pytest.mark.parametrize(
+    "preset",
+    [pytest.param(name, marks=mark_deployed_copy(name)) for name in ("quorum-one-cluster", "substrate-one-cluster")],
+)
 def test_other_ledgers_show_blocks(preset: str) -> None:
     @with_deployed_copy(preset)
     async def check_blocks(deployed: DeployedNetwork) -> None:

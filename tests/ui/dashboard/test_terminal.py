@@ -20,13 +20,14 @@ pytestmark = [
     pytest.mark.sandbox,
     pytest.mark.skipif(shutil.which("tmux") is None, reason="tmux is not installed"),
     pytest.mark.timeout(400),
+    pytest.mark.usefixtures("real_time"),
 ]
 
 FAULT = "crash:*genesis*"
 
 
 async def test_a_broken_network_is_mended_from_the_dashboard(tmp_path: Path) -> None:
-    network = api.load("besu-one-cluster")
+    network = api.load(str(Path(__file__).parents[2] / "faults" / "tiny.yaml"))
     context = network.clusters[0].context
     async with serve([ClusterSpec(context)], speed=30, state_dir=tmp_path / "state", faults=[FAULT]) as running:
         kubeconfig = str(running.kubeconfig)
@@ -38,7 +39,7 @@ async def test_a_broken_network_is_mended_from_the_dashboard(tmp_path: Path) -> 
 
         def mend() -> None:
             with run_in_tmux(tmp_path, "dashboard", "--kubeconfig", kubeconfig, size=(100, 30)) as person:
-                person.wait("Job besu-genesis-init failed", "simulated", "besu-one-cluster")
+                person.wait("Job besu-genesis-init failed", "simulated", "tiny")
                 person.keys("1", "Enter")
                 person.wait("About JOB-BACKOFF", "BackoffLimitExceeded")  # not the preview: the screen
                 person.keys("a")
@@ -50,7 +51,7 @@ async def test_a_broken_network_is_mended_from_the_dashboard(tmp_path: Path) -> 
                 person.keys("d")
                 person.wait("✓ resolved")
                 person.keys("Escape")
-                person.wait("5 of 7 releases")
+                person.wait("1 of 3 releases")
                 # The finding can disappear before the repair has ended, and quitting would then need confirmation.
                 person.keys("4")
                 person.wait("Rerun the Job (")
