@@ -21,6 +21,7 @@ from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.state import RunView
+from tests.marks import repeated
 from tests.sample_events import T0
 from tests.ui.contrast import assert_legible
 from tests.ui.deploy_states import (
@@ -37,16 +38,29 @@ from tests.ui.deploy_states import (
     unreachable,
 )
 from tests.ui.replayed_sessions import ReplayedSession, load_recording, take_events_until
-from tests.ui.snapshot import SIZES, is_too_wide
+from tests.ui.snapshot import SIZES, SIZES_WITH_WIDE_REPEATED, is_too_wide
 from tests.views.hosts.sample_links import FIREWALL_RULES, early_links
 
+#: together they have every style
+STYLED_STATES = ("several", "held", "done")
 
-@pytest.mark.parametrize("size", SIZES, ids=lambda s: f"{s[0]}x{s[1]}")
-@pytest.mark.parametrize("state", STATES)
+
+def list_cases(states, always_wide):
+    """Return each state at each size. In the wide layout, all but some of them are `repeated`."""
+    return [
+        (pytest.param if size == (80, 24) or state in always_wide else repeated)(
+            state, size, id=f"{state}-{size[0]}x{size[1]}"
+        )
+        for state in states
+        for size in SIZES
+    ]
+
+
+@pytest.mark.parametrize(("state", "size"), list_cases(STATES, STYLED_STATES))
 async def test_every_state_at_every_size(state, size, snapshot):
     async with DeployScreenDriver(STATES[state](), size) as shown:
         snapshot(shown.pilot, f"deploy-{state}")
-        if size == (120, 40) and state in ("several", "held", "done"):  # together they have every style
+        if size == (120, 40) and state in STYLED_STATES:
             await assert_legible(shown.pilot)
         assert not any(is_too_wide(lines) for lines in shown.app.screen.query(Lines) if lines.region.area)
 
@@ -54,7 +68,7 @@ async def test_every_state_at_every_size(state, size, snapshot):
 # ---------------------------------------------------------------- the keys
 
 
-@pytest.mark.parametrize("size", SIZES, ids=lambda s: f"{s[0]}x{s[1]}")
+@pytest.mark.parametrize("size", SIZES_WITH_WIDE_REPEATED, ids=lambda s: f"{s[0]}x{s[1]}")
 async def test_a_part_of_the_drawing_opens_its_steps(size, snapshot):
     async with DeployScreenDriver(STATES["running"](), size) as shown:
         await shown.press("right", "enter")
@@ -176,7 +190,7 @@ async def test_the_cursor_follows_until_it_is_moved():
         assert tree.chosen.key == first
 
 
-@pytest.mark.parametrize("size", SIZES, ids=lambda s: f"{s[0]}x{s[1]}")
+@pytest.mark.parametrize("size", SIZES_WITH_WIDE_REPEATED, ids=lambda s: f"{s[0]}x{s[1]}")
 async def test_events_and_logs_remain_after_the_pod_is_deleted(size, snapshot):
     async with DeployScreenDriver(list(load_recording("besu-haproxy")), size) as shown:
         step = next(s for s in shown.session.view.steps.values() if s.release == "genesis" and s.logs)
@@ -192,7 +206,7 @@ async def test_events_and_logs_remain_after_the_pod_is_deleted(size, snapshot):
         assert shown.session.control.watched is None
 
 
-@pytest.mark.parametrize("size", SIZES, ids=lambda s: f"{s[0]}x{s[1]}")
+@pytest.mark.parametrize("size", SIZES_WITH_WIDE_REPEATED, ids=lambda s: f"{s[0]}x{s[1]}")
 async def test_records_are_copied_in_every_form(size, snapshot, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     async with DeployScreenDriver(load_sample_run("healthy_start"), size) as shown:
@@ -297,8 +311,7 @@ async def test_text_from_clusters_cannot_draw():
 # ---------------------------------------------------------------- reachability
 
 
-@pytest.mark.parametrize("size", SIZES, ids=lambda s: f"{s[0]}x{s[1]}")
-@pytest.mark.parametrize("state", REACHED)
+@pytest.mark.parametrize(("state", "size"), list_cases(REACHED, ["done"]))
 async def test_reachability_at_every_size(state, size, snapshot):
     async with DeployScreenDriver(REACHED[state](), size) as shown:
         await shown.press("r")

@@ -19,8 +19,9 @@ from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.wizard import start
 from bevel_tui.ui.wizard.step import create_step_screen
 from bevel_tui.views.dashboard.network_list import summarize_networks
+from tests.marks import repeat_except, repeated
 from tests.ui.dashboard.sample_snapshots import healthy
-from tests.ui.snapshot import SIZES, read_screen, run_app, settle, wait_for_text
+from tests.ui.snapshot import SIZES, SIZES_WITH_WIDE_REPEATED, read_screen, run_app, settle, wait_for_text
 from tests.ui.wizard import (
     DEAD,
     assert_shows,
@@ -80,7 +81,7 @@ def test_no_running_network_can_change_its_ledger():
         assert locks["platform", "type"], name
 
 
-@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize("size", SIZES_WITH_WIDE_REPEATED)
 async def test_edits_show_their_effect_and_can_be_undone(size, snapshot, monkeypatch, tmp_path):
     app, setup = edit_running_network(monkeypatch, tmp_path)
     async with run_app(app, size) as pilot:
@@ -122,7 +123,7 @@ async def test_an_emptied_advanced_field_stays(monkeypatch, tmp_path):
         assert setup.draft.get(("dns", "ttl")) == 90
 
 
-@pytest.mark.parametrize("step", ["platform", "gateway", "access"])
+@pytest.mark.parametrize("step", repeat_except(["platform", "gateway", "access"], "gateway"))
 async def test_moving_through_a_step_changes_no_answer(step, monkeypatch, tmp_path):
     app, setup = edit_running_network(monkeypatch, tmp_path)
     setup.running = None
@@ -209,7 +210,7 @@ async def test_many_contexts_get_room_and_dead_ones_come_last(size, least, monke
         assert_shows(pilot, "/ Filter")
 
 
-@pytest.mark.parametrize("keys", [("left", "space"), ("left",), ("space",)])
+@pytest.mark.parametrize("keys", [("left", "space"), repeated(("left",)), repeated(("space",))])
 async def test_space_confirms_the_answer_that_an_arrow_key_has_chosen(keys, monkeypatch, tmp_path):
     app, setup = edit_running_network(monkeypatch, tmp_path, "fabric-two-clusters")
     async with run_app(app, (80, 24)) as pilot:

@@ -13,6 +13,7 @@ from textual.widgets import Input
 
 from bevel_tui.ui.widgets.form import Form, TypedField
 from bevel_tui.ui.wizard.step import create_step_screen
+from tests.marks import repeated
 from tests.ui.snapshot import run_app, settle
 from tests.ui.wizard import open_wizard, ready_context
 
@@ -34,7 +35,7 @@ async def burst(pilot: Pilot[Any], keys: tuple[str, ...]) -> None:
     await settle(pilot)
 
 
-both = pytest.mark.parametrize("press", [one_by_one, burst])
+both = pytest.mark.parametrize("press", [repeated(one_by_one), burst])
 
 
 async def at_clusters(pilot: Pilot[Any]) -> None:
@@ -48,7 +49,7 @@ def value(pilot: Pilot[Any], name: str) -> str:
     return pilot.app.screen.query_one(f"#field-{name}", Input).value
 
 
-@both
+@pytest.mark.parametrize("press", [one_by_one, burst])
 async def test_an_emptied_field_takes_what_is_typed(press: Press, monkeypatch, tmp_path: Path) -> None:
     app, setup = open_wizard(monkeypatch, tmp_path, (ready_context("kind-a"), ready_context("kind-b")))
     async with run_app(app, (120, 40)) as pilot:

@@ -29,6 +29,7 @@ async def click(pilot, text):
     assert await wait_for_final_screen(pilot) != before, f"the click on {text!r} had no effect on\n{before}"
 
 
+@pytest.mark.repeated
 @pytest.mark.parametrize(("size", "next_step"), [((80, 24), "^n"), ((140, 40), " ›")], ids=["footer", "buttons"])
 async def test_the_mouse_alone_deploys_a_network(size, next_step, monkeypatch, tmp_path):
     deployed = DeployRequests()

@@ -7,6 +7,7 @@ from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.wizard.session import Hooks
 from bevel_tui.ui.wizard.step import create_step_screen
+from tests.marks import repeated
 from tests.ui.deploy_user import DeployScreenUser
 from tests.ui.snapshot import read_screen, run_app, settle
 from tests.ui.wizard import (
@@ -41,7 +42,7 @@ async def open_review(pilot, setup):
     await settle(pilot)
 
 
-@pytest.mark.parametrize("to_ledger", [(), ("down",)], ids=["besu", "fabric"])
+@pytest.mark.parametrize("to_ledger", [repeated(()), ("down",)], ids=["besu", "fabric"])
 async def test_enter_accepts_every_page_but_access_and_all_fit(to_ledger, monkeypatch, tmp_path):
     app, setup = open_wizard(monkeypatch, tmp_path, map(ready_context, CONTEXTS))
     async with run_app(app, (80, 24)) as pilot:
@@ -79,7 +80,7 @@ async def test_deploying_first_scrolls_through_the_permanent_values(wizard):
             assert value in "".join(screens)
 
 
-@pytest.mark.parametrize("keys", [("1",), ("slash", "z", "enter")], ids=["tab", "search"])
+@pytest.mark.parametrize("keys", [("1",), repeated(("slash", "z", "enter"))], ids=["tab", "search"])
 async def test_a_value_that_changed_out_of_sight_is_shown_before_deploying(keys, wizard):
     app, setup = wizard
     async with run_app(app, (80, 24)) as pilot:
@@ -94,6 +95,7 @@ async def test_a_value_that_changed_out_of_sight_is_shown_before_deploying(keys,
         assert isinstance(app.screen, Dialog)
 
 
+@pytest.mark.repeated
 async def test_the_rows_rename_an_organization_add_a_channel_and_choose_the_founder(wizard):
     app, setup = wizard
     async with run_app(app, (80, 24)) as pilot:
@@ -144,14 +146,18 @@ async def test_the_open_access_of_a_trial_does_not_move_to_real_clusters(wizard)
 
 
 @pytest.mark.sandbox
+@pytest.mark.usefixtures("sandbox_in_process")
 async def test_after_a_deployment_the_review_is_locked_current_and_next_to_home(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    app, _ = build_wizard(str(tmp_path / "no-kubeconfig"), None, 60)
+    app, setup = build_wizard(str(tmp_path / "no-kubeconfig"), None, 60)
     async with run_app(app, (80, 24)) as pilot:
         user = DeployScreenUser(app, pilot)
+        for key, text in (("enter", "2 of 3 selected"), ("space", "1 of 3 selected")):
+            await user.press_keys(key)
+            await user.wait_for_text(text)
+        for role, count in (("validators", 1), ("members", 0)):  # the smallest network keeps the test short
+            setup.draft.set(("organizations", 0, "besu", role), count)
         for key, text in (
-            ("enter", "2 of 3 selected"),
-            ("space", "1 of 3 selected"),
             ("ctrl+r", "Ready to deploy"),
             ("ctrl+n", "Access: Only pods in the cluster."),
             ("y", "is deployed"),

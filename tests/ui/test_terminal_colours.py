@@ -12,6 +12,7 @@ import yaml
 from bevel_tui.text.display.light_terminal import parse_colorfgbg
 from bevel_tui.ui.terminal_background import parse_response
 from bevel_tui.ui.textual_internals import BackgroundReported, InputReader
+from tests.marks import repeated
 from tests.ui.pseudo_terminal import run_in_pseudo_terminal
 
 QUERY = "\x1b]11;?\x07"
@@ -41,7 +42,7 @@ def set_theme(folder, theme):
         path.write_text(f"theme: {theme}\n")
 
 
-@pytest.mark.parametrize(("setting", "theme"), [(None, "light"), ("dark", "dark")])
+@pytest.mark.parametrize(("setting", "theme"), [(None, "light"), repeated("dark", "dark")])
 def test_colorfgbg_chooses_the_first_frames_theme_unless_one_is_set(tmp_path, setting, theme):
     set_theme(tmp_path, setting)
     with open_home_screen(tmp_path, COLORFGBG="0;15", NO_COLOR="") as terminal:
@@ -50,7 +51,7 @@ def test_colorfgbg_chooses_the_first_frames_theme_unless_one_is_set(tmp_path, se
     assert QUERY not in terminal.written
 
 
-@pytest.mark.parametrize(("response", "theme"), [(WHITE, "light"), (BLACK, "dark")], ids=["white", "black"])
+@pytest.mark.parametrize(("response", "theme"), [(WHITE, "light"), repeated(BLACK, "dark")], ids=["white", "black"])
 def test_the_response_chooses_the_first_frames_theme_and_typed_keys_survive(tmp_path, response, theme):
     with open_home_screen(tmp_path) as terminal:
         terminal.text(response + F1)  # at once, so that the test does not race with the first frame
@@ -105,7 +106,8 @@ def test_no_color_paints_nothing_and_shows_the_cursor_in_reverse_video(tmp_path)
 
 
 @pytest.mark.parametrize(
-    ("colorfgbg", "setting", "yellow"), [("0;15", None, "38;5;130"), ("15;0", "light", "33"), ("", "light", "38;5;130")]
+    ("colorfgbg", "setting", "yellow"),
+    [("0;15", None, "38;5;130"), repeated("15;0", "light", "33"), ("", "light", "38;5;130")],
 )
 def test_commands_use_darker_colours_on_a_light_terminal(tmp_path, colorfgbg, setting, yellow):
     set_theme(tmp_path, setting)

@@ -26,9 +26,10 @@ from bevel_tui.ui.wizard.context_rows import column_widths, shortened
 from bevel_tui.ui.wizard.file_dialog import FileDialog
 from bevel_tui.ui.wizard.session import Hooks, Setup
 from bevel_tui.ui.wizard.start import StartScreen
+from tests.marks import repeated
 from tests.platforms.besu.partners import make_file
 from tests.ui.contrast import assert_legible
-from tests.ui.snapshot import SIZES, read_screen, run_app, settle, wait_for_text
+from tests.ui.snapshot import read_screen, run_app, settle, wait_for_text
 from tests.ui.wizard import (
     CLUSTERS,
     EAST,
@@ -57,9 +58,21 @@ async def select_two_clusters(pilot: Pilot[Any]) -> None:
     await press(pilot, "space", "down", "space")
 
 
-@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize(
+    ("size", "themed_screens"),
+    [
+        # each change of the theme styles all open screens again, so one screen stands for those with its widgets
+        pytest.param((80, 24), ("start", "clusters"), id="80x24"),
+        pytest.param((120, 40), (), id="120x40"),
+        repeated((80, 24), ("domains-wrong", "review", "review-preset", "deploy-asks"), id="later-themes"),
+    ],
+)
 async def test_every_screen_at_every_size(
-    size: tuple[int, int], snapshot: Snapshot, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+    size: tuple[int, int],
+    themed_screens: tuple[str, ...],
+    snapshot: Snapshot,
+    monkeypatch: pytest.MonkeyPatch,
+    tmp_path: Path,
 ) -> None:
     monkeypatch.setattr(Plan, "id", "0123456789ab")  # the real one changes with every change of a chart's values
     app, _setup = open_wizard(
@@ -71,15 +84,7 @@ async def test_every_screen_at_every_size(
             await settle(pilot)
             await wait_until_idle(pilot)
             snapshot(pilot, name)
-            # each change of the theme styles all open screens again, so one screen stands for those with its widgets
-            if size == (80, 24) and name in (
-                "start",
-                "clusters",
-                "domains-wrong",
-                "review",
-                "review-preset",
-                "deploy-asks",
-            ):
+            if name in themed_screens:
                 await assert_legible(pilot)
 
         await wait_until_idle(pilot)
@@ -512,6 +517,7 @@ def _check_columns(room: int) -> None:
     assert len(short) <= columns["Context"] and short.startswith("arn:aws") and short.endswith("cluster/east")
 
 
+@pytest.mark.repeated
 async def test_two_hundred_contexts(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     app, setup = open_wizard(monkeypatch, tmp_path, [ready_context(f"cluster-{i:03}") for i in range(200)])
     async with run_app(app, (80, 24)) as pilot:
@@ -650,21 +656,13 @@ async def test_next_and_skip_take_the_highlighted_answer(monkeypatch, tmp_path) 
         assert (get_current_step(pilot), setup.draft.gateway) == ("review", "ambassador")
 
 
-async def test_the_ledgers_description_follows_the_cursor(monkeypatch, tmp_path) -> None:
-    app, _ = open_wizard(monkeypatch, tmp_path, THREE_CLUSTERS)
-    async with run_app(app, (80, 24)) as pilot:
-        await select_two_clusters(pilot)
-        await press(pilot, "ctrl+n", "down")
-        await settle(pilot)
-        assert_shows(pilot, "Each is visible only to its organizations.")
-
-
-async def test_the_footer_offers_space_on_an_unselected_option(monkeypatch, tmp_path):
+async def test_the_description_and_the_footer_follow_the_cursor_to_an_unselected_ledger(monkeypatch, tmp_path):
     app, setup = open_wizard(monkeypatch, tmp_path)
     async with run_app(app, (80, 24)) as pilot:
         await select_two_clusters(pilot)
         await press(pilot, "ctrl+n", "down")
         await wait_for_text(pilot, "space Select")
+        assert_shows(pilot, "Each is visible only to its organizations.")
         await press(pilot, "space")
         assert (setup.draft.platform, app.screen.get_key_label("select")) == ("fabric", "")
 

@@ -55,7 +55,7 @@ from tests.ui.dashboard.sample_snapshots import (
     with_missing_image,
     with_unreachable_cluster,
 )
-from tests.ui.snapshot import SIZES, read_log, read_screen, run_app, settle
+from tests.ui.snapshot import SIZES, SIZES_WITH_WIDE_REPEATED, read_log, read_screen, run_app, settle
 
 Compare = Callable[[Pilot[Any], str], None]
 
@@ -83,7 +83,7 @@ async def test_the_first_screen(name: str, size: tuple[int, int], snapshot: Comp
         snapshot(pilot, f"dashboard-{name}")
 
 
-@pytest.mark.parametrize("size", SIZES, ids=lambda size: f"{size[0]}x{size[1]}")
+@pytest.mark.parametrize("size", SIZES_WITH_WIDE_REPEATED, ids=lambda size: f"{size[0]}x{size[1]}")
 async def test_from_a_finding_to_its_object_and_its_logs(size: tuple[int, int], snapshot: Compare) -> None:
     async with open_dashboard(FakeWatch(with_missing_image()), size) as (pilot, _):
         await pilot.press("1", "enter")
@@ -110,7 +110,7 @@ async def test_from_a_finding_to_its_object_and_its_logs(size: tuple[int, int], 
         assert isinstance(pilot.app.screen, DashboardScreen)
 
 
-@pytest.mark.parametrize("size", SIZES, ids=lambda size: f"{size[0]}x{size[1]}")
+@pytest.mark.parametrize("size", SIZES_WITH_WIDE_REPEATED, ids=lambda size: f"{size[0]}x{size[1]}")
 async def test_inside_of_an_organization(size: tuple[int, int], snapshot: Compare) -> None:
     async with open_dashboard(FakeWatch(with_missing_image()), size) as (pilot, _):
         await pilot.press("shift+tab", "down", "enter")
@@ -244,7 +244,7 @@ async def test_an_action_is_asked_with_its_command_before_it_happens(monkeypatch
         assert source.repair_outcome.state == "waiting"
 
 
-@pytest.mark.parametrize("size", SIZES, ids=lambda size: f"{size[0]}x{size[1]}")
+@pytest.mark.parametrize("size", SIZES_WITH_WIDE_REPEATED, ids=lambda size: f"{size[0]}x{size[1]}")
 async def test_one_confirmation_repairs_all_nodes_of_a_row(size, monkeypatch, snapshot) -> None:
     done = []
 

@@ -26,6 +26,7 @@ from bevel_tui.ui.help_screen import HelpScreen
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.views.snapshots.objects import ScreenSubject
+from tests.marks import repeated
 from tests.ui.dashboard.dashboard_driver import open_dashboard, read_tab_text, wait_until_drawn
 from tests.ui.dashboard.sample_snapshots import (
     JOB,
@@ -114,7 +115,7 @@ async def test_question_mark_lists_the_keys_of_this_screen():
     [
         ("carrier in west", OrganizationScreen),
         (f"pod {POD}", ObjectScreen),
-        ("svc member-supplychain", ObjectScreen),
+        repeated("svc member-supplychain", ObjectScreen),
         ("POD-IMG", FindingScreen),
     ],
 )
@@ -124,7 +125,7 @@ async def test_colon_goes_to_organizations_objects_and_findings(query, kind):
         assert isinstance(pilot.app.screen, kind)
 
 
-@pytest.mark.parametrize("query", ["pods", "po"])
+@pytest.mark.parametrize("query", [repeated("pods"), "po"])
 async def test_colon_lists_the_objects_of_a_kind(query, snapshot):
     async with open_dashboard(FakeWatch(with_missing_image()), (80, 24)) as (pilot, _):
         await go_to(pilot, query)
@@ -152,13 +153,16 @@ async def test_row_key_opens_the_yaml_events_or_log_tab(key, tab):
         assert pilot.app.screen.query_one(ContentSwitcher).current == tab
 
 
-@pytest.mark.parametrize("key", ["Y", "d", "l"])
-async def test_row_key_on_a_release_opens_its_workload(key):
+async def test_row_keys_on_a_release_open_its_workload():
     async with open_dashboard(FakeWatch(with_missing_image())) as (pilot, _):
         await press(pilot, "colon", "escape")  # the keys must still work after the command palette was closed
-        await press(pilot, "5", "down", "enter", key)  # the first row is a release
-        assert isinstance(pilot.app.screen, ObjectScreen)
-        assert pilot.app.screen.subject.kind == "Job"
+        await press(pilot, "5", "down", "enter")  # the first row is a release
+        for key in "Ydl":
+            await press(pilot, key)
+            assert isinstance(pilot.app.screen, ObjectScreen), key
+            assert pilot.app.screen.subject.kind == "Job"
+            await press(pilot, "escape")
+            assert isinstance(pilot.app.screen, OrganizationScreen)
 
 
 async def test_a_host_name_has_logs_a_copy_and_an_action():
