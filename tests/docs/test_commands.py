@@ -56,7 +56,7 @@ NOT_HERE = {
     r"export KUBECONFIG=PATH": "tests/docs/test_tutorial.py",
     r"bevel-tui deploy \S+ --sandbox$": (
         "minutes for all platforms: tests/control_plane/test_presets.py types `--preset` for each platform, "
-        "tests/docs/test_tutorial.py `--sandbox`, and tests/sandbox/test_shipped_presets.py deploys every preset"
+        "tests/cli/test_rehearsal.py `--sandbox`, and tests/sandbox/test_shipped_presets.py deploys every preset"
     ),
 }
 #: markers of blocks that other tests run verbatim
