@@ -21,6 +21,9 @@ from bevel_tui.sandbox.apiserver.targets import parse_path, verb_of
 
 log = logging.getLogger(__name__)
 
+#: Without it, client-go decides by the Date header whether its cached discovery is current, and can miss a new CRD.
+_NO_CACHE = {"Cache-Control": "no-cache, private"}
+
 
 class Handler:
     """Handles all HTTP requests to one cluster."""
@@ -105,7 +108,9 @@ class Handler:
             case ["api" | "apis"] if "APIGroupDiscoveryList" in accept:
                 version = "v2" if ";v=v2;" in accept else "v2beta1"
                 media = discovery.AGGREGATED.format(version=version)
-                return web.Response(body=self._discover(version, parts[0]), headers={"Content-Type": media})
+                return web.Response(
+                    body=self._discover(version, parts[0]), headers={"Content-Type": media, **_NO_CACHE}
+                )
             case ["api"]:
                 return _json_response(discovery.legacy_versions(self._cluster.address))
             case ["apis"]:
@@ -155,11 +160,11 @@ def _json_response(document: object) -> web.Response:
     """Return `document` as a JSON response, or raise ApiRefusal(404) if it is None."""
     if document is None:
         raise no_such_path()
-    return web.Response(body=dumps(document), headers={"Content-Type": "application/json"})
+    return web.Response(body=dumps(document), headers={"Content-Type": "application/json", **_NO_CACHE})
 
 
 def _error_response(refusal: ApiRefusal) -> web.Response:
     if isinstance(refusal, NoSuchPath):
         return web.Response(text=refusal.message + "\n", status=refusal.code)
-    headers = {"Content-Type": "application/json", "Cache-Control": "no-cache, private", **refusal.headers}
+    headers = {"Content-Type": "application/json", **_NO_CACHE, **refusal.headers}
     return web.Response(body=dumps(refusal.status()), status=refusal.code, headers=headers)
