@@ -11,6 +11,10 @@ ROOT = Path(__file__).parents[2]
 _POSSIBLE_IMPORT = re.compile(r"(?:from|import) (?:\([^)]*|.*)\btest_")
 
 
+def is_module_file(name: str) -> bool:
+    return (ROOT / f"{name.replace('.', '/')}.py").is_file()
+
+
 def list_imported_test_modules(source: str) -> list[str]:
     if not _POSSIBLE_IMPORT.search(source):
         return []
@@ -18,6 +22,8 @@ def list_imported_test_modules(source: str) -> list[str]:
     for node in ast.walk(ast.parse(source)):
         if isinstance(node, ast.Import):
             names += [alias.name for alias in node.names]
+        elif isinstance(node, ast.ImportFrom) and is_module_file(node.module or ""):
+            names.append(node.module)  # the imported names are not modules; a contract's tests are shared in this way
         elif isinstance(node, ast.ImportFrom):
             names += ["." * node.level + ".".join(filter(None, (node.module, alias.name))) for alias in node.names]
     # Third-party modules such as `aiohttp.test_utils` are allowed.
