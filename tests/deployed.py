@@ -35,6 +35,8 @@ from tests.sequences.forked_processes import run_in_copy
 from tests.virtual_clock import VirtualLoop, keep_helm_processes
 
 SPEED = 30.0
+#: Starting all eight takes a quarter of a small deployment's CPU time. With two, releases still overlap.
+HELM_PROCESSES = 2
 _SHIPPED_PRESETS = Path(__file__).parents[1] / "presets"
 #: at most one network, by its preset; the tests that need it run one after the other
 _paused_networks: dict[str, _PausedNetwork] = {}
@@ -57,7 +59,7 @@ async def _deploy_in_sandbox(preset: str) -> AsyncIterator[DeployedNetwork]:
     domains = [cluster.domain for cluster in network.clusters if cluster.domain]
     with tempfile.TemporaryDirectory() as folder:
         async with serve(specs, speed=SPEED, state_dir=Path(folder), domains=domains) as sandbox:
-            options = RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False)
+            options = RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False, helm_processes=HELM_PROCESSES)
             events = [event async for event in api.deploy(network, options)]
             assert events[-1].outcome == "ok", events[-1]
             yield DeployedNetwork(network, sandbox, options, events)

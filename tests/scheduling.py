@@ -1,7 +1,7 @@
 """Decides which tests run together in one worker, and in which order.
 
-Tests that are marked `starts_from` share a deployed network with each other, across files. They form a group, so that it is
-deployed only once. Any other test belongs to the group of its file. The slowest groups start first, so that all workers
+Tests that are marked `starts_from` share something costly across files, usually a deployed network. They form a group, so
+that it is made only once. Any other test belongs to the group of its file. The slowest groups start first, so that all workers
 finish at about the same time.
 """
 
@@ -77,6 +77,6 @@ def pytest_xdist_make_scheduler(config: pytest.Config, log: object) -> _GroupSch
 
 
 def pytest_xdist_auto_num_workers(config: pytest.Config) -> int:
-    """Choose the number for `-n auto`. Quick tests are CPU-bound, while the others wait about half of the time."""
+    """Choose the number for `-n auto`. Quick tests are CPU-bound, while some of the others wait."""
     cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
-    return min(cores, 4) if config.option.quick else cores + min(cores, max(cores // 2, 2))
+    return min(cores, 4) if config.option.quick else cores + max(cores // 2, 1)

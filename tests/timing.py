@@ -27,6 +27,8 @@ _HEADER = "# processor seconds, seconds on the clock in .ci/run on two cores, fi
 _LOG = os.environ.get("BEVEL_TUI_TIMES")
 #: processor seconds below which a file is left out of the table
 _LEAST = 1.0
+#: A reading takes as long as a small test, so the end of one test serves as the start of the next.
+_LAST_READING = pytest.StashKey[float]()
 
 
 class Seconds(NamedTuple):
@@ -51,11 +53,13 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
     """Append the seconds of a test and its fixtures to the log, if there is one."""
     if not _LOG:
         return (yield)
-    processor, clock = _read_processor_time(), time.monotonic()
+    processor = item.config.stash.get(_LAST_READING, None) or _read_processor_time()
+    clock = time.monotonic()
     try:
         return (yield)
     finally:
-        line = f"{_read_processor_time() - processor:.3f}\t{time.monotonic() - clock:.2f}\t{item.nodeid}\n"
+        item.config.stash[_LAST_READING] = _read_processor_time()
+        line = f"{item.config.stash[_LAST_READING] - processor:.3f}\t{time.monotonic() - clock:.2f}\t{item.nodeid}\n"
         with Path(_LOG).open("a") as log:
             log.write(line)
 

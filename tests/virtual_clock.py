@@ -14,13 +14,15 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
 import selectors
 import time
-from collections.abc import Coroutine, Iterator, Mapping
+from collections.abc import Callable, Coroutine, Iterator, Mapping
 from pathlib import Path
 from typing import Any, TypeVar, cast
 from unittest import mock
 
+import pytest
 import zmq.asyncio
 
 from bevel_tui.clusters.helm.sdk_process import SdkProcess, SdkProcesses
@@ -214,6 +216,16 @@ def run_in_virtual_time(what: Coroutine[Any, Any, T]) -> T:
     """Run a coroutine to completion in virtual time, and return its result."""
     with virtual_time() as runner:
         return runner.run(what)
+
+
+def in_virtual_time(test: Callable[..., Coroutine[Any, Any, None]]) -> Callable[..., None]:
+    """Decorate an async test that starts its own sandbox. Its fixtures must be synchronous."""
+
+    @functools.wraps(test)
+    def run_test(**fixtures: object) -> None:
+        run_in_virtual_time(test(**fixtures))
+
+    return pytest.mark.sandbox(run_test)
 
 
 @contextlib.contextmanager

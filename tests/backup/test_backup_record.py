@@ -15,7 +15,6 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.views.dashboard.recorded_backups import list_backed_up
 from tests.deployed import with_deployed_copy
 from tests.faults.disaster import DisasterTestbed
-from tests.operations.simulated_runs import HELM_PROCESSES
 
 
 async def back_up(deployed, folder):
@@ -38,7 +37,7 @@ async def test_a_record_outlasts_a_deployment_but_does_not_cover_a_new_node(depl
     await asyncio.sleep(2)  # creation times are whole seconds
     grown = deployed.network.model_dump(by_alias=True, exclude_unset=True)
     grown["organizations"][1]["besu"]["members"] = 2
-    options = replace(deployed.options, vantage="here", helm_processes=HELM_PROCESSES)
+    options = replace(deployed.options, vantage="here")
     *_, end = [event async for event in api.deploy(Network.model_validate(grown), options)]
     assert (end.outcome, end.open_items) == ("ok", ())
     assert await read_backed_up(deployed) == {"supplychain"}

@@ -20,9 +20,9 @@ from bevel_tui.network.model import Network
 from bevel_tui.records.events import AnyEvent, Notice, ReleaseApplied, RunFinished
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.deployed import with_deployed_copy
+from tests.deployed import HELM_PROCESSES, with_deployed_copy
 from tests.operations.deploy.absence.outages import TRADE
-from tests.operations.simulated_runs import HELM_PROCESSES, in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 

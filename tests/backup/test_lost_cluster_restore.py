@@ -18,8 +18,8 @@ from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.deployed import with_deployed_copy
-from tests.operations.simulated_runs import HELM_PROCESSES, in_virtual_time
+from tests.deployed import HELM_PROCESSES, with_deployed_copy
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600), pytest.mark.repeated]
 

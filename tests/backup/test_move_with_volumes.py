@@ -19,8 +19,9 @@ from bevel_tui.operations.deploy.remove.cleanup_cluster import clean_up, find_cl
 from bevel_tui.records.errors import Code
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.operations.simulated_runs import in_virtual_time, make_options
+from tests.operations.simulated_runs import make_options
 from tests.sequences.networks import make_preset
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 

@@ -15,8 +15,9 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
-from tests.operations.simulated_runs import in_virtual_time, make_options
+from tests.operations.simulated_runs import make_options
 from tests.sequences.changes import edit_network
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 

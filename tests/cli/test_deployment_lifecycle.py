@@ -24,8 +24,9 @@ from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.contexts import read
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
-from tests.cli.virtual_commands import in_virtual_time, run_command
+from tests.cli.virtual_commands import run_command
 from tests.deployed import DeployedNetwork, with_deployed_copy
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 

@@ -12,8 +12,9 @@ from pathlib import Path
 import pytest
 
 from tests.cli.handoff_operators import ROOT, Operator, exchange_bundles, serve_operators
-from tests.cli.virtual_commands import in_virtual_time, run_command
+from tests.cli.virtual_commands import run_command
 from tests.marks import repeat_except
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 

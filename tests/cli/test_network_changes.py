@@ -16,7 +16,6 @@ from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.cli.connection_profiles import check_tls_handshakes, find_leaked_secrets, read_profiles
 from tests.cli.preset_operator import read_release_actions
 from tests.cli.running_sandbox import load_preset_document
-from tests.cli.virtual_commands import in_virtual_time
 from tests.cli.virtual_operator import (
     CONTEXTS,
     VirtualOperator,
@@ -25,6 +24,7 @@ from tests.cli.virtual_operator import (
     read_resource_versions,
 )
 from tests.deployed import DeployedNetwork, with_deployed_copy
+from tests.virtual_clock import in_virtual_time
 
 # Each test runs a dozen deployments, which can take longer than the usual limit on a busy machine.
 pytestmark = [pytest.mark.repeated, pytest.mark.sandbox, pytest.mark.timeout(1200)]

@@ -11,7 +11,8 @@ import pytest
 import yaml
 
 from tests.cli.handoff_operators import exchange_bundles, serve_operators, transfer_bundle
-from tests.cli.virtual_commands import in_virtual_time, run_command
+from tests.cli.virtual_commands import run_command
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 

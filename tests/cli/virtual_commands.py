@@ -6,24 +6,11 @@ The functions work in tests that are decorated with `in_virtual_time` or `with_d
 from __future__ import annotations
 
 import asyncio
-import functools
 import os
 import signal
-from collections.abc import Callable, Coroutine
-from typing import Any
+from collections.abc import Callable
 
 from tests.sequences.shell import Result, Shell
-from tests.virtual_clock import run_in_virtual_time
-
-
-def in_virtual_time(test: Callable[..., Coroutine[Any, Any, None]]) -> Callable[..., None]:
-    """Decorate an async test. Its fixtures must be synchronous."""
-
-    @functools.wraps(test)
-    def run_test(**fixtures: object) -> None:
-        run_in_virtual_time(test(**fixtures))
-
-    return run_test
 
 
 async def run_command(line: str, exit_code: int = 0) -> str:

@@ -21,8 +21,9 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.services import BALANCER_ZONE
-from tests.cli.virtual_commands import in_virtual_time, run_command
+from tests.cli.virtual_commands import run_command
 from tests.docs.pages import ROOT, list_commands
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = [pytest.mark.repeated, pytest.mark.sandbox, pytest.mark.timeout(600)]
 

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from tests.cli.virtual_commands import in_virtual_time, run_command
+from tests.cli.virtual_commands import run_command
 from tests.docs.pages import ROOT, list_commands
 from tests.operations.deploy.admission.laptop_cluster import MINIKUBE, serve_laptop
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 

@@ -12,8 +12,9 @@ import pytest
 
 from bevel_tui.sandbox import process
 from bevel_tui.tasks import stop_tasks
-from tests.cli.virtual_commands import in_virtual_time, run_command
+from tests.cli.virtual_commands import run_command
 from tests.docs.pages import ROOT, Edit, list_edits, list_shell_blocks
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = [pytest.mark.repeated, pytest.mark.sandbox, pytest.mark.timeout(900)]
 

@@ -26,10 +26,10 @@ from bevel_tui.sandbox.workloads.service_backends import find_service_component
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.deployment.session import Deployment
+from tests.deployed import HELM_PROCESSES
 from tests.docs.pages import ROOT
 from tests.explorer.evm import COMPILED
 from tests.offline.attempts import guard_environment
-from tests.operations.simulated_runs import HELM_PROCESSES
 from tests.sandbox.conftest import start_plan_runner
 from tests.sandbox.conftest import start_sandbox as run_sandbox
 from tests.ui.snapshot import read_screen, run_app

@@ -8,8 +8,8 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.records.events import StepFinished
 from bevel_tui.sandbox.process import ClusterSpec, serve
+from tests.deployed import HELM_PROCESSES
 from tests.gateways.pairs import SITES
-from tests.operations.simulated_runs import HELM_PROCESSES
 
 
 class Clusters:

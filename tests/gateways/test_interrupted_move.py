@@ -8,7 +8,7 @@ from bevel_tui import api
 from bevel_tui.records.events import Notice
 from tests.gateways.pairs import make_pair
 from tests.gateways.simulated_clusters import start_clusters
-from tests.operations.simulated_runs import in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = [pytest.mark.repeated, pytest.mark.sandbox]
 

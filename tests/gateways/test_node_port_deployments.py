@@ -13,8 +13,9 @@ from bevel_tui.records.events import CheckDone, Notice, StepFinished
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
+from tests.deployed import HELM_PROCESSES
 from tests.gateways.pairs import SITES, make_pair
-from tests.operations.simulated_runs import HELM_PROCESSES, in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 HAPROXY = ObjectRef("v1", "Service", "haproxy-ingress", "ingress-controller")

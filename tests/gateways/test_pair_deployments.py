@@ -19,7 +19,7 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.gateway_owner import create_gateways
 from tests.gateways.pairs import make_pair
 from tests.gateways.simulated_clusters import start_clusters
-from tests.operations.simulated_runs import in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 GATEWAY = ObjectRef(GATEWAY_API, "Gateway", "public", "edge")

@@ -11,7 +11,7 @@ from bevel_tui.charts.corrections import mark_correction
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.gateways import haproxy
 from bevel_tui.records.steps import ObjectRef
-from tests.operations.simulated_runs import HELM_PROCESSES
+from tests.deployed import HELM_PROCESSES
 from tests.sandbox.imitated_clusters import make_options, start, write_network
 from tests.virtual_clock import run_in_virtual_time
 

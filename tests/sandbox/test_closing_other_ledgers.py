@@ -18,7 +18,7 @@ from bevel_tui.sandbox.ledgers.corda.services import Zones
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.platforms.networks import build_network
 from tests.sandbox.cluster_settings import CLUSTERS
-from tests.sandbox.decorators import in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 
 def make_network(name: str, gateway: str, *roles: dict[str, int], **fields: Any) -> Network:

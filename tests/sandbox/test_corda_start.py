@@ -11,7 +11,7 @@ from bevel_tui.sandbox.ledgers.corda.services import Zones
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.platforms.networks import build_network
 from tests.sandbox.cluster_settings import CLUSTERS
-from tests.sandbox.decorators import in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 
 @pytest.mark.repeated

@@ -19,7 +19,7 @@ from bevel_tui.records.gateways.external_dns_annotations import OLD_ANNOTATION
 from bevel_tui.records.steps import ObjectRef
 from tests.partial_plans import trim_plan_to
 from tests.sandbox.conftest import start_sandbox
-from tests.sandbox.decorators import in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 Box = Any
 DEPLOYMENT = ObjectRef("apps/v1", "Deployment", "external-dns", "test")

@@ -20,7 +20,7 @@ from bevel_tui.sandbox.ledger_certificates import issue_certificate, make_subjec
 from bevel_tui.sandbox.ledgers.fabric.ca_database import CA_SECRET, find_database
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.platforms.networks import build_network
-from tests.sandbox.decorators import in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 
 def make_network(peers: int = 2, **fields: Any) -> Network:

@@ -14,7 +14,7 @@ from bevel_tui.explorer.read_ledger import follow_ledger, open_entry
 from bevel_tui.network.load import load
 from bevel_tui.platforms.fabric.health.transaction import prove
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
-from tests.sandbox.decorators import in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 
 @in_virtual_time

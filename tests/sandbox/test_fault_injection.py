@@ -18,7 +18,6 @@ from bevel_tui.sandbox.faults.catalogue import FAULTS
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.text.display.state_labels import CAUSE
 from tests.marks import repeated
-from tests.sandbox.decorators import in_virtual_time
 from tests.sandbox.fault_injection import (
     CLUSTERS,
     GROUPS,
@@ -27,7 +26,7 @@ from tests.sandbox.fault_injection import (
     inject_object_faults,
 )
 from tests.views.situation.marks import draw_snapshot, list_marks
-from tests.virtual_clock import run_in_virtual_time
+from tests.virtual_clock import in_virtual_time, run_in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(250)]
 

@@ -14,7 +14,7 @@ import pytest
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.records.simulation import Simulation
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
-from tests.sandbox.decorators import with_deployed_plan
+from tests.sandbox.deployed_plan import with_deployed_plan
 
 EAST = "east"
 

@@ -14,7 +14,7 @@ from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
 from bevel_tui.sandbox.ledgers.indy.programs import Pools
 from bevel_tui.sandbox.ledgers.indy.services import read_transaction
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
-from tests.sandbox.decorators import in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 
 async def proof(run: Any, *clusters: str) -> CheckResult:

@@ -13,7 +13,8 @@ from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, answer
 from bevel_tui.sandbox.workloads.service_backends import find_service_component
 from tests.sandbox.conftest import PlanRunner, start_plan_runner
-from tests.sandbox.decorators import in_virtual_time, with_deployed_plan
+from tests.sandbox.deployed_plan import with_deployed_plan
+from tests.virtual_clock import in_virtual_time
 
 
 async def read_once(run: PlanRunner, **query: Any) -> tuple[list[NodeHeight], list[LedgerBlock]]:

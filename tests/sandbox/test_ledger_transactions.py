@@ -14,7 +14,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from tests.sandbox.conftest import PlanRunner
-from tests.sandbox.decorators import with_deployed_plan
+from tests.sandbox.deployed_plan import with_deployed_plan
 from tests.sandbox.ledger_checks import list_pods, ref, run_ledger_checks, scale
 
 WITH_CHAINCODE = str(Path(__file__).with_name("fabric_with_chaincode.yaml"))

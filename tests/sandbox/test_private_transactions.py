@@ -13,8 +13,8 @@ from bevel_tui.sandbox.ledger_certificates import common_name_of, names_of, self
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from tests.sandbox.conftest import PlanRunner, start_plan_runner
-from tests.sandbox.decorators import in_virtual_time
 from tests.sandbox.ledger_checks import SPEED, list_pods, ref, run_ledger_checks, scale
+from tests.virtual_clock import in_virtual_time
 
 VAULT = "vault: {address: 'https://vault.example.com:8200', token: {env: VAULT_TOKEN}}\n"
 PRIVATE_PROOF = r"private transaction from supplychain was read by carrier after [\d.]+ s, and store cannot read it"

@@ -11,7 +11,8 @@ from bevel_tui.sandbox.ledgers.ethereum.programs import key_of, validators_of
 from bevel_tui.sandbox.workloads.service_backends import find_service_component
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
 from tests.platforms.ethereum.networks import call_gateway
-from tests.sandbox.decorators import in_virtual_time, with_deployed_plan
+from tests.sandbox.deployed_plan import with_deployed_plan
+from tests.virtual_clock import in_virtual_time
 
 NS = "supplychain-bes"
 EAST = "east"

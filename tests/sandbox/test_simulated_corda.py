@@ -18,7 +18,7 @@ from bevel_tui.records.ledger import LedgerQuery, NodeHeight
 from bevel_tui.sandbox.ledger_certificates import create_authority, make_subject, names_of, self_signed
 from bevel_tui.sandbox.ledgers.corda.services import CACHE_SECONDS, Zones, find_root_certificate, key_store
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
-from tests.sandbox.decorators import in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.repeated
 

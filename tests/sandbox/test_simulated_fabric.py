@@ -10,7 +10,8 @@ from cryptography import x509
 
 from bevel_tui.sandbox.ledger_certificates import names_of, signed_by
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
-from tests.sandbox.decorators import in_virtual_time, with_deployed_plan
+from tests.sandbox.deployed_plan import with_deployed_plan
+from tests.virtual_clock import in_virtual_time
 
 NS = "supplychain-net"
 EAST = "east"

@@ -15,7 +15,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.platforms.fabric.settings import Channel, FabricRoles
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
-from tests.sandbox.decorators import in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.repeated
 

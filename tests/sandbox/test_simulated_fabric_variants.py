@@ -13,7 +13,7 @@ from cryptography import x509
 from bevel_tui.sandbox.ledger_certificates import ATTRIBUTES
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
-from tests.sandbox.decorators import in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.repeated
 

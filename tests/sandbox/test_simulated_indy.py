@@ -10,7 +10,7 @@ import pytest
 
 from bevel_tui.sandbox.ledgers.indy.programs import Pools, ledger_id, parse_transactions
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
-from tests.sandbox.decorators import in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.repeated
 

@@ -15,7 +15,7 @@ from bevel_tui.sandbox.ledgers.ethereum.programs import key_of, validators_of
 from bevel_tui.sandbox.ledgers.quorum.programs import pass_through_script
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, find_service_component
 from tests.platforms.ethereum.networks import with_open_defaults
-from tests.sandbox.decorators import in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 NS = "supplychain-quo"
 EAST = "east"

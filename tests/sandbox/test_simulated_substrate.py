@@ -16,7 +16,7 @@ from bevel_tui.sandbox.ledgers.substrate.chain import PERIOD
 from bevel_tui.sandbox.ledgers.substrate.programs import decode_ss58, is_peer_id, peer_id, ss58
 from bevel_tui.sandbox.workloads.fake_probe_pod import simulate
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
-from tests.sandbox.decorators import in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.repeated
 

@@ -18,7 +18,7 @@ from tests.interop.adoption import besu
 from tests.interop.adoption.adopted_network import Operator, list_changed_objects, read_resource_versions
 from tests.interop.adoption.argocd import ArgoCdUser
 from tests.sandbox.conftest import start_sandbox as clusters
-from tests.sandbox.decorators import in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 
 @pytest.mark.repeated

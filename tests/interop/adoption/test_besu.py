@@ -15,7 +15,7 @@ from bevel_tui.network.save import dump
 from tests.interop.adoption import besu
 from tests.interop.adoption.adopted_network import Operator, list_changed_objects, read_resource_versions
 from tests.interop.adoption.manual_installation import start_helm_user
-from tests.sandbox.decorators import in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.timeout(300)
 

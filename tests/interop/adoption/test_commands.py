@@ -15,7 +15,7 @@ from bevel_tui.ui.wizard.start import StartScreen
 from tests.cli.conftest import Run, bevel  # noqa: F401 - a fixture
 from tests.interop.adoption import besu
 from tests.interop.adoption.manual_installation import start_helm_user
-from tests.sandbox.decorators import in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.timeout(200)
 

@@ -14,7 +14,7 @@ from tests.interop.adoption.adopted_network import Operator, list_changed_object
 from tests.interop.adoption.fabric import ReadmeInstaller, vault
 from tests.interop.adoption.fabric_playbooks import node, playbooks
 from tests.interop.adoption.manual_installation import start_helm_user
-from tests.sandbox.decorators import in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 USERS = [{"name": "user1", "attributes": {"hf.Revoker": "true"}}]
 

@@ -10,7 +10,7 @@ from bevel_tui import api
 from tests.interop.adoption import indy
 from tests.interop.adoption.adopted_network import Operator
 from tests.interop.adoption.manual_installation import start_helm_user
-from tests.sandbox.decorators import in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 
 @pytest.mark.timeout(300)

@@ -9,7 +9,7 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.records.events import RunFinished
-from tests.operations.simulated_runs import HELM_PROCESSES
+from tests.deployed import HELM_PROCESSES
 from tests.platforms.networks import build_network
 
 

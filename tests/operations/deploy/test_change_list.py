@@ -10,8 +10,7 @@ from bevel_tui import api
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.views.deployment.run_changes import list_row_states
 from bevel_tui.views.state import RunView
-from tests.deployed import with_deployed_copy
-from tests.operations.simulated_runs import HELM_PROCESSES
+from tests.deployed import HELM_PROCESSES, with_deployed_copy
 from tests.sequences.changes import edit_network
 
 

@@ -12,7 +12,6 @@ from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.ledgers.fabric.outside_changes import commit_definition, update_channel
 from tests.deployed import with_deployed_copy
-from tests.operations.simulated_runs import HELM_PROCESSES
 
 PRESET = str(Path(__file__).parents[2] / "sandbox" / "fabric_with_chaincode.yaml")
 
@@ -26,7 +25,7 @@ def find_channel(deployed):
 async def deploy_as_previewed(deployed) -> list[str]:
     """Deploy the unchanged preset, check that nothing is left to do, and return the announced reverts."""
     preview = await api.preview(deployed.network, deployed.options)
-    options = replace(deployed.options, shown=preview.shown, vantage="here", helm_processes=HELM_PROCESSES)
+    options = replace(deployed.options, shown=preview.shown, vantage="here")
     events = [event async for event in api.deploy(deployed.network, options)]
     assert events[-1].outcome == "ok", events[-1]
     after = await api.preview(deployed.network, deployed.options)

@@ -23,7 +23,8 @@ from bevel_tui.records.findings import Diagnosis
 from bevel_tui.sandbox.assembly import SandboxRuntime
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.views.checks import ledgers
-from tests.operations.simulated_runs import HELM_PROCESSES, in_virtual_time
+from tests.deployed import HELM_PROCESSES
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(170)]
 

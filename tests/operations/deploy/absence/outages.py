@@ -17,7 +17,6 @@ from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy.plan_diff import preview_deployment
 from bevel_tui.sandbox.faults.outage import cut_off_cluster
 from tests.network.documents import build_network
-from tests.operations.simulated_runs import HELM_PROCESSES
 
 #: the README's layout, with a chaincode
 TRADE = str(Path(__file__).with_name("trade.yaml"))
@@ -42,7 +41,7 @@ def edit(original, *changes):
 
 async def deploy(deployed, wanted, *selected, **options):
     """Return the events of a deployment for the `selected` organizations, or for all."""
-    run_options = replace(deployed.options, helm_processes=HELM_PROCESSES, **options)
+    run_options = replace(deployed.options, **options)
     return [event async for event in api.deploy(seen_by(wanted, selected), run_options)]
 
 
@@ -83,7 +82,7 @@ def add_insurer(network, **nodes):
 
 
 async def stop(deployed, network, *selected, exit_code=0, **options):
-    run_options = replace(deployed.options, helm_processes=HELM_PROCESSES, **options)
+    run_options = replace(deployed.options, **options)
     events = [event async for event in api.destroy(seen_by(network, selected), run_options)]
     assert events[-1].exit_code == exit_code, events[-1].error
     return events[-1]

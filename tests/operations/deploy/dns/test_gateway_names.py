@@ -21,8 +21,9 @@ from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
 from bevel_tui.records.steps import AddressStep, ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.text import address_names
+from tests.deployed import HELM_PROCESSES
 from tests.gateways.pairs import make_pair
-from tests.operations.simulated_runs import HELM_PROCESSES, in_virtual_time
+from tests.virtual_clock import in_virtual_time
 
 SPEED = 25.0
 GATEWAY = AddressStep(

@@ -21,7 +21,8 @@ from bevel_tui.views.state import RunView
 from tests.deployed import with_deployed_copy
 from tests.network.documents import BESU, build_network, with_values
 from tests.operations.deploy.absence.outages import TRADE, deploy, edit
-from tests.operations.simulated_runs import in_virtual_time, make_options
+from tests.operations.simulated_runs import make_options
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 

@@ -14,8 +14,9 @@ from bevel_tui.records.events import Notice, ReleaseApplied, RunFinished
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
-from tests.operations.simulated_runs import in_virtual_time, make_options
+from tests.operations.simulated_runs import make_options
 from tests.plan.planned_pods import make_network
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 

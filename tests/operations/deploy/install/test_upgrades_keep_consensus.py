@@ -23,7 +23,8 @@ from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from tests.deployed import with_deployed_copy
 from tests.operations.deploy.raft_logs import log_leadership
-from tests.operations.simulated_runs import in_virtual_time, make_options
+from tests.operations.simulated_runs import make_options
+from tests.virtual_clock import in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 

@@ -1,31 +1,16 @@
-"""Decorators that run an async test in virtual time, where it neither polls nor starts Helm again for each command."""
+"""Gives a test a `PlanRunner` for its own copy of a deployed network."""
 
 from __future__ import annotations
 
 import contextlib
 import functools
-import inspect
 from collections.abc import AsyncIterator, Awaitable, Callable
-
-import pytest
 
 from bevel_tui.clusters.kube.client import KubeClient
 from tests.deployed import DeployedNetwork, with_deployed_copy
 from tests.sandbox.conftest import PlanRunner, SandboxClients
-from tests.virtual_clock import run_in_virtual_time
 
 AsyncTest = Callable[..., Awaitable[None]]
-
-
-def in_virtual_time(test: AsyncTest) -> Callable[..., None]:
-    """Decorate an async test that starts its own sandbox. Its fixtures must be synchronous."""
-
-    @functools.wraps(test)
-    def run_test(**fixtures: object) -> None:
-        run_in_virtual_time(test(**fixtures))
-
-    run_test.__signature__ = inspect.signature(test)
-    return pytest.mark.sandbox(run_test)
 
 
 def with_deployed_plan(preset: str) -> Callable[[AsyncTest], Callable[..., None]]:
