@@ -414,17 +414,24 @@ async def test_a_deployment_waits_for_the_removal_of_the_last_network(testbed: F
         "kind": "ConfigMap",
         "metadata": {"name": "last", "namespace": "bevel-tui", "finalizers": ["example.test/slow"]},
     }
+    is_waiting = asyncio.Event()
+
+    def notice_watch(request: Any) -> None:
+        if request.path == "/api/v1/namespaces" and request.query.get("fieldSelector") == "metadata.name=bevel-tui":
+            is_waiting.set()
+
     await occupy(testbed, home, last)
+    testbed.intercept("east", notice_watch)
     async with await testbed.client("east") as client:
         await client.delete(ObjectRef("v1", "Namespace", "bevel-tui"))
 
         async def finish() -> None:
-            await asyncio.sleep(1.0)
+            await is_waiting.wait()
             await client.patch(ObjectRef("v1", "ConfigMap", "last", "bevel-tui"), {"metadata": {"finalizers": None}})
 
         finishing = asyncio.create_task(finish())
         code, reasons = read_outcome(await testbed.deploy())
-        await finishing
+        assert finishing.done(), "the run has not waited for the namespace"
     assert code == 0, reasons
 
 
