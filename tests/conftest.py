@@ -37,7 +37,7 @@ sys.dont_write_bytecode = False
 os.environ.update(guard_environment(os.environ.get("PYTHONPATH")))
 
 _folder_numbers = itertools.count()
-#: the tests of the clients, of the API server and of TLS, and the deployments of each ledger's shipped presets
+#: the tests of the clients, of the API server and of TLS, and one deployment of each ledger
 _WITH_REAL_CONNECTIONS = (
     "tests/clusters/",
     "tests/control_plane/",

@@ -1,6 +1,6 @@
 """Checks of the fault catalogue, and of how soon a running watch reports each fault.
 
-`tests/remedies` injects every fault on each run, so the timed playbacks only run with `--all`.
+`tests/remedies` also injects the faults, so the timed playbacks only run with `--all`.
 """
 
 from __future__ import annotations
