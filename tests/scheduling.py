@@ -79,4 +79,4 @@ def pytest_xdist_make_scheduler(config: pytest.Config, log: object) -> _GroupSch
 def pytest_xdist_auto_num_workers(config: pytest.Config) -> int:
     """Choose the number for `-n auto`. Quick tests are CPU-bound, while some of the others wait."""
     cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
-    return min(cores, 4) if config.option.quick else cores + max(cores // 2, 1)
+    return min(cores, 4) if config.option.quick else cores + max(cores // 2, 2)
