@@ -6,13 +6,14 @@ import pytest
 
 from tests.cli.virtual_commands import run_command
 from tests.docs.pages import ROOT, list_commands
+from tests.marks import repeated
 from tests.operations.deploy.admission.laptop_cluster import MINIKUBE, serve_laptop
 from tests.virtual_clock import in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
 
-@pytest.mark.parametrize("ledger", ["fabric", "besu"])
+@pytest.mark.parametrize("ledger", [repeated("fabric"), "besu"])
 @in_virtual_time
 async def test_the_command_deploys_a_network(ledger, tmp_path, monkeypatch):
     (command,) = (each.text for each in list_commands(ROOT / "docs/clusters.md") if f"{ledger}-laptop" in each.text)

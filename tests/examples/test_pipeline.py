@@ -46,6 +46,7 @@ def run(*arguments: str, **environ: str) -> subprocess.CompletedProcess[str]:
     )
 
 
+@pytest.mark.repeated
 @pytest.mark.sandbox
 def test_from_nothing_to_a_report(kubeconfig: str, tmp_path: Path) -> None:
     report = tmp_path / "report.html"

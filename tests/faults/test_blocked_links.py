@@ -152,6 +152,7 @@ def test_interrupted_hold_keeps_its_fix(tmp_path):
     assert "TCP 80, 15010 to 127.101.1.1 (east)" in [line.strip() for line in print_run(events, "text").splitlines()]
 
 
+@pytest.mark.repeated
 def test_key_goes_on_and_the_stalled_step_names_the_link(tmp_path):
     control = RunControl()
 

@@ -39,6 +39,7 @@ async def read_inventory(user):
     return KubeObject(await user.sandbox.runtime.world.sites["east"].client.get(inventory_ref("first")))
 
 
+@pytest.mark.repeated
 def test_failed_check_is_repeated_until_the_path_works(tmp_path, monkeypatch):
     monkeypatch.setenv("TERM", "dumb")
     questions = []

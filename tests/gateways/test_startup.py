@@ -62,6 +62,7 @@ def test_the_next_deployment_fixes_a_gateway_that_is_stuck_on_k3s(tmp_path):
     run_in_virtual_time(run())
 
 
+@pytest.mark.repeated
 def test_a_working_gateway_keeps_its_pods_when_a_new_node_needs_a_port(tmp_path):
     async def run():
         async with start(tmp_path, [], "east") as sandbox:

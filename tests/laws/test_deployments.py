@@ -17,7 +17,6 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.laws.cases import BASES, CASES, REFUSED_BY_CLUSTER, TakesEffect
-from tests.marks import repeat_except
 from tests.network.documents import build_network, with_values
 from tests.virtual_clock import run_in_virtual_time
 
@@ -62,7 +61,8 @@ class Site:
         return {case.path for case in cases if case.fate.text in texts[case.fate.kind]}
 
 
-@pytest.mark.parametrize("ledger", repeat_except(CASES, "fabric"))
+@pytest.mark.repeated
+@pytest.mark.parametrize("ledger", CASES)
 def test_changes_reach_the_cluster_and_are_taken_back(ledger, tmp_path, monkeypatch):
     run_in_virtual_time(change_and_take_back(ledger, tmp_path, monkeypatch))
 

@@ -131,6 +131,7 @@ def test_a_channel_that_has_outgrown_a_chaincode_is_accepted_for_empty_and_for_o
     assert ClusterModel().propose(build_network(grown)).error is None
 
 
+@pytest.mark.repeated
 @pytest.mark.sandbox
 def test_a_minority_s_chaincode_is_committed_with_further_approvals():
     minority = with_values(

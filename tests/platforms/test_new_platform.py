@@ -53,6 +53,7 @@ def run(tmp_path):
     return call
 
 
+@pytest.mark.repeated
 @pytest.mark.sandbox
 def test_invented_platform_deploys_in_the_sandbox(run):
     done = run("deploy", "--preset", "stones.yaml", "--sandbox", "--speed", "20", "-o", "plain")

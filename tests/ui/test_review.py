@@ -145,6 +145,7 @@ async def test_the_open_access_of_a_trial_does_not_move_to_real_clusters(wizard)
     assert setup.draft.reach == ""
 
 
+@pytest.mark.repeated
 @pytest.mark.sandbox
 @pytest.mark.usefixtures("sandbox_in_process")
 async def test_after_a_deployment_the_review_is_locked_current_and_next_to_home(tmp_path, monkeypatch):
