@@ -1,15 +1,17 @@
 """`--resume` records the tests that pass, and leaves out those that have already passed for the same files.
 
-A change to any file in the checkout, to the Python version or to an installed library starts a new record. So a run that
-ends without a failure means that every test has passed for this one tree.
+A change to any file in the checkout, to the Python version, to an installed library or to BEVEL_CHARTS starts a new record.
+So a run that ends without a failure means that every selected test has passed for this one tree.
 """
 
 from __future__ import annotations
 
 import hashlib
 import importlib.metadata
+import os
 import subprocess
 import sys
+from collections.abc import Iterable
 from pathlib import Path
 
 import pytest
@@ -24,9 +26,10 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_configure(config: pytest.Config) -> None:
     if not config.option.resume:
         return
-    worker_input = getattr(config, "workerinput", None)
-    record = Path(worker_input["record"]) if worker_input else _open_record(config)
-    config.pluginmanager.register(_Resumption(record, is_worker=worker_input is not None))
+    if worker_input := getattr(config, "workerinput", None):
+        config.pluginmanager.register(_PassedFilter(worker_input["passed"]))
+    else:
+        config.pluginmanager.register(_Recorder(_open_record(config)))
 
 
 def _open_record(config: pytest.Config) -> Path:
@@ -36,33 +39,49 @@ def _open_record(config: pytest.Config) -> Path:
     except (OSError, subprocess.CalledProcessError):
         raise pytest.UsageError("--resume needs a git checkout.") from None
     libraries = sorted({f"{library.name} {library.version}" for library in importlib.metadata.distributions()})
-    environment = hashlib.sha256(repr((sys.version, libraries)).encode()).hexdigest()[:8]
-    record = config.cache.mkdir("passed") / f"{tree}-{environment}.txt"
+    environment = repr((sys.version, libraries, os.environ.get("BEVEL_CHARTS")))
+    record = config.cache.mkdir("passed") / f"{tree}-{hashlib.sha256(environment.encode()).hexdigest()[:8]}.txt"
     record.touch()
     return record
 
 
-class _Resumption:
-    """Workers read the record, and only the main process writes it."""
+class _PassedFilter:
+    """Leaves out the tests that have passed, in each process that collects tests."""
 
-    def __init__(self, record: Path, *, is_worker: bool) -> None:
+    def __init__(self, passed_before: Iterable[str]) -> None:
+        self._passed_before = set(passed_before)
+        self._left_out = 0
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_collection_modifyitems(self, config: pytest.Config, items: list[pytest.Item]):
+        yield  # only tests that -k and -m have selected count as left out
+        passed = [item for item in items if item.nodeid in self._passed_before]
+        config.hook.pytest_deselected(items=passed)
+        items[:] = [item for item in items if item.nodeid not in self._passed_before]
+        self._left_out = len(passed)
+        if hasattr(config, "workeroutput"):
+            config.workeroutput["left_out"] = self._left_out
+
+
+class _Recorder(_PassedFilter):
+    """Keeps the record, in the main process."""
+
+    def __init__(self, record: Path) -> None:
+        super().__init__(record.read_text("utf-8").splitlines())
         self._record = record
-        self._is_worker = is_worker
-        self._passed_before = set(record.read_text("utf-8").splitlines())
         #: tests whose body has passed; their teardown can still fail
         self._called: set[str] = set()
 
     @pytest.hookimpl(optionalhook=True)
     def pytest_configure_node(self, node) -> None:
-        node.workerinput["record"] = str(self._record)
+        """All workers must collect the same tests, including one that replaces a crashed worker later."""
+        node.workerinput["passed"] = self._passed_before
 
-    def pytest_collection_modifyitems(self, config: pytest.Config, items: list[pytest.Item]) -> None:
-        config.hook.pytest_deselected(items=[item for item in items if item.nodeid in self._passed_before])
-        items[:] = [item for item in items if item.nodeid not in self._passed_before]
+    @pytest.hookimpl(optionalhook=True)
+    def pytest_testnodedown(self, node) -> None:
+        self._left_out = getattr(node, "workeroutput", {}).get("left_out", self._left_out)
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
-        if self._is_worker:
-            return
         if report.when == "call" and report.passed:
             self._called.add(report.nodeid)
         elif report.when == "teardown" and report.passed and report.nodeid in self._called:
@@ -70,15 +89,14 @@ class _Resumption:
                 record.write(f"{report.nodeid}\n")
 
     def pytest_sessionfinish(self, session: pytest.Session) -> None:
-        if self._is_worker:
-            return
         if not self._record.name.startswith(digest_tree(session.config.rootpath)):
-            self._record.unlink(
-                missing_ok=True
-            )  # files changed during the run, so its results belong to no single tree
-        if session.exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and self._passed_before:
+            self._record.unlink(missing_ok=True)
+            session.exitstatus = session.exitstatus or pytest.ExitCode.TESTS_FAILED
+        elif session.exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED and self._left_out:
             session.exitstatus = pytest.ExitCode.OK
 
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
-        if self._passed_before:
-            terminalreporter.line(f"left out: {len(self._passed_before)} tests that have passed; see {self._record}")
+        if not self._record.exists():
+            terminalreporter.line("FAILED because files changed during the run. Run it again without editing them.")
+        elif self._left_out:
+            terminalreporter.line(f"left out: {self._left_out} tests that have passed; see {self._record}")

@@ -49,12 +49,13 @@ def checkout(tmp_path):
     return tmp_path
 
 
-def resume(checkout, *options, broken=""):
+def resume(checkout, *options, broken="", charts=""):
     """Return pytest's exit code, and the names of the tests that ran."""
     log = checkout / "ran.log"
     log.write_text("")
     command = [sys.executable, "-m", "pytest", "-p", "tests.resumption", "--resume", *options]
-    variables = {"PYTHONPATH": str(Path(__file__).parents[1]), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "BROKEN": broken}
+    variables = {"PYTHONPATH": str(Path(__file__).parents[1]), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
+    variables |= {"BROKEN": broken, "BEVEL_CHARTS": charts}
     process = subprocess.run(command, cwd=checkout, env=os.environ | variables, check=False)
     return process.returncode, {name.removeprefix("test_") for name in log.read_text().split()}
 
@@ -64,8 +65,17 @@ def test_only_what_has_passed_for_this_tree_is_left_out(checkout):
     assert resume(checkout, "-p", "xdist", "-n", "1", broken="yes") == (1, all_tests)
     assert resume(checkout) == (0, all_tests - {"good"})
     assert resume(checkout, "-p", "xdist", "-n", "1") == (0, set())
+    assert resume(checkout, "-k", "no_such_test") == (pytest.ExitCode.NO_TESTS_COLLECTED, set())
+    assert resume(checkout, charts="bevel") == (0, all_tests)
     (checkout / "product.py").write_text("")
     assert resume(checkout) == (0, all_tests)
+
+
+def test_an_edit_during_the_run_fails_it_and_discards_its_results(checkout):
+    (checkout / "test_edit.py").write_text("def test_edit():\n    open('product.py', 'w').close()\n")
+    assert resume(checkout, "-k", "edit or good") == (1, {"good"})
+    (checkout / "product.py").unlink()
+    assert resume(checkout, "-k", "good") == (0, {"good"})
 
 
 def test_digest_follows_names_contents_and_modes_but_not_ignored_files(checkout):
