@@ -112,6 +112,8 @@ def _encode_body(body: object) -> bytes:
 class _Request:
     """The part of `web.BaseRequest` that the sandbox uses. It is its own `content`."""
 
+    transport = None
+
     def __init__(self, method: str, url: URL, headers: CIMultiDict[str], body: object) -> None:
         self.method = method
         self.url = url
@@ -185,7 +187,7 @@ class _Watch:
         self._chunks.put_nowait(chunk)
 
     async def write_eof(self) -> None:
-        self._chunks.put_nowait(None)
+        pass
 
     @property
     async def content(self) -> AsyncIterator[bytes]:
@@ -197,6 +199,7 @@ class _Watch:
         sending = _send_events(self._request.stream, self._request, self)
         # With the client's context, the server's task would count as part of a command (see `sequences/shell.py`).
         self._server_task = contextvars.Context().run(asyncio.create_task, sending)
+        self._server_task.add_done_callback(lambda _: self._chunks.put_nowait(None))
         return self
 
     async def __aexit__(self, *_: object) -> None:
