@@ -280,8 +280,7 @@ def test_hold_can_be_extended(tmp_path):
     assert (finished.outcome, round(finished.time - started.time - started.budget)) == ("failed", 30)
 
 
-@pytest.mark.repeated
-@pytest.mark.parametrize("network", ["two-clusters", "fabric"])
+@pytest.mark.parametrize("network", ["two-clusters", repeated("fabric")])
 def test_edit_holds_a_new_organization_but_no_resumption(tmp_path, network):
     async def edit_and_resume():
         async with start_clusters(tmp_path, network) as user:

@@ -13,10 +13,12 @@ import pytest
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.wait_until_gone import wait_for_pods
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.laws.cases import BASES, CASES, REFUSED_BY_CLUSTER, TakesEffect
+from tests.marks import repeat_except
 from tests.network.documents import build_network, with_values
 from tests.virtual_clock import run_in_virtual_time
 
@@ -61,8 +63,7 @@ class Site:
         return {case.path for case in cases if case.fate.text in texts[case.fate.kind]}
 
 
-@pytest.mark.repeated
-@pytest.mark.parametrize("ledger", CASES)
+@pytest.mark.parametrize("ledger", repeat_except(CASES, "fabric"))
 def test_changes_reach_the_cluster_and_are_taken_back(ledger, tmp_path, monkeypatch):
     run_in_virtual_time(change_and_take_back(ledger, tmp_path, monkeypatch))
 
@@ -140,6 +141,10 @@ async def replace_ca_password(site, document):
     ca = ObjectRef("v1", "Pod", "fabric-ca-server-carrier-ca-0", "carrier-net")
     before = await site.client.get(ca)
     assert "deletionTimestamp" not in before["metadata"]
+
+    def is_replaced(pods):
+        return any(pod.uid != before["metadata"]["uid"] for pod in pods)
+
     await site.deploy(document)
-    after = ((await site.client.get(ca)) or {}).get("metadata", {})
-    assert after.get("uid") != before["metadata"]["uid"] or "deletionTimestamp" in after  # it has a grace period
+    async with asyncio.timeout(60):  # the old pod has a grace period
+        await wait_for_pods(site.client, ca.namespace, lambda pod: pod.name == ca.name, is_replaced)

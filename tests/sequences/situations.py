@@ -73,9 +73,8 @@ SITUATIONS = {
         "besu",
         1,
         ("found-on-joined-chain",),
-        more=(
-            "stop,deploy-file",
-            "move-without-volumes,purge",
+        ("stop,deploy-file", "move-without-volumes,purge"),
+        (
             "backup,delete-namespace/1,recover",
             "move,clean-up-outsider",
             "delete-records,recover",

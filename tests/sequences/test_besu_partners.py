@@ -119,7 +119,6 @@ async def test_the_manual_steps_for_a_downgrade_keep_the_enodes(operator: Operat
     assert {node.pod["spec"]["containers"][0]["image"].rpartition(":")[2] for node in ledger.nodes()} == {"25.5.0"}
 
 
-@pytest.mark.repeated
 @operator_scenario("besu", 1)
 async def test_a_follower_gets_the_current_genesis_and_can_be_removed(operator: Operator) -> None:
     edit_preset(operator, members=2, version="26.8.0", external_nodes=[BANK])

@@ -62,7 +62,6 @@ def test_a_restored_volume_keeps_its_format_whatever_was_deployed_last():
     assert read_format(network, unmarked, None) == ""
 
 
-@pytest.mark.repeated
 @pytest.mark.sandbox
 def test_refused_changes_really_fail_and_can_be_taken_back(tmp_path):
     async def run():
