@@ -28,8 +28,8 @@ async def probe(*, validators=(OWN,), age=0, limit=1 << 20, latest=None):
         if isinstance(request, list):
             return list(map(answer, request))
         if latest and "latest" in request["params"]:
-            return {"result": block | latest}
-        return {"result": results.get(request["method"], "0x1")}
+            return {"id": request["id"], "result": block | latest}
+        return {"id": request["id"], "result": results.get(request["method"], "0x1")}
 
     async def serve(reader, writer):
         head = (await reader.readuntil(b"\r\n\r\n")).lower()

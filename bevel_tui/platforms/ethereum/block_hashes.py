@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping, Sequence
 
 from bevel_tui.platforms.common.definition.recovery import BlockDigest, BlockDigests
 from bevel_tui.platforms.common.node_questions import QuestionSession
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
-from bevel_tui.reachability.protocols.http import http
+from bevel_tui.reachability.protocols.json_rpc import RpcClient
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import JsonView
 
@@ -39,13 +38,6 @@ async def read_hashes(session: QuestionSession, blocks: Sequence[tuple[str, int]
 
 
 async def _read_blocks(session: QuestionSession, tags: Sequence[str]) -> list[JsonView]:
-    target = await session.forward_port(PORTS[session.node.role])
-    calls = [{"jsonrpc": "2.0", "id": tag, "method": "eth_getBlockByNumber", "params": [tag, False]} for tag in tags]
-    headers = {"Content-Type": "application/json"}
-    body = json.dumps(calls).encode()
-    response = await http(target, None, False, {}, method="POST", headers=headers, body=body, limit=16 << 20)
-    replies = json.loads(response.body)
-    if not isinstance(replies, list):
-        raise ValueError("the node rejected the batch")
-    results = (JsonView(reply).part("result") for reply in replies if isinstance(reply, dict))
-    return [result for result in results if result.text("hash")]
+    client = RpcClient(await session.forward_port(PORTS[session.node.role]), limit=16 << 20)
+    results = await client.read_results([("eth_getBlockByNumber", [tag, False]) for tag in tags])
+    return [JsonView(result) for result in results if isinstance(result, dict) and result.get("hash")]

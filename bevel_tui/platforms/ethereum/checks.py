@@ -24,6 +24,7 @@ from bevel_tui.platforms.ethereum.consensus_limits import (
     quorum,
 )
 from bevel_tui.platforms.ethereum.names import NODE_CHARTS
+from bevel_tui.platforms.ethereum.node_clients import create_client
 from bevel_tui.platforms.ethereum.node_figures import QUESTIONS, describe_metrics
 from bevel_tui.platforms.ethereum.probes import grows, json_rpc, mesh, peers, websocket
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
@@ -187,9 +188,7 @@ def _evaluate_upcheck(where: str, answer: str) -> ResponseResult | None:
 
 
 async def _read_height(node: NodeAccess) -> list[LedgerMetrics]:
-    from bevel_tui.platforms.ethereum.rpc_batches import request_batch  # only needed after a loss
-
-    (block,) = await request_batch(node, [("eth_getBlockByNumber", ["latest", False])], required=True)
+    block = await create_client(node).call("eth_getBlockByNumber", "latest", False)
     try:
         age = time.time() - int(block["timestamp"], 16)
         return [replace(UNNAMED, height=int(block["number"], 16), block_age=age)]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Iterator
 
@@ -17,7 +16,7 @@ from bevel_tui.platforms.ethereum.rpc_interfaces import (
     read_apis,
 )
 from bevel_tui.platforms.ethereum.settings import read_settings
-from bevel_tui.reachability.protocols.http import http, quote_response, raise_for_gateway_error
+from bevel_tui.reachability.protocols.json_rpc import RpcClient
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.gateways.routes import Route
@@ -49,22 +48,19 @@ _RESTORE_APIS = "Remove the `env` setting or undo the manual change that enables
 
 
 async def probe_administration(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-    """Check whether a route accepts admin methods, by calling read-only ones in a batch.
+    """Check whether a route accepts admin methods, by calling read-only ones.
 
-    Raise ProbeError if the node does not return a valid response.
+    Raise ProbeError unless the node either runs one of them, or says of each that it is disabled.
     """
-    calls = [{"jsonrpc": "2.0", "id": n, "method": method, "params": []} for n, method in enumerate(_READ_ONLY_METHODS)]
-    phases: dict[str, float] = {}
-    headers = {"Content-Type": "application/json"}
-    body = json.dumps(calls).encode()
-    response = await http(target, trust, endpoint.over_tls, phases, method="POST", headers=headers, body=body)
-    raise_for_gateway_error(response, target, phases)
-    try:
-        accepted = [_READ_ONLY_METHODS[answer["id"]] for answer in json.loads(response.body) if "result" in answer]
-    except (ValueError, TypeError, LookupError, RecursionError):
-        message = "the node returned an invalid response to a batch request"
-        raise ProbeError("answer", message, evidence=quote_response(response, target), phases=phases) from None
+    client = RpcClient(target, trust, over_tls=endpoint.over_tls)
+    replies = await client.send([(method, []) for method in _READ_ONLY_METHODS])
+    phases = client.phases
+    outcomes = list(zip(_READ_ONLY_METHODS, replies, strict=True))
+    accepted = [method for method, reply in outcomes if not reply.error]
     if not accepted:
+        for method, reply in outcomes:
+            if not reply.is_disabled:
+                raise ProbeError("answer", reply.describe_error(method), evidence=target.route, phases=phases)
         return ProbeResult("the route rejects admin and voting methods", target.route, phases)
     summary = "the route accepts admin methods"
     evidence = (*target.route, f"accepted: {', '.join(accepted)}")

@@ -8,22 +8,20 @@ method.
 from __future__ import annotations
 
 import asyncio
-import json
 import re
 from contextlib import AsyncExitStack, suppress
 from dataclasses import replace
-from typing import Any
 
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
 from bevel_tui.platforms.ethereum.forwarded_nodes import forward_node
 from bevel_tui.platforms.ethereum.members import VALIDATORS, derive_address
-from bevel_tui.platforms.ethereum.rpc_batches import request_batch
+from bevel_tui.platforms.ethereum.node_clients import create_client
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.ethereum.signing import decode_validators
 from bevel_tui.reachability.protocols.dialer import Dialer
-from bevel_tui.reachability.protocols.http import http
+from bevel_tui.reachability.protocols.json_rpc import RpcClient
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.records.network import Network
 from bevel_tui.tasks import gather_all, run_tasks
@@ -68,10 +66,10 @@ async def _query_node(network: Network, access: ContractAccess, node: NodeAccess
     try:
         async with AsyncExitStack() as stack:
             reached = node if node.target else await forward_node(network, access, node, stack)
-            (header,) = await request_batch(reached, [("eth_getBlockByNumber", ["latest", False])], required=True)
+            client = create_client(reached)
+            header = await client.call("eth_getBlockByNumber", "latest", False)
             if consensus == "clique":
-                (signers,) = await request_batch(reached, [("clique_getSigners", ["latest"])], required=True)
-                addresses = [signer.lower() for signer in signers]
+                addresses = [signer.lower() for signer in await client.call("clique_getSigners", "latest")]
             else:
                 extra_data = bytes.fromhex(header["extraData"].removeprefix("0x"))
                 validators = decode_validators(extra_data, is_istanbul=consensus == "ibft")
@@ -97,17 +95,10 @@ async def _query_peers(network: Network, access: ContractAccess, node: NodeAcces
         forwarding = access.forward_port(node.endpoint.cluster, namespace, f"{service}-0", port)
         with suppress(ProbeError, LedgerUnreadable, OSError, LookupError, TypeError, ValueError, AttributeError):
             async with asyncio.timeout(seconds), forwarding as local_port:
-                target = Target("localhost", local_port, "127.0.0.1", Dialer(), seconds)
-                own = await _call_method(target, "admin_nodeInfo")
-                peers = await _call_method(target, "admin_peers")
+                client = RpcClient(Target("localhost", local_port, "127.0.0.1", Dialer(), seconds))
+                own = await client.call("admin_nodeInfo")
+                peers = await client.call("admin_peers")
             # GoQuorum's `id` is only a hash of the key
             matches = (_PUBLIC_KEY.search(f"{entry.get('id')} {entry.get('enode')}") for entry in (own, *peers))
             return {derive_address(bytes.fromhex(match[0])) for match in matches if match}
     return set()
-
-
-async def _call_method(target: Target, method: str) -> Any:
-    body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": []}).encode()
-    headers = {"Content-Type": "application/json"}
-    response = await http(target, None, False, {}, method="POST", headers=headers, body=body, limit=1 << 20)
-    return json.loads(response.body)["result"]

@@ -10,14 +10,12 @@ from __future__ import annotations
 import asyncio
 import base64
 import contextlib
-import json
 import re
 import secrets
 import time
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import pairwise
-from typing import NamedTuple
 
 from bevel_tui.platforms.ethereum.block_hashes import CLIQUE_DEPTH
 from bevel_tui.platforms.ethereum.signing import decode_validators
@@ -25,7 +23,8 @@ from bevel_tui.reachability.channel_health import LATENESS
 from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.ledger_agreement import list_protocol_results
 from bevel_tui.reachability.ledger_facts import HASH_DIGITS, NODE, PEERS, UNNAMED, write_chain_facts
-from bevel_tui.reachability.protocols.http import as_json, http, quote_response, raise_for_gateway_error
+from bevel_tui.reachability.protocols.http import http, quote_response, raise_for_gateway_error
+from bevel_tui.reachability.protocols.json_rpc import RpcClient, format_request, parse_number
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult, split_target
@@ -34,7 +33,7 @@ from bevel_tui.records.commands import build_json_request
 MESH = "ledger-mesh"
 #: the lowest limit of peers that a node may have (besu-node, p2p.maxPeers); GoQuorum allows 50
 MAX_PEERS = 25
-PEERS_REQUEST = '{"jsonrpc":"2.0","id":1,"method":"admin_peers","params":[]}'
+PEERS_REQUEST = format_request("admin_peers")
 
 
 def mesh(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
@@ -144,7 +143,6 @@ MAX_CLOCK_SKEW = 5.0
 LONG_PERIOD_SECONDS = 30.0
 #: a chain that stopped with this many blocks or fewer has never really worked
 YOUNG_CHAIN_BLOCKS = 5
-_JSON = {"Content-Type": "application/json"}
 #: the size in bytes of a request that carries a transaction. Small reads would not reveal a size limit or a link that
 #: drops large packets
 TRANSACTION_SIZE = 4096
@@ -155,25 +153,19 @@ _STEPS = (16, 64, 256)
 _CLIQUE_MIX_HASH = "0x" + "0" * 64
 
 
-class _RpcNode(NamedTuple):
-    """The connection details of a node. Its request methods raise ProbeError on failure."""
+async def _request_number(node: RpcClient, method: str, size: int = 0) -> int:
+    quantity = await node.call(method, size=size)
+    number = parse_number(quantity)
+    if number is None:
+        raise ProbeError("answer", f"{method} returned {quantity!r}, which is not a number")
+    return number
 
-    target: Target
-    trust: Trust | None
-    over_tls: bool
 
-    async def request_number(self, method: str, phases: dict[str, float], size: int = 0) -> int:
-        quantity = await call(*self, method, phases, size=size)
-        try:
-            return int(str(quantity), 16)
-        except ValueError:
-            raise ProbeError("answer", f"{method} returned {quantity!r}, which is not a number") from None
-
-    async def request_optional(self, method: str, *params: object) -> object:
-        """Call an optional method and return None if it fails, because a node without that API can still be healthy."""
-        with contextlib.suppress(ProbeError):
-            return await call(*self, method, {}, params)
-        return None
+async def _request_optional(node: RpcClient, method: str, *params: object) -> object:
+    """Call an optional method and return None if it fails, because a node without that API can still be healthy."""
+    with contextlib.suppress(ProbeError):
+        return await node.call(method, *params)
+    return None
 
 
 async def json_rpc(target: Target, trust: Trust | None, *, over_tls: bool) -> ProbeResult:
@@ -181,21 +173,21 @@ async def json_rpc(target: Target, trust: Trust | None, *, over_tls: bool) -> Pr
 
     The `eth_blockNumber` request is padded to the size of a transaction.
     """
-    node = _RpcNode(target, trust, over_tls)
-    phases: dict[str, float] = {}
-    chain = await node.request_number("eth_chainId", phases)
+    node = RpcClient(target, trust, over_tls=over_tls)
+    chain = await _request_number(node, "eth_chainId")
     try:
-        block = await node.request_number("eth_blockNumber", phases, TRANSACTION_SIZE)
+        block = await _request_number(node, "eth_blockNumber", TRANSACTION_SIZE)
     except ProbeError as error:
         error.words += f" (for a transaction-sized request of {TRANSACTION_SIZE} bytes; a small one succeeded)"
         raise
+    phases = node.phases
     facts = {"chain-id": str(chain), "block": str(block)}
     evidence = [*target.route, f"eth_chainId {chain}", f"eth_blockNumber {block}"]
-    first = await node.request_optional("eth_getBlockByNumber", "0x0", False)
+    first = await _request_optional(node, "eth_getBlockByNumber", "0x0", False)
     if isinstance(first, dict) and first.get("hash"):
         facts["genesis"] = str(first["hash"])
         evidence.append(f"genesis block {first['hash']}")
-    own_id = node_id(await node.request_optional("admin_nodeInfo"))
+    own_id = node_id(await _request_optional(node, "admin_nodeInfo"))
     if own_id:
         facts[NODE] = own_id
     with contextlib.suppress(ProbeError, ValueError, TypeError, KeyError):
@@ -214,19 +206,13 @@ def list_recent_numbers(newest: int) -> list[int]:
     return sorted((number for number in numbers if number > 0), reverse=True)
 
 
-async def _read_recent_blocks(node: _RpcNode, newest: int) -> dict[str, str]:
+async def _read_recent_blocks(node: RpcClient, newest: int) -> dict[str, str]:
     """Fetch recent blocks in one batch, and return the facts that `ledger_comparison` compares."""
     # also request "latest": after a slow request, the age of block `newest` would make the chain look stalled
-    tags = enumerate([*map(hex, list_recent_numbers(newest)), "latest"])
-    requests = [
-        {"jsonrpc": "2.0", "id": i, "method": "eth_getBlockByNumber", "params": [tag, False]} for i, tag in tags
-    ]
-    response = await http(*node, {}, method="POST", headers=_JSON, body=json.dumps(requests).encode())
+    tags = [*map(hex, list_recent_numbers(newest)), "latest"]
+    headers = await node.read_results([("eth_getBlockByNumber", [tag, False]) for tag in tags])
     current_time = time.time()
-    answers = json.loads(response.body)
-    if not isinstance(answers, list):  # a single error instead of a list
-        return {}
-    blocks = {int(answer["result"]["number"], 16): answer["result"] for answer in answers if answer.get("result")}
+    blocks = {int(header["number"], 16): header for header in headers if header}
     times = sorted(int(block["timestamp"], 16) for number, block in blocks.items() if number > newest - _NEWEST)
     age = current_time - max(times)
     hashes = {number: block["hash"][2:][:HASH_DIGITS] for number, block in blocks.items()}
@@ -239,7 +225,7 @@ async def _read_recent_blocks(node: _RpcNode, newest: int) -> dict[str, str]:
     return write_chain_facts(reading)
 
 
-async def _is_unlisted(node: _RpcNode, extra_data: str) -> bool:
+async def _is_unlisted(node: RpcClient, extra_data: str) -> bool:
     """Return whether a Besu node's key is missing from the validators in a QBFT or IBFT 2.0 header.
 
     Return False if either the key or the validators are unknown.
@@ -252,7 +238,7 @@ async def _is_unlisted(node: _RpcNode, extra_data: str) -> bool:
         return False
     if not validators:
         return False
-    key = re.match(r"enode://([0-9a-fA-F]{128})@", str(await node.request_optional("net_enode")))
+    key = re.match(r"enode://([0-9a-fA-F]{128})@", str(await _request_optional(node, "net_enode")))
     return key is not None and keccak(bytes.fromhex(key[1]))[-20:] not in validators
 
 
@@ -261,12 +247,12 @@ async def peers(target: Target, trust: Trust | None, *, over_tls: bool, others: 
 
     If `enough` is given, that many peers cause no warning, even if they are not a majority of the others.
     """
-    node = _RpcNode(target, trust, over_tls)
-    phases: dict[str, float] = {}
-    count = await node.request_number("net_peerCount", phases)
+    node = RpcClient(target, trust, over_tls=over_tls)
+    count = await _request_number(node, "net_peerCount")
+    phases = node.phases
     evidence = (*target.route, f"net_peerCount {count}", f"other nodes in the network: {others}")
     facts = {"peer-count": str(count)}
-    peer_entries = await node.request_optional("admin_peers")
+    peer_entries = await _request_optional(node, "admin_peers")
     if isinstance(peer_entries, list):
         facts[PEERS] = " ".join(sorted(filter(None, map(node_id, peer_entries))))
     if count == 0 and others:
@@ -297,9 +283,9 @@ async def grows(target: Target, trust: Trust | None, *, over_tls: bool, period: 
     too infrequent to wait for, it is enough that the latest one is no older than `pause`. For a chain with more than
     `YOUNG_CHAIN_BLOCKS` blocks, it is enough that the latest one is no older than `period`.
     """
-    node = _RpcNode(target, trust, over_tls)
-    phases: dict[str, float] = {}
-    first = await node.request_number("eth_blockNumber", phases)
+    node = RpcClient(target, trust, over_tls=over_tls)
+    first = await _request_number(node, "eth_blockNumber")
+    phases = node.phases
     age = await _request_block_age(node)
     times = f"block period of an idle chain: {period:g} s, or up to {pause:g} s if validators are down"
     if age is not None and _is_recent_enough(first, age, period, pause):
@@ -313,7 +299,7 @@ async def grows(target: Target, trust: Trust | None, *, over_tls: bool, period: 
         if waited >= timeout_seconds:
             break
         await asyncio.sleep(min(max(period / 10, 0.1), 1.0, timeout_seconds - waited))
-        block = await node.request_number("eth_blockNumber", {})
+        block = await _request_number(node, "eth_blockNumber")
     took = time.perf_counter() - started
     evidence = (*target.route, f"eth_blockNumber {first}, after {took:.1f} s {block}", times)
     if block <= first and first > 0 and _is_in_future(age) and took < pause:
@@ -351,9 +337,9 @@ def _is_in_future(age: float | None) -> bool:
     return age is not None and age < -MAX_CLOCK_SKEW
 
 
-async def _request_block_age(node: _RpcNode) -> float | None:
+async def _request_block_age(node: RpcClient) -> float | None:
     """Return the latest block's age in seconds by this machine's clock, or None if the node does not report it."""
-    newest = await node.request_optional("eth_getBlockByNumber", "latest", False)
+    newest = await _request_optional(node, "eth_getBlockByNumber", "latest", False)
     with contextlib.suppress(ValueError):
         if isinstance(newest, dict) and "timestamp" in newest:
             return time.time() - int(str(newest["timestamp"]), 16)
@@ -376,35 +362,3 @@ async def websocket(target: Target, trust: Trust | None, *, over_tls: bool) -> P
         message = f"the WebSocket upgrade failed: HTTP {response.status} {response.reason}"
         raise ProbeError("answer", message, evidence=quote_response(response, target), phases=phases)
     return ProbeResult("the node accepts WebSocket connections", (*target.route, "HTTP 101"), phases)
-
-
-async def call(
-    target: Target,
-    trust: Trust | None,
-    over_tls: bool,
-    method: str,
-    phases: dict[str, float],
-    params: Sequence[object] = (),
-    size: int = 0,
-) -> object:
-    """Call a JSON-RPC method and return its result. The request is padded with spaces to `size` bytes.
-
-    Raise ProbeError with the node's error message if the call fails.
-    """
-    body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": list(params)}).encode().rjust(size)
-    response = await http(target, trust, over_tls, phases, method="POST", headers=_JSON, body=body)
-    raise_for_gateway_error(response, target, phases)
-    if response.status in (301, 302, 307, 308):  # no node redirects, so something in front of it has responded
-        problem = f"the request for {target.host} was redirected (HTTP {response.status}) before it reached the node"
-        raise ProbeError("route", problem, evidence=quote_response(response, target), phases=phases)
-    parsed = as_json(response)
-    if "result" in parsed and response.status not in (401, 403):
-        return parsed["result"]
-    error = parsed.get("error")
-    problem = str(error.get("message")) if isinstance(error, dict) else f"HTTP {response.status}, no JSON-RPC result"
-    message = {
-        401: "the node requires a valid token (HTTP 401)",
-        403: f"the node rejects the hostname {target.host} (HTTP 403)",
-    }.get(response.status, f"{method}: {problem}")
-    evidence = quote_response(response, target)
-    raise ProbeError("answer", message, evidence=evidence, phases=phases, is_host_rejected=response.status == 403)

@@ -8,14 +8,13 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import json
 import time
 from collections.abc import Callable, Sequence
 from functools import partial
 
 from bevel_tui.platforms.common.pod_commands import COMMITTED
-from bevel_tui.platforms.ethereum.probes import call
 from bevel_tui.reachability.ledger_probes import TRANSACTION, NodeInterface
+from bevel_tui.reachability.protocols.json_rpc import RpcClient, format_request
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import DIAGNOSE, build_json_request
@@ -69,7 +68,7 @@ async def prove(sender: NodeInterface, readers: Sequence[NodeInterface], timeout
     evidence = (f"transaction {transaction}", *(f"{r.cluster}: {r.url}: block {block}" for r, block in outcomes))
     missing = ", ".join(f"{reader.url} ({reader.cluster})" for reader, block in outcomes if block is None)
     if missing:
-        body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "eth_getTransactionReceipt", "params": [transaction]})
+        body = format_request("eth_getTransactionReceipt", transaction)
         return report(
             status="failed",
             summary=f"a transaction sent in {sender.cluster} could not be read from {missing} within {took:.0f} s",
@@ -101,7 +100,7 @@ async def _is_included(sender: NodeInterface, transaction: str, blocks: Sequence
 
 async def call_node(node: NodeInterface, method: str, *params: object) -> object:
     """Call a JSON-RPC method on a node and return its result. Raise ProbeError if the call fails."""
-    return await call(node.target, node.trust, node.trust is not None, method, {}, params)
+    return await RpcClient(node.target, node.trust, over_tls=node.trust is not None).call(method, *params)
 
 
 async def wait_for_inclusion(node: NodeInterface, transaction: str, deadline: float) -> int | None:

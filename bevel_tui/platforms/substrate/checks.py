@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterable, Iterator
 
 from bevel_tui.platforms.common.admin_ports import find_admin_ports
@@ -11,7 +10,7 @@ from bevel_tui.platforms.common.exposure import NamespaceObjects, find_secret_re
 from bevel_tui.platforms.substrate import probes
 from bevel_tui.platforms.substrate.expected_objects import GENESIS, SUDO_KEY, SUDO_SECRET
 from bevel_tui.platforms.substrate.names import RPC_PORT
-from bevel_tui.reachability.protocols.http import http
+from bevel_tui.reachability.protocols.json_rpc import RpcClient, parse_number
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network, Organization
@@ -26,14 +25,8 @@ _ADMIN_PORTS = {
 
 
 async def _read_height(target: Target) -> int | None:
-    body = json.dumps([{"jsonrpc": "2.0", "id": 0, "method": "chain_getHeader", "params": []}]).encode()
-    response = await http(
-        target, None, False, {}, method="POST", headers={"Content-Type": "application/json"}, body=body
-    )
-    match json.loads(response.body):
-        case [{"result": {"number": str(number)}}]:
-            return int(number, 16)
-    return None
+    (header,) = await RpcClient(target).read_results([("chain_getHeader", [])])
+    return parse_number(header.get("number")) if isinstance(header, dict) else None
 
 
 HEIGHT_QUERY = HeightQuery({"validator": RPC_PORT, "member": RPC_PORT}, _read_height)

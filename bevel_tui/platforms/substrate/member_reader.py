@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import json
-
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable
 from bevel_tui.platforms.substrate.members import AUTHORITIES
 from bevel_tui.platforms.substrate.names import RPC_PORT
 from bevel_tui.reachability.protocols.dialer import Dialer
-from bevel_tui.reachability.protocols.http import http
+from bevel_tui.reachability.protocols.json_rpc import RpcClient
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import Endpoint
@@ -37,18 +35,12 @@ async def _query_node(network: Network, access: ContractAccess, endpoint: Endpoi
     This relies on the node's Service having the same name as its pod.
     """
     pod, _, namespace = str(endpoint.health).rpartition(":")[0].partition(".")
-    calls = [
-        {"jsonrpc": "2.0", "id": 0, "method": "chain_getHeader", "params": []},
-        {"jsonrpc": "2.0", "id": 1, "method": "state_getStorage", "params": [STORAGE_KEY]},
-    ]
+    calls = [("chain_getHeader", []), ("state_getStorage", [STORAGE_KEY])]
     try:
         async with access.forward_port(endpoint.cluster, namespace, pod, RPC_PORT) as port:
-            target = Target("localhost", port, "127.0.0.1", Dialer(), network.probe.timeout)
-            headers = {"Content-Type": "application/json"}
-            body = json.dumps(calls).encode()
-            response = await http(target, None, False, {}, method="POST", headers=headers, body=body)
-        results = {answer["id"]: answer["result"] for answer in json.loads(response.body)}
-        return int(results[0]["number"], 16), decode_keys(results[1])
+            client = RpcClient(Target("localhost", port, "127.0.0.1", Dialer(), network.probe.timeout))
+            header, authorities = await client.read_results(calls, required=True)
+        return int(header["number"], 16), decode_keys(authorities)
     except (ProbeError, LedgerUnreadable, LookupError, TypeError, ValueError, AttributeError):
         return None
 

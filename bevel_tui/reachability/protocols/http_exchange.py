@@ -17,7 +17,7 @@ from email.message import Message
 from bevel_tui.reachability.protocols.streams import ProbeError, Streams, Target
 
 #: the maximum response size for a probe; the largest response that probes read is a Fabric peer's metrics page
-_LIMIT = 1024 * 1024
+RESPONSE_LIMIT = 1024 * 1024
 
 
 class ResponseTooLongError(ProbeError):
@@ -65,7 +65,7 @@ async def exchange(
     headers: Mapping[str, str] | None = None,
     body: bytes = b"",
     default_port: int = 80,
-    limit: int = _LIMIT,
+    limit: int = RESPONSE_LIMIT,
 ) -> Response:
     """Send one request, read one response, and record ``phases["first-byte"]``.
 
@@ -90,7 +90,7 @@ async def exchange(
                     raise ResponseTooLongError("answer", f"the response is longer than {limit} bytes", phases=phases)
                 # Each parse attempt copies all data, so a long response is only parsed once the server closes the
                 # connection.
-                if not chunk or len(data) <= _LIMIT:
+                if not chunk or len(data) <= RESPONSE_LIMIT:
                     response = _parse_response(bytes(data), method, ended=not chunk)
                     if response is not None:
                         return response

@@ -14,7 +14,7 @@ from aiohttp import web
 
 from bevel_tui.network.load import load
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
-from bevel_tui.platforms.ethereum import rpc_batches
+from bevel_tui.platforms.ethereum import node_clients
 from bevel_tui.platforms.ethereum.explorer import ledger_reader
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
@@ -106,7 +106,7 @@ async def test_blocks_above_a_megabyte_have_all_their_results(besu: Besu, has_ga
 async def test_too_long_answer_is_requested_in_smaller_parts(
     besu: Besu, monkeypatch: pytest.MonkeyPatch, limit: int, valid: bool | None
 ) -> None:
-    monkeypatch.setattr(rpc_batches, "LIMIT", limit)
+    monkeypatch.setattr(node_clients, "LIMIT", limit)
     besu.size = 100
     blocks, problem = await besu.list_ledger()
     assert problem == ""

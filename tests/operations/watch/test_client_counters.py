@@ -3,8 +3,8 @@
 import pytest
 
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.platforms.ethereum.probes import call
 from bevel_tui.reachability.protocols.dialer import Dialer
+from bevel_tui.reachability.protocols.json_rpc import RpcClient
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
@@ -33,6 +33,6 @@ async def test_refused_transactions_point_to_the_changed_settings(deployed):
             target = Target("localhost", port, "127.0.0.1", Dialer(), 5.0)
             for _ in range(3):
                 with pytest.raises(ProbeError, match="not authorized"):
-                    await call(target, None, False, "eth_sendRawTransaction", {}, ["0x00"])
+                    await RpcClient(target).call("eth_sendRawTransaction", "0x00")
         roots = await wait_for_roots(watching, lambda health: health.broken_links)
         assert roots == [("CHANGED", settings.name)]

@@ -13,7 +13,7 @@ from itertools import pairwise
 from typing import Any
 
 from bevel_tui.platforms.common.quorums import count_majority
-from bevel_tui.platforms.ethereum.activity.rpc_connection import parse_number
+from bevel_tui.reachability.protocols.json_rpc import parse_number
 from bevel_tui.records.chain_activity import BlockSummary, ValidatorChange, ValidatorVote
 
 _ADDRESS = re.compile(r"0x[0-9a-f]{40}")

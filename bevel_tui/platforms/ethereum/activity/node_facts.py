@@ -5,8 +5,8 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Mapping
 
-from bevel_tui.platforms.ethereum.activity.rpc_connection import RpcCall, RpcReply, parse_number
 from bevel_tui.platforms.ethereum.activity.wallet_calls import is_syncing
+from bevel_tui.reachability.protocols.json_rpc import RpcCall, RpcReply, parse_number
 
 _COMMON_CALLS: tuple[RpcCall, ...] = (
     ("web3_clientVersion", []),

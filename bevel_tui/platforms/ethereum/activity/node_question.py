@@ -16,12 +16,12 @@ from bevel_tui.platforms.common.node_questions import NodeReply, NotAskedError, 
 from bevel_tui.platforms.ethereum.activity import pool_sample, wallet_calls
 from bevel_tui.platforms.ethereum.activity.headers import parse_address
 from bevel_tui.platforms.ethereum.activity.node_facts import list_fact_calls, read_node_facts
-from bevel_tui.platforms.ethereum.activity.recent_blocks import BlockReader, request_block
-from bevel_tui.platforms.ethereum.activity.rpc_connection import RpcCall, RpcConnection, RpcReply, parse_number
+from bevel_tui.platforms.ethereum.activity.recent_blocks import MAX_RESPONSE, BlockReader, request_block
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.reachability.ledger_facts import HASH_DIGITS
+from bevel_tui.reachability.protocols.json_rpc import RpcCall, RpcConnection, RpcReply, parse_number
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.chain_activity import BlockSummary, ChainActivity
 from bevel_tui.records.client_trials import ClientTrial
@@ -35,22 +35,25 @@ _READERS = 2
 _TOLERATED_LAG = 2
 #: the senders of blocks are read if the newest ones have used this share of their gas
 _FULL = 0.5
+#: all requests together get this multiple of the timeout for one
+_TIMEOUTS = 1.5
 
 
 async def ask_node(session: QuestionSession) -> NodeReply:
     """Return the node's report. If the node stops responding, the report has what was read until then."""
     asked = time.time()
     try:
-        connection = RpcConnection(await session.forward_port(HTTP_PORT))
+        target = await session.forward_port(HTTP_PORT)
     except NotAskedError as error:
         return NodeReply((ClientTrial("wallet", "unasked", detail=str(error), reason=error.reason, asked=asked),))
+    connection = RpcConnection(target, _TIMEOUTS * target.timeout, limit=MAX_RESPONSE)
     interview = _NodeInterview(session, connection, asked)
     try:
         await interview.ask()
     except ProbeError as error:
         await interview.note_failure(error)
     finally:
-        await connection.close()
+        await connection.aclose()
     return interview.build_report()
 
 
@@ -138,7 +141,7 @@ class _NodeInterview:
         serves_clients = self._session.node.role == "member"
         fact_calls = list_fact_calls(is_besu=self._is_besu)
         for _ in range(2):
-            batch = await self._connection.call([*calls, *fact_calls])
+            batch = await self._connection.send([*calls, *fact_calls])
             replies = _index_by_method(calls, batch[: len(calls)])
             trial = wallet_calls.judge_replies(replies, self._chain_id, serves_clients=serves_clients)
             if trial.outcome != "refused":

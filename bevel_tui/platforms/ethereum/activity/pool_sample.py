@@ -13,7 +13,7 @@ from datetime import datetime
 from typing import Any, NamedTuple
 
 from bevel_tui.platforms.ethereum.activity.headers import parse_address
-from bevel_tui.platforms.ethereum.activity.rpc_connection import RpcCall, RpcConnection, parse_number
+from bevel_tui.reachability.protocols.json_rpc import RpcCall, RpcConnection, parse_number
 from bevel_tui.records.chain_activity import BlockSummary, ChainActivity, WaitingSender
 
 COUNT_POOL: RpcCall = ("txpool_besuStatistics", [])

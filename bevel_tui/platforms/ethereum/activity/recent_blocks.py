@@ -13,9 +13,11 @@ from bevel_tui.platforms.ethereum.activity.headers import (
     predict_validators,
     summarize_block,
 )
-from bevel_tui.platforms.ethereum.activity.rpc_connection import MAX_RESPONSE, RpcCall, RpcConnection, parse_number
+from bevel_tui.reachability.protocols.json_rpc import RpcCall, RpcConnection, parse_number
 from bevel_tui.records.chain_activity import BlockSummary, ChainActivity, SenderShare, ValidatorChange
 
+#: the maximum size of a response in bytes
+MAX_RESPONSE = 8 << 20
 #: the newest blocks should include this many turns of each validator
 _TURNS = 3
 _MIN_BLOCKS = 8

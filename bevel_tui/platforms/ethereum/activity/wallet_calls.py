@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from bevel_tui.platforms.ethereum.activity.rpc_connection import RpcCall, RpcReply, parse_number
+from bevel_tui.reachability.protocols.json_rpc import RpcCall, RpcReply, parse_number
 from bevel_tui.records.client_trials import ClientTrial, TrialOutcome
 
 #: Nobody has the key of this account.
@@ -20,8 +20,6 @@ OPTIONAL_CALLS: tuple[RpcCall, ...] = (("eth_maxPriorityFeePerGas", []), ("eth_s
 #: Besu disables its transaction pool while it is more than this many blocks behind [hyperledger/besu:
 #: Synchronizer.DEFAULT_IN_SYNC_TOLERANCE]
 IN_SYNC_TOLERANCE = 5
-#: the JSON-RPC error codes for a method that does not exist, and for one whose API is off
-_DISABLED = frozenset({-32601, -32604})
 #: Some versions charge the base fee in an estimate, which `ACCOUNT` cannot pay. The node has still run the transfer
 #: against its state [hyperledger/besu: RpcErrorType.java; go-ethereum: core/error.go].
 _BALANCE_ERRORS = ("upfront cost", "up-front cost", "insufficient funds")
@@ -31,7 +29,7 @@ def judge_replies(replies: Mapping[str, RpcReply], chain_id: int, *, serves_clie
     """Return the outcome of the `REQUIRED_CALLS`, given the replies by method. A validator need not serve clients."""
     for method, _ in REQUIRED_CALLS:
         reply = replies[method]
-        if reply.code in _DISABLED:
+        if reply.is_disabled:
             outcome: TrialOutcome = "refused" if serves_clients else "unasked"
             return ClientTrial("wallet", outcome, detail=reply.error, reason="disabled", request=method)
         if method == "eth_estimateGas" and any(error in reply.error.lower() for error in _BALANCE_ERRORS):

@@ -21,7 +21,7 @@ from bevel_tui.platforms.common.explorer.ledger_pods import (
 from bevel_tui.platforms.ethereum.explorer.ledger_methods import KnownContracts
 from bevel_tui.platforms.ethereum.explorer.ledger_proposers import Proposers
 from bevel_tui.platforms.ethereum.explorer.ledger_script import ROLE
-from bevel_tui.platforms.ethereum.rpc_batches import BATCH
+from bevel_tui.reachability.protocols.json_rpc import BATCH_SIZE
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
 from bevel_tui.records.network import Network
 from bevel_tui.text.shell import read_script
@@ -52,7 +52,7 @@ async def _follow_cluster(
     environment = {
         "NODES": " ".join(node.endpoint.service for node in nodes),
         "IDENTITY": proposers.identity_method,
-        "BATCH": str(BATCH),
+        "BATCH": str(BATCH_SIZE),
         **describe_query(query, entry),
     }
     known = KnownContracts()

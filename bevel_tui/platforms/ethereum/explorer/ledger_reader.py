@@ -25,9 +25,10 @@ from bevel_tui.platforms.ethereum.explorer.ledger_methods import KnownContracts
 from bevel_tui.platforms.ethereum.explorer.ledger_pod_reader import follow_in_pods
 from bevel_tui.platforms.ethereum.explorer.ledger_proposers import Proposers
 from bevel_tui.platforms.ethereum.names import name_node
-from bevel_tui.platforms.ethereum.rpc_batches import BATCH, request_batch, with_block_timeout
+from bevel_tui.platforms.ethereum.node_clients import create_client, with_block_timeout
 from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.reachability.protocols.http_exchange import ResponseTooLongError
+from bevel_tui.reachability.protocols.json_rpc import BATCH_SIZE, format_request
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.reachability.protocols.websocket import receive_messages
@@ -131,8 +132,8 @@ class _Cursor:
             return
         request = [("eth_getBlockByNumber", [hex(height.height), False])]
         with suppress(ProbeError), _parsing(node):
-            (own,) = await request_batch(node, request)
-            (other,) = await request_batch(self._reference, request)
+            (own,) = await create_client(node).read_results(request)
+            (other,) = await create_client(self._reference).read_results(request)
             if own and other and own["hash"] != other["hash"]:
                 self._forks[node.endpoint.id] = (
                     f"its chain differs from {self._reference.endpoint.release}'s at block {height.height}; "
@@ -236,7 +237,7 @@ class ChainReader:
             return max(newest + 1 - query.blocks, 0)
 
         async def read_time(number: int) -> float:
-            header = (await request_batch(node, [("eth_getBlockByNumber", [hex(number), False])], required=True))[0]
+            header = await create_client(node).call("eth_getBlockByNumber", hex(number), False)
             with _parsing(node):
                 return float(parse_quantity(JsonView(header).get("timestamp") or "0x0"))
 
@@ -266,7 +267,7 @@ class ChainReader:
         if name.isdigit():
             return None
         requests = [("eth_getTransactionByHash", [name]), ("eth_getTransactionReceipt", [name])]
-        transaction, receipt = await request_batch(node, requests, required=True)
+        transaction, receipt = await create_client(node).read_results(requests, required=True)
         with _parsing(node):
             if not transaction or not transaction.get("blockNumber"):
                 return None
@@ -296,7 +297,7 @@ class ChainReader:
     async def identify(self, node: NodeAccess) -> None:
         """Record the address that a node signs blocks with, if the node reports its key."""
         with suppress(ProbeError):
-            (identity,) = await request_batch(node, [(self.proposers.identity_method, [])])
+            (identity,) = await create_client(node).read_results([(self.proposers.identity_method, [])])
             self.proposers.note_node(node.endpoint, identity)
 
 
@@ -316,7 +317,7 @@ def _list_hashes(block: Mapping[str, Any]) -> list[str]:
 
 async def _request_receipts(node: NodeAccess, hashes: Sequence[str]) -> dict[str, Any]:
     requests = [("eth_getTransactionReceipt", [name]) for name in hashes]
-    results = await request_batch(with_block_timeout(node), requests)
+    results = await create_client(with_block_timeout(node)).read_results(requests)
     return {name: receipt for name, receipt in zip(hashes, results, strict=True) if receipt}
 
 
@@ -326,7 +327,7 @@ async def _prefetch_receipts(node: NodeAccess, blocks: Sequence[Any]) -> dict[st
         hashes = [name for block in blocks for name in _list_hashes(block)]
     except _PARSE_ERRORS:  # reported when that block is parsed
         return None
-    return await _request_receipts(node, hashes) if len(hashes) <= BATCH else None
+    return await _request_receipts(node, hashes) if len(hashes) <= BATCH_SIZE else None
 
 
 async def _request_blocks(node: NodeAccess, method: str, keys: Sequence[str]) -> list[Any]:
@@ -334,18 +335,18 @@ async def _request_blocks(node: NodeAccess, method: str, keys: Sequence[str]) ->
 
     A block that is too large is fetched with only its transaction hashes.
     """
-    node = with_block_timeout(node)
+    client = create_client(with_block_timeout(node))
     try:
-        return await request_batch(node, [(method, [key, True]) for key in keys], required=True)
+        return await client.read_results([(method, [key, True]) for key in keys], required=True)
     except ResponseTooLongError:
         if len(keys) == 1:
-            return await request_batch(node, [(method, [keys[0], False])], required=True)
+            return [await client.call(method, keys[0], False)]
     return [block for key in keys for block in await _request_blocks(node, method, [key])]
 
 
 async def _query_height(node: NodeAccess) -> NodeHeight:
     try:
-        response = (await request_batch(node, [("eth_blockNumber", [])]))[0]
+        response = await create_client(node).call("eth_blockNumber")
         return _make_height(node, parse_quantity(response))
     except ProbeError as error:
         return _make_height(node, None, error.words)
@@ -386,7 +387,7 @@ async def _receive_heads(socket: Target, trust: Trust | None = None) -> AsyncGen
 
     Stop if the node does not support subscriptions. Raise ProbeError if the connection is lost.
     """
-    subscribe_request = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "eth_subscribe", "params": ["newHeads"]})
+    subscribe_request = format_request("eth_subscribe", "newHeads")
     async with aclosing(receive_messages(socket, subscribe_request, trust)) as messages:
         async for message in messages:
             try:

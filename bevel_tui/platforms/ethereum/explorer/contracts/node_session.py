@@ -13,8 +13,9 @@ from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, No
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 from bevel_tui.platforms.ethereum.explorer.abi import Abi
 from bevel_tui.platforms.ethereum.forwarded_nodes import forward_node
-from bevel_tui.platforms.ethereum.rpc_batches import Request, send_batch, with_block_timeout
+from bevel_tui.platforms.ethereum.node_clients import create_client, with_block_timeout
 from bevel_tui.platforms.ethereum.settings import read_settings
+from bevel_tui.reachability.protocols.json_rpc import RpcCall, RpcReply
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.commands import CHECK, next_command
 from bevel_tui.records.errors import BevelError, Code
@@ -54,10 +55,10 @@ async def open_session(
         async with AsyncExitStack() as stack:
             try:
                 node = listed_node if listed_node.target else await forward_node(network, access, listed_node, stack)
-                chain_id, genesis = await send_batch(
-                    node, [("eth_chainId", []), ("eth_getBlockByNumber", ["0x0", False])]
+                chain_id, genesis = await create_client(node).read_results(
+                    [("eth_chainId", []), ("eth_getBlockByNumber", ["0x0", False])]
                 )
-                facts = int(chain_id["result"], 16), str(genesis["result"]["hash"])
+                facts = int(chain_id, 16), str(genesis["hash"])
             except (ProbeError, LedgerUnreadable) as error:
                 reason = error.words if isinstance(error, ProbeError) else error.problem.cause
                 problems.append(f"{listed_node.endpoint.release}: {reason}")
@@ -86,24 +87,24 @@ class NodeSession:
     chain_id: int
     genesis: str
 
-    async def request(self, *requests: Request, abi: Abi | None = None) -> list[Any]:
+    async def request(self, *requests: RpcCall, abi: Abi | None = None) -> list[Any]:
         """Send the requests as one batch and return their results. `abi` is used to decode revert reasons."""
         try:
-            responses = await send_batch(self.node, requests)
+            replies = await create_client(self.node).send(requests)
         except ProbeError as error:
             raise BevelError(Code.LEDGER_UNREACHABLE, f"Node {self._name} is not responding: {error.words}.") from None
-        for response in responses:
-            if "result" not in response:
-                raise self._describe_rejection(response.part("error"), abi)
-        return [response["result"] for response in responses]
+        for reply in replies:
+            if reply.error:
+                raise self._describe_rejection(reply, abi)
+        return [reply.result for reply in replies]
 
     @property
     def _name(self) -> str:
         return f"{self.node.endpoint.organization}/{self.node.endpoint.release}"
 
-    def _describe_rejection(self, error: JsonView, abi: Abi | None) -> BevelError:
-        message = error.text("message")[:500] or "no reason given"
-        data = error.text("data")
+    def _describe_rejection(self, reply: RpcReply, abi: Abi | None) -> BevelError:
+        message = reply.error
+        data = reply.data
         if abi is not None and data.startswith("0x") and len(data) > 2:
             return BevelError(Code.CONTRACT_REFUSED, f"The contract rejected the call: {abi.describe_revert(data)}")
         if abi is not None and "revert" in message.lower():
