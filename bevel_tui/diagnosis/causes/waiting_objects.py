@@ -33,6 +33,7 @@ from bevel_tui.diagnosis.rules.scheduling import find_custom_scheduler
 from bevel_tui.diagnosis.rules.storage import AWAITED_DRIVER
 from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.gateways.external_dns_annotations import announced
+from bevel_tui.records.gateways.routes import read_ingress_class, read_routes
 from bevel_tui.records.objects import KubeObject, KubeService, Object, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, object_key
 
@@ -158,7 +159,7 @@ def _list_routes(snapshot: ClusterSnapshot) -> Iterator[tuple[str, KubeObject, s
     """Yield (kind, route, controller name) for each route whose controller is known."""
     controllers = {entry.name: entry.spec.text("controller") for entry in snapshot.of("IngressClass")}
     for route in snapshot.of("Ingress"):
-        controller = controllers.get(route.spec.text("ingressClassName"))
+        controller = controllers.get(read_ingress_class(route))
         if controller:
             yield "Ingress", route, controller
     yield from ((kind, route, _MAPPING_CONTROLLERS) for kind, route in list_objects(snapshot, _MAPPINGS))
@@ -168,7 +169,7 @@ def _find_route_waits(snapshot: ClusterSnapshot, findings: Sequence[FindingDraft
     """Yield a `Wait` for each Ingress that has a failing host."""
     hosts = {finding.name.partition(":")[0] for finding in findings if finding.kind == "Host"}
     for kind, route, controller in _list_routes(snapshot):
-        if kind == "Ingress" and any(rule.text("host") in hosts for rule in route.spec.parts("rules")):
+        if kind == "Ingress" and any(each.host in hosts for each in read_routes(kind, [route])):
             yield Wait(identify_object(kind, route), "ingress", controller)
 
 

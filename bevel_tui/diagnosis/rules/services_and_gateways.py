@@ -33,7 +33,7 @@ from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Facts, FindingDraft, end_sentence
 from bevel_tui.records.gateways.external_dns_annotations import announced, has_common_domain
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES
-from bevel_tui.records.gateways.routes import advise_listener, describe_refusal, read_routes
+from bevel_tui.records.gateways.routes import Route, advise_listener, describe_refusal, read_ingress_class, read_routes
 from bevel_tui.records.objects import KubeObject, KubeService, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
@@ -162,7 +162,10 @@ def report_stopped_controllers(snapshot: ClusterSnapshot, pending: Pending) -> I
 
 @cluster_rule
 def report_missing_ingress_classes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
-    """Report ING-CLASS for Ingresses that refer to an IngressClass that does not exist."""
+    """Report ING-CLASS for Ingresses that refer to an IngressClass that does not exist.
+
+    A class in the older annotation needs no IngressClass.
+    """
     classes = {entry.name for entry in snapshot.of("IngressClass")}
     for route in snapshot.of("Ingress") if snapshot.knows("IngressClass") else ():
         class_name = route.spec.text("ingressClassName")
@@ -220,8 +223,7 @@ def report_ignored_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
     for route in snapshot.of("Ingress"):
         if has_address(route):
             continue
-        class_name = route.spec.text("ingressClassName")
-        if not class_name and "kubernetes.io/ingress.class" not in route.annotations:
+        if not read_ingress_class(route):
             yield locate(snapshot, "Ingress", route).report(
                 "ING-IGNORED",
                 f"Ingress {route.name} has no class, and no controller has given it an address.",
@@ -234,7 +236,7 @@ def report_ignored_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
 
 
 def _report_unserved_route(snapshot: ClusterSnapshot, route: KubeObject, program: AwaitedProgram) -> FindingDraft:
-    class_name = route.spec.text("ingressClassName")
+    class_name = read_ingress_class(route)
     filters = " ".join(list_filters(snapshot, program))
     cause = f"No controller is serving Ingress {route.name} of class {class_name}: {program.described_state}."
     remedy = f"Install the controller for class {class_name}, or use the class of a running controller."
@@ -268,7 +270,7 @@ def report_unpublished_routes(snapshot: ClusterSnapshot, pending: Pending) -> It
     if not any(actor.workloads and actor.waiting[0].startswith("Domain/") for actor in actors):
         return
     for route in snapshot.of("Ingress"):
-        if route.spec.flag("ingressClassName") and not (has_address(route) or _has_controller_event(snapshot, route)):
+        if read_ingress_class(route) and not (has_address(route) or _has_controller_event(snapshot, route)):
             yield locate(snapshot, "Ingress", route).report(
                 "ING-IGNORED",
                 f"Ingress {route.name} has no address in its status, so external-dns has no target for its record.",
@@ -285,19 +287,30 @@ def _has_controller_event(snapshot: ClusterSnapshot, ingress: KubeObject) -> boo
 @cluster_rule
 def report_port_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
     """Report GW-CONFLICT if two TCPMappings route the same port and host to different Services."""
-    first_routes: dict[tuple[str, str], KubeObject] = {}
-    for route in snapshot.of("TCPMapping"):
-        port = route.spec.text("port")
-        host = route.spec.text("host")
-        first = first_routes.setdefault((port, host), route)
-        if route.spec.flag("port") and route.spec.text("service") != first.spec.text("service"):
-            yield locate(snapshot, "TCPMapping", route if snapshot.covers(route.namespace) else first).report(
+    for first, second in _list_rival_routes(snapshot, "TCPMapping"):
+        older, newer = KubeObject(first.object), KubeObject(second.object)
+        if second.port:
+            yield locate(snapshot, "TCPMapping", newer if snapshot.covers(newer.namespace) else older).report(
                 "GW-CONFLICT",
-                f"TCPMappings {first.namespace}/{first.name} and {route.namespace}/{route.name} use the same port {port}.",
+                f"TCPMappings {older.namespace}/{older.name} and {newer.namespace}/{newer.name} use the same port {second.port}.",
                 "Set a different port for each release in the preset.",
                 command=kubectl(None, "get tcpmappings -A"),
-                evidence=(f"host {host or '(any)'}",),
+                evidence=(f"host {second.host or '(any)'}",),
             )
+
+
+def _list_rival_routes(snapshot: ClusterSnapshot, kind: str) -> Iterator[tuple[Route, Route]]:
+    """Yield (older, newer) for routes of one gateway that match the same requests, but lead to different Services."""
+    first_routes: dict[tuple[str | None, int | None, str, str], Route] = {}
+    for route in read_routes(kind, sorted(snapshot.of(kind), key=lambda obj: obj.created_at or inf)):
+        if route.backend:
+            first = first_routes.setdefault((route.gateway, route.port, route.host, route.path), route)
+            if _name_service(first) != _name_service(route):
+                yield first, route
+
+
+def _name_service(route: Route) -> str:
+    return f"{route.backend.namespace}/{route.backend.service}" if route.backend else ""
 
 
 @cluster_rule
@@ -319,36 +332,19 @@ def report_host_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
 
     The Ingresses can be in any namespace. Most controllers use the older one.
     """
-    first_routes: dict[tuple[str, str, str], tuple[KubeObject, str]] = {}
-    for route in sorted(snapshot.of("Ingress"), key=lambda route: route.created_at or inf):
-        for host, path, target in _list_paths(route):
-            key = route.spec.text("ingressClassName"), host, path
-            first_route, first_target = first_routes.setdefault(key, (route, target))
-            if not host or first_target == target:
-                continue
-            if snapshot.covers(route.namespace):
-                yield _report_host_conflict(snapshot, route, first_route, host, first_target, is_older=True)
-            elif snapshot.covers(first_route.namespace):
-                yield _report_host_conflict(snapshot, first_route, route, host, target, is_older=False)
+    for older, newer in _list_rival_routes(snapshot, "Ingress"):
+        if newer.host in ("", "*"):
+            continue
+        if snapshot.covers(KubeObject(newer.object).namespace):
+            yield _report_host_conflict(snapshot, KubeObject(newer.object), older, is_older=True)
+        elif snapshot.covers(KubeObject(older.object).namespace):
+            yield _report_host_conflict(snapshot, KubeObject(older.object), newer, is_older=False)
 
 
-def _list_paths(ingress: KubeObject) -> Iterator[tuple[str, str, str]]:
-    """Yield ``(host, path, service)`` for each path in an Ingress, with the Service as ``namespace/name``."""
-    for rule in ingress.spec.parts("rules"):
-        for path in rule.parts("http", "paths"):
-            service = path.text("backend", "service", "name")
-            yield rule.text("host"), path.text("path") or "/", f"{ingress.namespace}/{service}"
-
-
-def _report_host_conflict(
-    snapshot: ClusterSnapshot, own: KubeObject, rival: KubeObject, host: str, target: str, *, is_older: bool
-) -> FindingDraft:
-    """Create the GW-CONFLICT finding for the network's Ingress `own`.
-
-    `target` is the Service that the conflicting Ingress `rival` routes to, and `is_older` is whether `rival` is the
-    older one.
-    """
-    cause = f"Ingress {rival.namespace}/{rival.name} has a conflicting route from host {host} to Service {target}."
+def _report_host_conflict(snapshot: ClusterSnapshot, own: KubeObject, route: Route, *, is_older: bool) -> FindingDraft:
+    """Create the GW-CONFLICT finding for the network's Ingress `own`. `is_older` says whether `route` came first."""
+    rival = KubeObject(route.object)
+    cause = f"{route.words} has a conflicting route from host {route.host} to Service {_name_service(route)}."
     return locate(snapshot, "Ingress", own).report(
         "GW-CONFLICT",
         f"{cause} The gateway uses that Ingress because it is older." if is_older else cause,

@@ -88,6 +88,11 @@ def read_routes(kind: str, objects: Iterable[Object]) -> Iterator[Route]:
             yield _read_mapping(common, view)
 
 
+def read_ingress_class(ingress: KubeObject) -> str:
+    """Return the class that an Ingress names in its spec or in the older annotation, or "" if it names none."""
+    return ingress.spec.text("ingressClassName") or ingress.annotations.get("kubernetes.io/ingress.class", "")
+
+
 def covers_host(pattern: str, host: str) -> bool:
     """Return whether a hostname or wildcard pattern matches a host. The wildcard matches any number of labels."""
     pattern = pattern.lower()
@@ -142,7 +147,7 @@ def _read_ingress(common: Route, ingress: KubeObject) -> Iterator[Route]:
         port=int(tcp_port) if tcp_port.isdecimal() else None,
         is_tcp=tcp_port.isdecimal(),
         passthrough=_read_haproxy_key(ingress, "ssl-passthrough") == "true",
-        gateway=spec.text("ingressClassName") or ingress.annotations.get("kubernetes.io/ingress.class"),
+        gateway=read_ingress_class(ingress) or None,
     )
     if spec.flag("defaultBackend"):
         yield replace(common, backend=_read_backend(spec.part("defaultBackend", "service"), namespace))
