@@ -103,12 +103,15 @@ certificate_from_curl() {
     *) say tls "$3" "$1" "$2" closed - ;;
   esac
 }
-certificate() {
-  if ! have openssl; then certificate_from_curl "$@"; return; fi
+shake_hands() { # port, address, host; sets `found` to the certificate's fingerprint, and `code`
   shown=$(timeout "$((t + 1))" openssl s_client -connect "$(whole "$2" "$1")" -servername "$3" </dev/null 2>/dev/null)
   code=$?
   found=$(printf '%s\n' "$shown" | openssl x509 -noout -fingerprint -sha256 2>/dev/null \
     | sed 's/.*=//; s/://g' | tr A-F a-f)
+}
+certificate() {
+  if ! have openssl; then certificate_from_curl "$@"; return; fi
+  shake_hands "$@"
   if [ -n "$found" ]; then say tls "$3" "$1" "$2" served "$found"; return; fi
   # GNU timeout ends with 124, busybox with the signal's 143
   case "$code" in 124|137|143) say tls "$3" "$1" "$2" timeout - ;; *) say tls "$3" "$1" "$2" closed - ;; esac
@@ -149,6 +152,8 @@ look_up() { # sets `host`, `addresses`, and `began`
   host="$1"
   began=$(date +%s 2>/dev/null)
   addresses=$(resolve "$host")
+  # Unlike glibc, musl gives up if a search domain answers "no data". A slow failure has another cause.
+  [ -n "$addresses" ] || [ $(($(date +%s) - began)) -ge 4 ] || addresses=$(resolve "$host.")
   [ -n "$addresses" ] || why "$host" "$(($(date +%s) - began))"
   say name "$host" "$(printf '%s' "${addresses:--}" | tr '\n' ',')"
 }
@@ -206,8 +211,12 @@ await_gateway() { # protocol:port, seconds
 }
 test_port() { # protocol:port, address
   knock "$1" "$2" "$t"
-  case "$word,$said" in ok,*'BEGIN CERTIFICATE'*) shown=$(fingerprint) ;; *) shown=- ;; esac
-  say link "$host" "${1#*:}" "$2" "$word" "$name" "$shown"
+  found=
+  case "$word,${1%:*},$said" in
+    ok,*'BEGIN CERTIFICATE'*) found=$(fingerprint) ;;
+    ok,https,*) ! have openssl || shake_hands "${1#*:}" "$2" "$name" ;; # curl prints certificates from version 7.88
+  esac
+  say link "$host" "${1#*:}" "$2" "$word" "$name" "${found:--}"
 }
 test_link() {
   # shellcheck disable=SC2046 # the fields contain no spaces

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import hashlib
+import shutil
 import socket
 import ssl
 
@@ -66,6 +67,35 @@ async def test_ports(send, organization_ca):
     readings = [log.links[HOST, port][HOST] for _, port in expected]
     assert [reading.outcome for reading in readings] == list(expected.values())
     assert readings[-1] == PortReading("ok", HOST, hashlib.sha256(der).hexdigest())
+
+
+def write_program(folder, name, script):
+    """Put a program in front of this machine's, and return the PATH for it."""
+    (folder / name).write_text(f"#!/bin/bash\n{script}\n")
+    (folder / name).chmod(0o755)
+    return f"{folder}:/usr/bin:/bin"
+
+
+@runs
+async def test_script_reads_the_certificate_with_the_old_curl_of_fabrics_image(organization_ca, tmp_path):
+    path = write_program(tmp_path, "curl", f'exec {shutil.which("curl")} "${{@//certs/unknown}}"')
+    leaf = organization_ca.issue_cert("localhost")
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    leaf.configure_cert(context)
+    der = ssl.PEM_cert_to_DER_cert(leaf.cert_chain_pems[0].bytes().decode())
+    async with await asyncio.start_server(respond(lambda request: 404), HOST, 0, ssl=context) as server:
+        port = server.sockets[0].getsockname()[1]
+        log = await run(LinkProbe(HOST, (("https", port),)), path=path)
+    assert log.links[HOST, port][HOST] == PortReading("ok", HOST, hashlib.sha256(der).hexdigest())
+
+
+@runs
+async def test_script_resolves_a_name_for_which_musl_ends_its_search_early(tmp_path):
+    path = write_program(tmp_path, "getent", f'[ "$2" = node.example.test. ] && echo "{HOST} STREAM"')
+    async with await asyncio.start_server(respond(lambda request: 404), HOST, 0) as server:
+        port = server.sockets[0].getsockname()[1]
+        log = await run(LinkProbe("node.example.test", (("http", port),)), path=path)
+    assert log.links["node.example.test", port][HOST].outcome == "ok"
 
 
 @runs
