@@ -87,6 +87,7 @@ def list_breaking_kinds(proposal):
         ("fabric", "peer", "CORE_LEDGER_STATE_STATEDATABASE", "goleveldb", "warning"),
         ("besu", "member", "BESU_DATA_PATH", "/data/besu/chain", "warning"),
         ("besu", "member", "BESU_DATA_PATH", "/elsewhere", "risk"),
+        ("fabric", "ca", "FABRIC_CA_SERVER_DB_TYPE", "postgres", "risk"),
     ],
 )
 def test_a_new_network_may_choose_what_a_running_one_cannot_switch_to(kind, role, name, value, at_creation):
@@ -117,6 +118,7 @@ def test_a_running_setting_needs_no_consent_after_an_unfinished_run_or_without_r
     [
         ("besu", "validator", "BESU_DATA_PATH", ["data-path-removed"]),
         ("fabric", "orderer", "ORDERER_FILELEDGER_LOCATION", ["data-path-removed"]),
+        ("fabric", "ca", "FABRIC_CA_SERVER_DB_DATASOURCE", ["data-path-removed"]),
         ("besu", "validator", "BESU_GENESIS_FILE", []),
     ],
 )
