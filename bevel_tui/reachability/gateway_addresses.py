@@ -21,7 +21,7 @@ EXISTING_GATEWAY_REMEDY = (
 )
 _BROADCAST = "255.255.255.255"
 #: Other loopback addresses are left out, because simulated clusters use them.
-_LOCALHOST = frozenset({"127.0.0.1", "::1"})
+LOCALHOST = frozenset({"127.0.0.1", "::1"})
 
 #: RFC 1918, 4193 and 6598, link-local and loopback. Python's `is_private` would also include the documentation ranges.
 _PRIVATE_NETWORKS = tuple(
@@ -92,7 +92,7 @@ def describe_unusable(addresses: Sequence[str], *, has_other_clusters: bool = Fa
     targets = choose_addresses(addresses)
     if addresses and not targets:
         return f"the gateway has only {', '.join(addresses)}, which cannot be reached from outside its cluster"
-    if targets and has_other_clusters and _LOCALHOST.issuperset(targets):
+    if targets and has_other_clusters and LOCALHOST.issuperset(targets):
         return f"the gateway has only {', '.join(targets)}, which the other clusters cannot reach"
     return ""
 

@@ -271,8 +271,9 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
     }),
     (BESU, [("platform.accounts", [ACCOUNT, ACCOUNT])], {(E, "account-twice", "platform.accounts[1].address")}),
     (BESU, [("platform.node_allowlist", True), ("platform.bootnodes", True)], {
-        (E, "allowlist-conflict", "platform.node_allowlist")
+        (E, "allowlist-conflict", "platform.node_allowlist"), (W, "bootnodes-behind-gateway", "platform.bootnodes")
     }),
+    (BESU, [("platform.bootnodes", True), ("organizations.1.cluster", "east"), ("clusters.1", ...)], set()),
     (BESU, [("organizations.1.besu.validators", 1), ("organizations.0.state", "existing")], {
         (E, "validators-elsewhere", "organizations[1].besu.validators")
     }),
@@ -555,6 +556,11 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
     (BESU, [("clusters.0.gateway_address", "192.0.2.1"), ("clusters.1.gateway_address", "192.0.2.1")], {
         (W, "gateway-address-duplicate", "clusters[1].gateway_address")
     }),
+    (BESU, [("clusters.0.gateway_address", "127.0.0.1")], {(W, "gateway-address-loopback", "clusters[0].gateway_address")}),
+    (BESU, [("clusters.0.existing_gateway", {"namespace": "gw", "service": "gw", "address": "127.0.0.1"})], {
+        (W, "gateway-address-loopback", "clusters[0].existing_gateway.address")
+    }),
+    (INDY, [("clusters.0.public_ip", "127.0.0.1")], {(W, "gateway-address-loopback", "clusters[0].public_ip")}),
     (BESU, [("clusters.0.gateway_node_ports", {"80": 32080})], {(W, "node-ports-unused", "clusters[0].gateway_node_ports")}),
     (BESU, [("clusters.0.public_ip", "192.0.2.1")], {(W, "public-ip-unused", "clusters[0].public_ip")}),
     (INDY, [("gateway", {"type": "none", "p2p_ports": "30010-30017"})], {

@@ -210,6 +210,17 @@ def check_allowlist(network: Network) -> Iterator[PresetProblem]:
         )
 
 
+def check_bootnodes(network: Network) -> Iterator[PresetProblem]:
+    """Warn that discovery cannot pass a gateway, because the setting cannot be changed later."""
+    clusters = {organization.cluster for organization in network.organizations}
+    if versions.read_settings(network).bootnodes and len(clusters) > 1:
+        text = (
+            "discovery uses UDP, which gateways do not forward, so nodes in other clusters connect only through "
+            "their static peers; remove `bootnodes` before the first deployment"
+        )
+        yield warning("bootnodes-behind-gateway", ("platform", "bootnodes"), text)
+
+
 RULES = (
     *rules.RULES,
     check_node_counts,
@@ -217,6 +228,7 @@ RULES = (
     check_fork,
     check_accounts,
     check_allowlist,
+    check_bootnodes,
     check_archive_members,
     check_joining,
     check_joined_forks,

@@ -5,7 +5,7 @@ read from this machine:
 
     for node in await access.nodes("json-rpc"):
         if node.target is not None:
-            block = await call(node.target, node.trust, node.endpoint.over_tls, "eth_getBlockByNumber", ...)
+            block = await RpcClient(node.target, node.trust, over_tls=node.endpoint.over_tls).call("eth_getBlockByNumber", ...)
 
 Nodes that only a pod can reach are read by a script, which prints one line of JSON per block for as long as it runs:
 
