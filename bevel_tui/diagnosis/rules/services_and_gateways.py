@@ -302,7 +302,8 @@ def report_port_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
 def _list_rival_routes(snapshot: ClusterSnapshot, kind: str) -> Iterator[tuple[Route, Route]]:
     """Yield (older, newer) for routes of one gateway that match the same requests, but lead to different Services."""
     first_routes: dict[tuple[str | None, int | None, str, str], Route] = {}
-    for route in read_routes(kind, sorted(snapshot.of(kind), key=lambda obj: obj.created_at or inf)):
+    objects = sorted(snapshot.of(kind), key=lambda obj: obj.created_at or inf)
+    for route in read_routes(kind, objects):
         if route.backend:
             first = first_routes.setdefault((route.gateway, route.port, route.host, route.path), route)
             if _name_service(first) != _name_service(route):
