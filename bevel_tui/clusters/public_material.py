@@ -23,12 +23,16 @@ from bevel_tui.tasks import gather_all
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """A data key in an object in a cluster. `is_token` marks client tokens, which are allowed to look like keys."""
+    """A data key in an object in a cluster.
+
+    `is_token` marks client tokens, which are allowed to look like keys. An optional key is not reported as missing.
+    """
 
     cluster: str
     ref: ObjectRef
     key: str
     is_token: bool = False
+    is_optional: bool = False
 
     def __str__(self) -> str:
         return f"{self.key} of {self.ref.kind} {self.ref.namespace}/{self.ref.name} in cluster {self.cluster}"
@@ -58,8 +62,14 @@ async def read(
         results = await gather_all(_read_text(clusters.get(place.cluster), place, failures) for place in sorted_places)
     finally:
         await close_connections(clusters.values())
-    texts = {place: text for place, (text, reason) in zip(sorted_places, results, strict=True) if not reason}
-    return Published(texts, tuple(dict.fromkeys(reason for _, reason in results if reason)))
+    texts = {}
+    missing = []
+    for place, (text, reason) in zip(sorted_places, results, strict=True):
+        if not reason:
+            texts[place] = text
+        elif not place.is_optional:
+            missing.append(reason)
+    return Published(texts, tuple(dict.fromkeys(missing)))
 
 
 async def _read_text(

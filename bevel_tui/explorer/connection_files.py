@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from bevel_tui.clusters.public_material import Place
 from bevel_tui.network.model import Network
 from bevel_tui.plan.graph import Plan
-from bevel_tui.platforms.common.explorer.module_protocols import load_connection
+from bevel_tui.platforms.common.explorer.module_protocols import load_connection, locate_issuer_roots
 from bevel_tui.platforms.registry import platform
 from bevel_tui.text.yaml_documents import dump_document
 
@@ -20,7 +20,9 @@ def find_places(network: Network, plan: Plan) -> tuple[Place, ...]:
     """Return the locations of the values that the connection files need, such as the CA certificates of TLS endpoints."""
     module = load_connection(platform(network.platform.type))
     tokens = {(endpoint.cluster, *endpoint.token) for endpoint in plan.endpoints if endpoint.token is not None}
-    return tuple(Place(*place, place in tokens) for place in module.wanted(network, plan.endpoints)) if module else ()
+    roots = set(map(locate_issuer_roots, plan.endpoints))
+    wanted = module.wanted(network, plan.endpoints) if module else ()
+    return tuple(Place(*place, is_token=place in tokens, is_optional=place in roots) for place in wanted)
 
 
 def render_files(network: Network, plan: Plan, texts: Mapping[Place, str]) -> dict[str, str]:

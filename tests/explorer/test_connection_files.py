@@ -8,6 +8,7 @@ import json
 from typing import Any
 
 import pytest
+import trustme
 import yaml
 
 from bevel_tui.clusters.kube.client import ApiError
@@ -17,6 +18,8 @@ from bevel_tui.network.load import load
 from bevel_tui.plan.build import build
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.ledger_certificates import self_signed
+from tests.network.documents import build_network
 
 PEM = "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n"
 KEY = "-----BEGIN EC PRIVATE KEY-----\nMHcC\n-----END EC PRIVATE KEY-----\n"
@@ -91,6 +94,36 @@ def test_ethereum(preset: str, chain: int) -> None:
     assert found["chainId"] == chain
     assert len(found["nodes"]) == 6
     assert all(node["rpc"].startswith("http://") and node["ws"].startswith("ws://") for node in found["nodes"])
+
+
+ROOT_CA = trustme.CA()
+ROOT = ROOT_CA.cert_pem.bytes().decode()
+CHAIN = "".join(
+    pem.bytes().decode() for pem in ROOT_CA.create_child_ca().issue_cert("rpc.example.test").cert_chain_pems
+)
+GENERATED = self_signed("rpc.example.test")[0].decode()
+
+
+@pytest.mark.parametrize(
+    ("secret_data", "saved", "is_named"),
+    [
+        pytest.param({"tls.crt": GENERATED}, GENERATED, True, id="generated"),
+        pytest.param({"tls.crt": GENERATED, "ca.crt": ROOT}, GENERATED, True, id="roots of an earlier certificate"),
+        pytest.param({"tls.crt": CHAIN, "ca.crt": ROOT}, ROOT, True, id="cert-manager"),
+        pytest.param({"tls.crt": CHAIN + ROOT}, CHAIN + ROOT, True, id="root in the chain"),
+        pytest.param({"tls.crt": CHAIN}, CHAIN, False, id="public CA"),
+    ],
+)
+def test_clients_get_a_trust_file_only_if_it_has_a_root(secret_data, saved, is_named):
+    document = load("besu-haproxy").model_dump(mode="json", by_alias=True, exclude_unset=True)
+    network = build_network(document, ("exposure", {"rpc": "token"}))
+    plan = build(network)
+    places = find_places(network, plan)
+    assert {place.key for place in places if place.is_optional} == {"ca.crt"}
+    files = render_files(network, plan, {place: secret_data[place.key] for place in places if place.key in secret_data})
+    node, *_ = json.loads(files["ethereum.json"])["nodes"]
+    assert files["supplychain-rpc.pem"] == saved
+    assert node.get("caFile") == ("supplychain-rpc.pem" if is_named else None)
 
 
 def test_indy_genesis() -> None:

@@ -41,6 +41,13 @@ class ToolFiles(Protocol):
 PublicText = tuple[str, ObjectRef, str]
 
 
+def locate_issuer_roots(endpoint: Endpoint) -> PublicText | None:
+    """Return where the roots of a token route's certificate are, if the user has supplied one, as cert-manager does."""
+    if endpoint.token is None or endpoint.trust is None:
+        return None
+    return endpoint.cluster, endpoint.trust[0], "ca.crt"
+
+
 class Connection(Protocol):
     """The `connection` module, which provides the data that applications need besides the endpoints.
 

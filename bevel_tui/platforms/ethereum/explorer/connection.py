@@ -6,7 +6,8 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from bevel_tui.locations import expand_home
-from bevel_tui.platforms.common.explorer.module_protocols import PublicText
+from bevel_tui.platforms.common.certificates.enrolment_records import is_self_signed
+from bevel_tui.platforms.common.explorer.module_protocols import PublicText, locate_issuer_roots
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Cluster, Network
@@ -22,17 +23,48 @@ def wanted(network: Network, endpoints: Sequence[Endpoint]) -> tuple[PublicText,
     """
     own_names = {organization.name for organization in network.organizations if organization.managed}
     own_endpoints = (endpoint for endpoint in endpoints if endpoint.organization in own_names)
-    return tuple(dict.fromkeys(place for endpoint in own_endpoints for _, _, place in _list_credentials(endpoint)))
+    return tuple(dict.fromkeys(place for endpoint in own_endpoints for place in _locate_credentials(endpoint)))
 
 
-def _list_credentials(endpoint: Endpoint) -> list[tuple[str, str, PublicText]]:
-    """Return (field in the node's entry, file name, location) for each credential that a client needs."""
-    if endpoint.token is None or endpoint.trust is None:
-        return []
-    return [
-        ("caFile", f"{endpoint.organization}-rpc.pem", (endpoint.cluster, *endpoint.trust)),
-        ("tokenFile", f"{endpoint.organization}-rpc.token", (endpoint.cluster, *endpoint.token)),
-    ]
+def _locate_credentials(endpoint: Endpoint) -> tuple[PublicText, ...]:
+    """Return the locations of a route's token, its certificate and that certificate's roots, if it needs a token."""
+    roots = locate_issuer_roots(endpoint)
+    if endpoint.token is None or endpoint.trust is None or roots is None:
+        return ()
+    return (endpoint.cluster, *endpoint.token), (endpoint.cluster, *endpoint.trust), roots
+
+
+def _add_credentials(
+    endpoint: Endpoint, texts: Mapping[PublicText, str], node: dict[str, object], files: dict[str, str]
+) -> None:
+    """Add a route's token and certificate to `files`, and name them in the node's entry.
+
+    Python and Node.js reject a trust file without a root, so the entry names none and they use the system's roots. The
+    file is still written, because curl accepts it.
+    """
+    places = _locate_credentials(endpoint)
+    if not places:
+        return
+    token, chain, roots = map(texts.get, places)
+    if chain:
+        name = f"{endpoint.organization}-rpc.pem"
+        roots = chain if _has_root(chain) else roots
+        files[name] = roots or chain
+        if roots:
+            node["caFile"] = name
+    if token:
+        name = f"{endpoint.organization}-rpc.token"
+        files[name] = token
+        node["tokenFile"] = name
+
+
+def _has_root(chain: str) -> bool:
+    from cryptography import x509
+
+    try:
+        return any(map(is_self_signed, x509.load_pem_x509_certificates(chain.encode())))
+    except ValueError:
+        return False
 
 
 def _build_port_forward(endpoint: Endpoint, cluster: Cluster) -> list[str]:
@@ -71,10 +103,7 @@ def documents(network: Network, endpoints: Sequence[Endpoint], texts: Mapping[Pu
         node["exposed"] = endpoint.exposed
         if endpoint.probe == "json-rpc" and not endpoint.exposed:
             node["portForward"] = _build_port_forward(endpoint, network.cluster(endpoint.cluster))
-        for field, file_name, place in _list_credentials(endpoint):
-            if place in texts:
-                node[field] = file_name
-                files[file_name] = texts[place]
+        _add_credentials(endpoint, texts, node, files)
     document: dict[str, object] = {"network": network.name, "platform": platform.type, "chainId": platform.chain_id}
     if isinstance(platform, Quorum):
         document["networkId"] = platform.network_id

@@ -24,6 +24,7 @@ def connect():
     options = {"headers": {"Content-Type": "application/json"}}
     if "tokenFile" in node:
         options["headers"]["Authorization"] = "Bearer " + (FOLDER / node["tokenFile"]).read_text().strip()
+    if "caFile" in node:
         options["verify"] = str(FOLDER / node["caFile"])
     w3 = Web3(Web3.HTTPProvider(os.environ.get("RPC_URL") or find_url(node), request_kwargs=options))
     # The validators' signatures make a block's extraData longer than web3.py accepts by default.
