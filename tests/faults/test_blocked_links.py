@@ -50,8 +50,15 @@ def list_links(events):
     ],
 )
 def test_run_holds_until_the_link_works(tmp_path, network, pod_faults, target, code):
+    idle_job_changes = []
+
+    def note_idle_job(resource, event):
+        if resource == "jobs.batch" and "first-node" in event.obj["metadata"].get("labels", {}).values():
+            idle_job_changes.append(event.change)
+
     async def deploy():
         async with start_clusters(tmp_path, network) as user:
+            user.sandbox.clusters["east"].store.listeners.append(note_idle_job)
             await set_pod_faults(user, "west", **pod_faults)
 
             async def fix_when_held(event):
@@ -68,6 +75,9 @@ def test_run_holds_until_the_link_works(tmp_path, network, pod_faults, target, c
     (cleared,) = select(events, "step-stalled", step="west/links", is_over=True)
     assert list_ledger_charts(events[: cleared.seq]) == set()
     assert (events[-1].exit_code, RunView.of(events).steps["west/links"].findings) == (ExitCode.OK, [])
+    # An autoscaler would remove a node that runs nothing but the gateway's DaemonSet.
+    expected_changes = ["ADDED", "DELETED"] if target == "east" else []
+    assert [change for change in idle_job_changes if change != "MODIFIED"] == expected_changes
 
 
 @pytest.mark.parametrize(

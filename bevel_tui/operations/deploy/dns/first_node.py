@@ -2,11 +2,13 @@
 
 GKE does not create a load balancer without nodes, and autoscalers do not add a node for a DaemonSet such as HAProxy
 Ingress. Any other pending pod does trigger a scale-up, so an idle Job is kept running until the address is assigned.
+Another one keeps an autoscaler from removing the gateway's last node while a run waits for a link to that gateway.
 """
 
 from __future__ import annotations
 
 import asyncio
+from contextlib import suppress
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.kubernetes_objects.restricted_job import restricted_job
@@ -27,6 +29,8 @@ _ROLE = "first-node"
 _DELAY_SECONDS = 3.0
 #: Makes the Job finish on its own if this process is killed.
 _IDLE_SECONDS = 600
+#: Leaves time for the pod to start.
+_DEADLINE_SECONDS = 2 * _IDLE_SECONDS
 
 
 async def wait_for_address(ctx: RunContext, step: AddressStep) -> Result:
@@ -66,6 +70,19 @@ async def _request_node(ctx: RunContext, step: AddressStep) -> None:
         )
 
 
+async def keep_node(ctx: RunContext, step: AddressStep) -> None:
+    """Keep an idle Job in the gateway's cluster until this task is cancelled, if the cluster allows one."""
+    if not step.needs or ctx.network.gateway.type != "haproxy":  # other gateways are Deployments, which keep their node
+        return
+    from bevel_tui.clusters import jobs
+
+    with suppress(jobs.JobFailed):
+        while True:
+            job = _build_idle_job(ctx.proposal.network, step, jobs.name_job(_ROLE))
+            await jobs.run_job(ctx.access(step), job, _DEADLINE_SECONDS)
+            await asyncio.sleep(_DELAY_SECONDS)  # an image without `sleep` must not cause a flood of Jobs
+
+
 def _build_idle_job(network: Network, step: AddressStep, name: str) -> Object:
     job = restricted_job(
         name,
@@ -77,6 +94,6 @@ def _build_idle_job(network: Network, step: AddressStep, name: str) -> Object:
         arguments=(),
         environment={},
         memory="32Mi",
-        deadline=_IDLE_SECONDS,
+        deadline=_DEADLINE_SECONDS,
     )
     return apply_to_job(network, step.cluster, job)

@@ -153,6 +153,11 @@ async def volume_copy(context: PodContext) -> None:
     await context.world.clock.sleep(365 * 86400.0)
 
 
+async def sleep(context: PodContext) -> None:
+    """Keep the container running for as long as its `sleep` command says."""
+    await context.world.clock.sleep(float(context.args.partition("sleep ")[2].split()[0]))
+
+
 async def sign(context: PodContext) -> None:
     """Sign the data in the container's arguments with the mounted keys."""
     for task in context.arguments:
@@ -183,6 +188,7 @@ CONTAINERS = {
     "vault-mgmt": vault_mgmt,
     "vault-login": vault_token,
     # bevel-tui's own Jobs are keyed by role.
+    "role first-node": sleep,
     "role signing": sign,
     "role shown-certificate": wait_for_certificate,
     "role vault-certificates": write_vault,
