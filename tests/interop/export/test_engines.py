@@ -149,6 +149,26 @@ def test_every_release_once_and_no_secret(engine: str, case: str) -> None:
     assert "README.md" in files
 
 
+def list_leaves(tree, path=()):
+    if isinstance(tree, Mapping | list | tuple):
+        for key, value in tree.items() if isinstance(tree, Mapping) else enumerate(tree):
+            yield from list_leaves(value, (*path, key))
+    else:
+        yield path, tree
+
+
+@pytest.mark.parametrize("case", WITH_SECRETS)
+def test_exported_values_are_the_planned_ones_except_for_the_gaps(case):
+    for step in plan_export(case).releases:
+        plain, gaps = export_values(step)
+        gap_paths = {gap.path for gap in gaps}
+        planned, exported = (
+            {path: value for path, value in list_leaves(values) if path not in gap_paths}
+            for values in (step.values, plain)
+        )
+        assert exported == planned, step.id
+
+
 def present(tree: Any, gap: MissingValue) -> bool:
     for part in gap.path:
         try:
