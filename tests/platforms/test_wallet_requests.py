@@ -73,6 +73,8 @@ class FakeNode:
     async def handle(self, request):
         self.peers = {*getattr(self, "peers", ()), request.transport.get_extra_info("peername")}
         calls = await request.json()
+        if isinstance(calls, dict):
+            return web.json_response(self.reply(calls))
         if len(calls) > self.largest_batch:
             return web.json_response(
                 {"error": {"code": -32005, "message": "Number of requests exceeds max batch size"}}
