@@ -75,9 +75,8 @@ def test_run_holds_until_the_link_works(tmp_path, network, pod_faults, target, c
     (cleared,) = select(events, "step-stalled", step="west/links", is_over=True)
     assert list_ledger_charts(events[: cleared.seq]) == set()
     assert (events[-1].exit_code, RunView.of(events).steps["west/links"].findings) == (ExitCode.OK, [])
-    # An autoscaler would remove a node that runs nothing but the gateway's DaemonSet.
-    expected_changes = ["ADDED", "DELETED"] if target == "east" else []
-    assert [change for change in idle_job_changes if change != "MODIFIED"] == expected_changes
+    # West needs east in every case. An autoscaler would remove a node that runs nothing but the gateway's DaemonSet.
+    assert [change for change in idle_job_changes if change != "MODIFIED"] == ["ADDED", "DELETED"]
 
 
 @pytest.mark.parametrize(
