@@ -1,11 +1,13 @@
 """Find the Fabric peers that have the same blocks but different states. The diagnosis and backups share this.
 
 Each peer validates a block by itself, and stores a code for each transaction and a commit hash in the block's metadata.
-That hash covers the codes, the public and hashed writes, and the previous commit hash, but no private values. It starts
-at block 1, or comes from the snapshot that the peer joined from, which may have none [fabric:
-core/ledger/kvledger/kv_ledger.go]. Different hashes therefore only prove a peer wrong if they are known to have a common
-start. If the search for that start was cut short, they still count as a difference.
-The codes can always be compared, but say nothing about other blocks.
+Only different codes prove that states differ, but they say nothing about other blocks.
+
+The commit hash covers the codes, the public and hashed writes, and the previous commit hash, so equal hashes vouch for
+all earlier blocks. Different hashes only show where to look, because healthy peers can have them for good. A peer that
+joined from a snapshot may have another start [fabric: core/ledger/kvledger/kv_ledger.go]. And if a transaction sets a
+key's endorsement policy without writing its value, one peer hashes its cached JSON, and another CouchDB's reordered copy
+[fabric: core/ledger/kvledger/txmgmt/validation/tx_ops.go].
 """
 
 from __future__ import annotations
@@ -22,8 +24,10 @@ from bevel_tui.text.enumerations import join_names
 
 #: from the worst to the best
 StateOutcome = Literal["wrong", "differs", "unknown", "same"]
-#: how many of the newest blocks are compared if a peer has no commit hash
-_RECENT_BLOCKS = 8
+#: how many blocks a peer may be behind and still confirm another's state
+_TOLERATED_LAG = 8
+#: how many of the newest blocks are compared if the commit hashes cannot tell. Each is downloaded from every peer
+_RECENT_BLOCKS = 32
 #: the lowest block at which each ordered pair of peers is known to differ
 _Conflicts = Mapping[tuple[LedgerNode, LedgerNode], int]
 
@@ -37,15 +41,8 @@ class StateDifference:
     number: int
     #: whether the state before that block is known to be the same
     is_first: bool
-    #: whether the `others` agree with each other, and are a majority of the channel's peers
-    is_outvoted: bool
-    #: False if only the commit hashes differ, and their common start was not found
-    is_proven: bool
-
-    @property
-    def is_wrong(self) -> bool:
-        """Whether the peer must be rebuilt."""
-        return self.is_outvoted and self.is_proven
+    #: whether the `others` agree with each other and are a majority of the channel's peers, so the peer must be rebuilt
+    is_wrong: bool
 
     def describe(self, channel: str) -> str:
         """Return a clause that names the peers and the block."""
@@ -64,29 +61,28 @@ def find_state_differences(readings: ChannelReadings, peer_count: int) -> list[S
     peers = _list_peers(readings)
     conflicts = {}
     for one, other in permutations(peers, 2):
-        number = _find_conflict(readings[one], readings[other])
-        if number is not None:
-            conflicts[one, other] = number
+        numbers = _list_mismatches(_compare_codes(readings[one], readings[other]))
+        if numbers:
+            conflicts[one, other] = min(numbers)
 
-    def build(node: LedgerNode, others: Sequence[LedgerNode], *, is_outvoted: bool) -> StateDifference:
+    def build(node: LedgerNode, others: Sequence[LedgerNode], *, is_wrong: bool) -> StateDifference:
         others = sorted(others, key=lambda other: conflicts[node, other])
         number = conflicts[node, others[0]]
         is_first = number == 1 or _compare_hashes(readings[node], readings[others[0]]).get(number - 1, False)
-        is_proven = any(_list_proven_conflicts(readings[node], readings[other]) for other in others)
-        return StateDifference(node, tuple(others), number, is_first, is_outvoted, is_proven)
+        return StateDifference(node, tuple(others), number, is_first, is_wrong)
 
     differences = []
     undecided = []
     for node in peers:
         opponents = _select_agreeing([other for other in peers if (node, other) in conflicts], conflicts)
         if len(opponents) >= count_majority(max(peer_count, len(peers))):
-            differences.append(build(node, opponents, is_outvoted=True))
+            differences.append(build(node, opponents, is_wrong=True))
         else:
             undecided.append(node)
     for node in undecided:
         opponents = [other for other in undecided if (node, other) in conflicts]
         if opponents:
-            differences.append(build(node, opponents, is_outvoted=False))
+            differences.append(build(node, opponents, is_wrong=False))
     return differences
 
 
@@ -111,7 +107,7 @@ def summarize_states(
 
 def _is_confirmed_by(own: LedgerMetrics, other: LedgerMetrics) -> bool:
     """Return whether another peer has the same state. One that is far behind says nothing about the later blocks."""
-    is_level = (other.height or 0) >= (own.height or 0) - _RECENT_BLOCKS
+    is_level = (other.height or 0) >= (own.height or 0) - _TOLERATED_LAG
     return is_level and not own.uncompared and has_same_state(own, other)
 
 
@@ -124,23 +120,27 @@ def has_same_state(one: LedgerMetrics, other: LedgerMetrics) -> bool:
 def list_state_queries(
     readings: ChannelReadings, asked: Mapping[LedgerNode, Collection[int]]
 ) -> dict[LedgerNode, set[int]]:
-    """Return the blocks that would show whether and where states begin to differ. Equal commit hashes need none."""
-    queries: dict[LedgerNode, set[int]] = {}
-    for one, other in combinations(_list_peers(readings), 2):
-        hashes = _compare_hashes(readings[one], readings[other])
-        codes = _compare_codes(readings[one], readings[other])
-        first = min(_list_mismatches(hashes) + _list_mismatches(codes), default=None)
-        if first is not None:
-            # A block that was not delivered is a lower bound too, because a peer has none before its snapshot.
-            lower = max((number for number in asked[one] if number < first and number in asked[other]), default=0)
-            numbers = spread_queries(range(lower + 1, first))
-        elif codes and not hashes:
-            numbers = range(1, max(codes) + 1)[-_RECENT_BLOCKS:]
-        else:
-            continue
-        for node in (one, other):
-            queries.setdefault(node, set()).update(numbers)
-    return queries
+    """Return the blocks that would show whether and where states begin to differ. Equal commit hashes need none.
+
+    All peers are asked for the same blocks, because a majority must contradict a peer where another pair found it wrong.
+    """
+    peers = _list_peers(readings)
+    numbers: set[int] = set()
+    for one, other in combinations(peers, 2):
+        numbers.update(_choose_blocks(readings[one], readings[other], set(asked[one]).intersection(asked[other])))
+    return {peer: {number for number in numbers if number <= max(readings[peer].hashes, default=0)} for peer in peers}
+
+
+def _choose_blocks(one: LedgerMetrics, other: LedgerMetrics, asked: Collection[int]) -> range:
+    """Search for two peers' first difference. If the codes are equal there, go on to the newest blocks."""
+    codes = _compare_codes(one, other)
+    first = min(_list_mismatches(_compare_hashes(one, other)) + _list_mismatches(codes), default=0)
+    # A block that was not delivered is a lower bound too, because a peer has none before its snapshot.
+    lower = max((number for number in asked if number < first), default=0)
+    earlier = spread_queries(range(lower + 1, first))
+    if earlier or has_same_state(one, other) or not all(codes.values()):
+        return earlier
+    return range(1, max(codes, default=0) + 1)[-_RECENT_BLOCKS:]
 
 
 def _list_peers(readings: ChannelReadings) -> list[LedgerNode]:
@@ -156,21 +156,6 @@ def _select_agreeing(peers: Sequence[LedgerNode], conflicts: _Conflicts) -> list
                 group.append(peer)
         groups.append([peer])
     return max(groups, key=len, default=[])
-
-
-def _find_conflict(one: LedgerMetrics, other: LedgerMetrics) -> int | None:
-    numbers = _list_proven_conflicts(one, other)
-    if not numbers and (one.is_search_incomplete or other.is_search_incomplete):
-        numbers = _list_mismatches(_compare_hashes(one, other))
-    return min(numbers, default=None)
-
-
-def _list_proven_conflicts(one: LedgerMetrics, other: LedgerMetrics) -> list[int]:
-    numbers = _list_mismatches(_compare_codes(one, other))
-    hashes = _compare_hashes(one, other)
-    if 1 in hashes or any(hashes.values()):
-        numbers += _list_mismatches(hashes)
-    return numbers
 
 
 def _list_mismatches(matches: Mapping[int, bool]) -> list[int]:

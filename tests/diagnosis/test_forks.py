@@ -178,6 +178,9 @@ def compare_peers(**carrier):
     return change(change(snapshot, "maker/peer", **state), "carrier/peer", **state | carrier)
 
 
+OTHER_CODES = {"commit_hashes": {7: "aa", 8: "cc"}, "validation_codes": {7: (0,), 8: (0, 11)}}
+
+
 def read_health(snapshot):
     return evaluate_health(snapshot, snapshot.networks[0])
 
@@ -185,10 +188,10 @@ def read_health(snapshot):
 @pytest.mark.parametrize(
     ("fields", "block"),
     [
-        ({"commit_hashes": {7: "aa", 8: "cc"}}, "block 8"),
+        (OTHER_CODES, "block 8"),
         ({"commit_hashes": {}, "validation_codes": {8: (0, 11)}}, "block 8 or earlier"),
     ],
-    ids=["other-writes", "joined-from-snapshot"],
+    ids=["other-codes", "joined-from-snapshot"],
 )
 def test_peer_that_a_majority_contradicts_is_no_endorser(fields, block):
     snapshot = compare_peers(**fields)
@@ -202,7 +205,7 @@ def test_peer_that_a_majority_contradicts_is_no_endorser(fields, block):
 
 
 def test_wrong_peer_keeps_its_volumes_until_an_orderer_has_its_blocks():
-    snapshot = compare_peers(commit_hashes={7: "aa", 8: "cc"})
+    snapshot = compare_peers(**OTHER_CODES)
     snapshot = replace(snapshot, ledgers=tuple(one for one in snapshot.ledgers if one.node.startswith("peer")))
     answers = (replace(one, state="silent") if one.program == "orderer" else one for one in snapshot.answers)
     findings = diagnose(replace(snapshot, answers=tuple(answers))).findings
@@ -219,7 +222,7 @@ def test_only_a_current_majority_confirms_a_state(height, count, outcome):
 
 
 def test_peers_without_a_majority_only_differ():
-    snapshot = change(compare_peers(commit_hashes={7: "aa", 8: "cc"}), "maker/peer1", hashes={})
+    snapshot = change(compare_peers(**OTHER_CODES), "maker/peer1", hashes={})
     (root,) = diagnose(snapshot).roots
     assert (root.code, root.severity) == ("LEDGER-STATE", "error")
     assert "kubectl" not in root.remedy
@@ -227,16 +230,16 @@ def test_peers_without_a_majority_only_differ():
 
 
 def test_fork_explains_a_different_state():
-    snapshot = compare_peers(hashes={7: "77", 8: "99"}, commit_hashes={7: "aa", 8: "cc"})
+    snapshot = compare_peers(hashes={7: "77", 8: "99"}, **OTHER_CODES)
     assert list_links(change(snapshot, "maker/peer1", hashes={})) == {"carrier/peer0": "fork"}
 
 
-@pytest.mark.parametrize("hashes", [{}, {7: "cc", 8: "dd"}])
-def test_commit_hashes_without_a_common_start_are_unknown(hashes):
+@pytest.mark.parametrize("hashes", [{}, {7: "cc", 8: "dd"}, {7: "aa", 8: "cc"}])
+def test_commit_hashes_prove_nothing_if_the_validation_codes_are_equal(hashes):
     health = read_health(compare_peers(commit_hashes=hashes))
     assert not health.broken_links
     assert health.untested[-1] == (
-        "the state of carrier/peer0 (no comparable commit hash, so only some blocks' validation codes were compared)"
+        "the state of carrier/peer0 (no matching commit hash, so only some blocks' validation codes were compared)"
     )
 
 
@@ -271,26 +274,60 @@ def test_counters_only_raise_a_suspicion(fields, proposals, is_suspected):
     assert [link.is_unconfirmed for link in links if link.link == "state"] == [True] * is_suspected
 
 
-@pytest.mark.parametrize(("first", "oldest"), [(1, 0), (2707, 0), (10_000, 0), (9990, 9950), (10_001, 0)])
-def test_search_finds_the_first_block_with_another_state(first, oldest):
-    right, wrong = (LedgerNode(name, "east", name, "peer0", "peer") for name in ("maker", "bank"))
-    readings = {node: LedgerMetrics("east", node.organization, "peer0") for node in (right, wrong)}
-    asked = set()
-    numbers = {10_000}
-    while numbers:
-        asked |= numbers
-        for number in numbers:
-            for node in (right, wrong) if number >= oldest else (right,):
+def search_states(*, other_hash, other_codes, oldest=0):
+    """Compare three peers at block 10,000, and return their differences and the number of blocks that this took.
+
+    `other_hash` has the block at which a peer's commit hash departs harmlessly, and `other_codes` the blocks that a peer
+    validates wrongly, both by organization. Bank's peer has no blocks before `oldest`.
+    """
+    nodes = [LedgerNode(name, "east", name, "peer0", "peer") for name in ("maker", "carrier", "bank")]
+    readings = {node: LedgerMetrics("east", node.organization, "peer0") for node in nodes}
+    asked = {node: set() for node in nodes}
+    queries = {node: {10_000} for node in nodes}
+    while any(queries.values()):
+        for node, numbers in queries.items():
+            name = node.organization
+            wrong_blocks = other_codes.get(name, ())
+            first = min([*wrong_blocks, other_hash.get(name, 10_001)])
+            asked[node] |= numbers
+            for number in (number for number in numbers if name != "bank" or number >= oldest):
                 readings[node].hashes[number] = "aa"
-                readings[node].commit_hashes[number] = "cc" if node == wrong and number >= first else "bb"
-        numbers = list_state_queries(readings, dict.fromkeys(readings, asked)).get(wrong, set()) - asked
-    differences = {(one.number, one.is_first) for one in find_state_differences(readings, 2)}
-    assert differences == ({(first, True)} if first <= 10_000 else set())
-    assert len(asked) <= (36 if differences else 1)
+                readings[node].commit_hashes[number] = name if number >= first else "bb"
+                readings[node].validation_codes[number] = (11 if number in wrong_blocks else 0,)
+        queries = {node: numbers - asked[node] for node, numbers in list_state_queries(readings, asked).items()}
+    differences = find_state_differences(readings, 3)
+    found = [(one.node.organization, one.number, one.is_first, one.is_wrong) for one in differences]
+    return found, max(map(len, asked.values()))
+
+
+@pytest.mark.parametrize(("first", "oldest"), [(1, 0), (2707, 0), (10_000, 0), (9990, 9950)])
+def test_search_finds_the_first_block_with_another_state(first, oldest):
+    found, block_count = search_states(other_hash={}, other_codes={"bank": [first]}, oldest=oldest)
+    assert found == [("bank", first, True, True)]
+    assert block_count <= 36
+
+
+def test_equal_commit_hashes_need_no_search():
+    assert search_states(other_hash={}, other_codes={}) == ([], 1)
+
+
+@pytest.mark.parametrize(
+    ("other_codes", "expected"),
+    [
+        ({}, []),
+        ({"bank": [9980]}, [("bank", 9980, False, True)]),
+        ({"maker": [5003]}, [("maker", 5003, True, True)]),
+    ],
+    ids=["healthy", "same-peer", "another-peer"],
+)
+def test_harmless_commit_hash_does_not_hide_a_later_difference(other_codes, expected):
+    found, block_count = search_states(other_hash={"bank": 2707}, other_codes=other_codes)
+    assert found == expected
+    assert block_count <= 100
 
 
 @pytest.mark.parametrize("earlier_blocks", ["late", "lost", "absent"])
-async def test_different_commit_hashes_are_reported_if_the_search_is_cut_short(earlier_blocks):
+async def test_peer_is_untested_if_the_search_is_cut_short(earlier_blocks):
     async def read_hashes(session, blocks):
         if blocks == [("allchannel", 8)]:
             return {blocks[0]: BlockDigest("88", commit_hash=session.node.organization, validation_codes=(0,))}
@@ -304,6 +341,8 @@ async def test_different_commit_hashes_are_reported_if_the_search_is_cut_short(e
     pods = [NodePod(node, node.cluster, "pod") for node in shape.nodes if node.role != "chaincode"]
     querier = HashQuerier(shape.network, reader, {"east": None, "west": None})
     readings = await querier.compare_blocks(pods, snapshot.ledgers)
-    roots = diagnose(replace(snapshot, ledgers=tuple(readings["allchannel"].values()))).roots
-    expected = [] if earlier_blocks == "absent" else [("LEDGER-STATE", "west", "diagnose")]
-    assert [(root.code, root.cluster, root.advice.command.subcommand) for root in roots] == expected
+    snapshot = replace(snapshot, ledgers=tuple(readings["allchannel"].values()))
+    assert not diagnose(snapshot).roots
+    note = read_health(snapshot).untested[-1]
+    assert note.startswith("the state of carrier/peer0 (no matching commit hash")
+    assert ("probe.timeout" in note) == (earlier_blocks != "absent")

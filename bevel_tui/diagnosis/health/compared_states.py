@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import zip_longest
 
 from bevel_tui.diagnosis.health.model import BrokenLink, join_node_names
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
@@ -15,8 +16,6 @@ from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, Snapshot
 
 #: the `BrokenLink.step` of a peer that is only suspected because of its counters
 COUNTED_STEP = "counters"
-#: likewise if the search for the first block with another commit hash was cut short
-SEARCH_STEP = "search"
 _REPLICA_ROLES = frozenset({"peer", "member", *VOTER_ROLES})
 #: A peer that has run this many proposals is in use, so an idle channel does not explain its lack of transactions.
 _MIN_PROPOSALS = 20
@@ -54,7 +53,6 @@ def find_state_links(snapshot: Snapshot, network: NetworkFacts, states: Sequence
                 (channel,),
                 error=_describe_evidence(difference, readings, shape.metrics),
                 is_unconfirmed=not difference.is_wrong,
-                step="" if difference.is_proven else SEARCH_STEP,
             )
         yield from _find_suspects(channel, members)
 
@@ -63,15 +61,10 @@ def _describe_evidence(difference: StateDifference, readings: ChannelReadings, m
     number = difference.number
     node = difference.node
     other = difference.others[0]
-    own_codes = readings[node].validation_codes.get(number, ())
-    other_codes = readings[other].validation_codes.get(number, ())
-    for index, codes in enumerate(zip(own_codes, other_codes, strict=False)):
-        own_name, other_name = map(metrics.name_validation_code, codes)
-        if own_name != other_name:
-            return f"transaction {index} of block {number} is {own_name} on {node}, but {other_name} on {other}"
-    own_hash = readings[node].commit_hashes.get(number, "missing")
-    other_hash = readings[other].commit_hashes.get(number, "missing")
-    return f"the commit hash of block {number} is {own_hash} on {node}, but {other_hash} on {other}"
+    pairs = enumerate(zip_longest(readings[node].validation_codes[number], readings[other].validation_codes[number]))
+    index, codes = next((index, codes) for index, codes in pairs if codes[0] != codes[1])
+    own_name, other_name = ("missing" if code is None else metrics.name_validation_code(code) for code in codes)
+    return f"transaction {index} of block {number} is {own_name} on {node}, but {other_name} on {other}"
 
 
 def _find_suspects(channel: str, members: Sequence[NodeState]) -> Iterator[BrokenLink]:
@@ -156,6 +149,11 @@ def _explain_missing_state(node: LedgerNode, by_channel: Mapping[str, ChannelRea
             continue
         is_different = any(node in (one.node, *one.others) for one in find_state_differences(readings, 0))
         is_on_same_branch = any(own.hashes.items() <= other.hashes.items() for other in others)
-        if is_on_same_branch and not is_different:
-            return "no comparable commit hash, so only some blocks' validation codes were compared"
+        if is_different or not is_on_same_branch:
+            continue
+        if any(one.is_search_incomplete for one in (own, *others)):
+            return (
+                "no matching commit hash, and the earlier blocks did not arrive; try again, or increase probe.timeout"
+            )
+        return "no matching commit hash, so only some blocks' validation codes were compared"
     return ""

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bevel_tui.diagnosis.finding import find_access
-from bevel_tui.diagnosis.health.compared_states import COUNTED_STEP, SEARCH_STEP
+from bevel_tui.diagnosis.health.compared_states import COUNTED_STEP
 from bevel_tui.diagnosis.health.forks import list_divergences
 from bevel_tui.diagnosis.health.model import BrokenLink, Health
 from bevel_tui.diagnosis.object_fields import list_claim_names
@@ -30,14 +30,10 @@ _NO_MAJORITY = (
     "confirmed transactions. Then scale the nodes on the other branches to 0, delete their claims, and deploy. See "
     "docs/recovery.md#a-fork-without-a-majority."
 )
-_REPEAT_SEARCH = (
-    "The earlier blocks that would confirm this did not arrive in time, so don't rebuild a peer yet. If that happens "
-    "again, increase probe.timeout in the preset. To repeat the comparison, run:"
-)
 _NO_STATE_MAJORITY = (
     "No state is known to have a majority of the channel's peers, so find out which peer is wrong before you delete "
     "anything. Start any stopped peers, or add a peer, which validates all blocks again, and repeat the diagnosis. You can "
-    "also ask another operator for that block's commit hash. See docs/recovery.md#a-peer-with-the-wrong-state."
+    "also ask another operator for that block's validation codes. See docs/recovery.md#a-peer-with-the-wrong-state."
 )
 _NO_SOURCE = (
     "The peer must be rebuilt, but no orderer is known to have all of its blocks. Keep its volumes, get the orderers "
@@ -55,8 +51,6 @@ def advise_on_state(snapshot: Snapshot, network: NetworkFacts, health: Health, b
 
     A new state database is not enough, because the peer would fill it according to the wrong codes in its own blocks.
     """
-    if broken.step == SEARCH_STEP:
-        return Remedy(_REPEAT_SEARCH, bevel_tui_command(network.name, "diagnose"))
     if broken.is_unconfirmed:
         return Remedy(_NO_STATE_EVIDENCE if broken.step == COUNTED_STEP else _NO_STATE_MAJORITY)
     states = [link.state for link in health.list_similar_links(broken)]
