@@ -1,4 +1,4 @@
-"""Read the CA certificates, identities and bearer tokens that are needed to connect to a network's endpoints."""
+"""Read the CA certificates and bearer tokens that are needed to connect to a network's endpoints."""
 
 from __future__ import annotations
 
@@ -9,8 +9,6 @@ from typing import TypeVar
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.platforms.common.node_identity import NodeIdentity
-from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import Endpoint, ObjectRef
 from bevel_tui.tasks import gather_all
@@ -29,21 +27,6 @@ async def read_ca_certificates(access: ConnectedCluster, endpoints: Iterable[End
         if roots or own in texts:
             certificates[name] = roots or texts[own]
     return certificates
-
-
-async def read_node_identity(client: ClusterClient, node: LedgerNode, identity: NodeIdentity) -> dict[str, bytes]:
-    """Return the data of a node's Secret, with its organization's TLS roots in place of its own if they can be read.
-
-    Raise ApiError if the node's Secret cannot be read.
-    """
-    ref = ObjectRef("v1", "Secret", identity.secret.format(release=node.release), node.namespace)
-    data = KubeObject(await client.get(ref)).data
-    secret = {key: base64.b64decode(value) for key, value in data.items()}
-    texts = await _read_entries(client, dict(enumerate(identity.locate_authorities(node.namespace))))
-    roots = _join_certificates(texts.values())
-    if roots:
-        secret[identity.roots_key] = roots.encode()
-    return secret
 
 
 def _join_certificates(texts: Iterable[str]) -> str:

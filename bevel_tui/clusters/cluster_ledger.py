@@ -133,16 +133,16 @@ class ClusterLedger(ClusterPods):
         return read_secret(SecretValue(env=reference.env, file=reference.file))
 
     @asynccontextmanager
-    async def forward_port(self, cluster: str, namespace: str, pod: str, port: int) -> AsyncIterator[int]:
-        """Forward a port on 127.0.0.1 to a pod's port, and yield the local port. Raises LedgerUnreadable."""
-        client = self._clusters[cluster].client
+    async def forward_port(self, endpoint: Endpoint, pod: str, port: int) -> AsyncIterator[Target]:
+        """Yield the target for a port of a pod in the endpoint's namespace. Raises LedgerUnreadable."""
+        forwarding = self._clusters[endpoint.cluster].client.forward_port(endpoint.namespace, pod, port)
         async with AsyncExitStack() as stack:
             try:
-                local_port = await stack.enter_async_context(client.forward_port(namespace, pod, port))
+                local_port = await stack.enter_async_context(forwarding)
             except ApiError as error:
-                remedy = f"The pod must be running, and you need get and create permissions on pods/portforward in namespace {namespace}."
+                remedy = f"The pod must be running, and you need get and create permissions on pods/portforward in namespace {endpoint.namespace}."
                 raise LedgerUnreadable(error.message, remedy) from None
-            yield local_port
+            yield Target.of_forwarded_port(local_port, self._network.probe.timeout)
 
     async def get_object(self, cluster: str, ref: ObjectRef) -> MutableObject | None:
         """Return an object, or None if it does not exist."""

@@ -27,6 +27,11 @@ class ObjectRef:
     name: str
     namespace: str | None = None
 
+    @property
+    def first_pod(self) -> str:
+        """The name of a StatefulSet's first pod. Ledger nodes have no other."""
+        return f"{self.name}-0"
+
 
 @dataclass(frozen=True, slots=True)
 class Expected:
@@ -159,6 +164,31 @@ class Endpoint:
     paths: tuple[str, ...] = ()
     #: the CA certificates that the other nodes trust; if any can be read, checks use them instead of `trust`
     authorities: tuple[tuple[ObjectRef, str], ...] = ()
+
+    @property
+    def service_name(self) -> str:
+        """The name of the backend Service."""
+        return self.service.partition(".")[0]
+
+    @property
+    def namespace(self) -> str:
+        """The namespace of the component and its Services."""
+        return self.service.partition(":")[0].partition(".")[2]
+
+    @property
+    def service_port(self) -> int:
+        """The port of the backend Service, which equals the container's port in all charts."""
+        return int(self.service.rpartition(":")[2])
+
+    @property
+    def health_service(self) -> str:
+        """The name of the Service in `health`."""
+        return str(self.health).partition(".")[0]
+
+    @property
+    def pod(self) -> str:
+        """The pod of a component whose StatefulSet has the name of its Service, such as a Besu or GoQuorum node."""
+        return f"{self.service_name}-0"
 
     @property
     def over_tls(self) -> bool:

@@ -23,7 +23,7 @@ from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.contracts import ContractCall, ContractResult, ContractSource
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.steps import SecretValue
+from bevel_tui.records.steps import Endpoint, SecretValue
 from tests.tools import gateway_programs
 
 COMPILED = Path(__file__).with_name("solc_output.json")
@@ -50,8 +50,8 @@ class Chain:
         return [NodeAccess(replace(endpoint, protocol="http"), target) for endpoint in ENDPOINTS if probe == "json-rpc"]
 
     @asynccontextmanager
-    async def forward_port(self, cluster: str, namespace: str, pod: str, port: int) -> AsyncIterator[int]:
-        yield self.port
+    async def forward_port(self, endpoint: Endpoint, pod: str, port: int) -> AsyncIterator[Target]:
+        yield Target.of_forwarded_port(self.port, 30.0)
 
     async def pause(self, seconds: float) -> None:
         await asyncio.sleep(seconds / 5)

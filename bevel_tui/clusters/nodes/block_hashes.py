@@ -16,10 +16,10 @@ from typing import NamedTuple
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.nodes.node_sessions import (
-    ForwardedSession,
     SharedResources,
     measure_clock_offsets,
-    share_resources,
+    open_node,
+    read_head,
 )
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.masking.redaction import mask_text
@@ -140,10 +140,11 @@ class HashQuerier:
     async def read_height(self, state: NodeState) -> LedgerMetrics | None:
         """Return a node's height, or None if it does not respond."""
         node = state.node
-        with suppress(*_FAILURES):
+        with suppress(TimeoutError):
             async with self._open_session(state) as session:
-                height = await self.reader.read_height(session)
-            return LedgerMetrics(state.cluster, node.organization, node.release, height, network=self.network.name)
+                for head in await read_head(session) or ():
+                    names = (state.cluster, node.organization, node.release)
+                    return LedgerMetrics(*names, head.height, network=self.network.name)
         return None
 
     async def compare_blocks(
@@ -219,7 +220,7 @@ class HashQuerier:
         offset = self.clock_offsets.get(state.cluster, 0.0)
         async with (
             nullcontext() if self.resources else self._slots,
-            nullcontext(self.resources) if self.resources else share_resources() as resources,
+            open_node(self.network, state.node, state.pod, client, self.resources, clock_offset=offset) as session,
             asyncio.timeout(2 * self.network.probe.timeout),
         ):
-            yield ForwardedSession(self.network, state.node, state.pod, client, resources, clock_offset=offset)
+            yield session

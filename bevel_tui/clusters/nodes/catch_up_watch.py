@@ -5,14 +5,13 @@ from __future__ import annotations
 import asyncio
 import math
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from contextlib import suppress
 from functools import cached_property
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.nodes.forwarded_target import forward_target
 from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks
 from bevel_tui.clusters.nodes.node_roles import read_rebuild
+from bevel_tui.clusters.nodes.node_sessions import open_node, read_head
 from bevel_tui.clusters.shared_connections import end_observation
 from bevel_tui.network.catch_up import Backlog, CatchUpTracker, NodeReading
 from bevel_tui.network.model import Network
@@ -24,7 +23,6 @@ from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.checks import LedgerRebuild
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
-from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import ObjectRef, Step
@@ -152,17 +150,12 @@ class CatchUpWatch:
             return earlier.rebuild if earlier and error.is_transient else None
 
     async def _query_height(self, node: LedgerNode) -> NodeReading | None:
-        query = self._checks.height_query
-        if query is None or node.role not in query.ports or not self._is_own(node):
+        reader = self._checks.head_reader
+        if reader is None or node.role not in reader.roles or not self._is_own(node):
             return None
-        client = self._clusters[node.cluster].client
-        port = query.ports[node.role]
-        seconds = self._network.probe.timeout
-        with suppress(ApiError, ProbeError, OSError, ValueError):
-            async with forward_target(client, node.namespace, self._name_pod(node), port, seconds) as target:
-                height = await query.read(target)
-            return None if height is None else NodeReading({"": height})
-        return None
+        async with open_node(self._network, node, self._name_pod(node), self._clusters[node.cluster].client) as session:
+            heads = await read_head(session)
+        return NodeReading({one.channel: one.height or 0 for one in heads}) if heads else None
 
     def _is_own(self, node: LedgerNode) -> bool:
         return node.managed and node.cluster in self._clusters and bool(list_ledger_sets(self._releases[node.id]))

@@ -7,7 +7,7 @@ from contextlib import suppress
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.nodes.node_queries import read_figures
+from bevel_tui.clusters.nodes.node_sessions import open_release, read_head
 from bevel_tui.network.model import Network
 from bevel_tui.plan.observed.node_roles import list_consensus_sets
 from bevel_tui.platforms.common.node_metrics import NodeMetrics
@@ -35,19 +35,21 @@ async def read_chain_height(
 
     is_joined = network.platform.joins_chain
 
-    async def read_head(step: ReleaseStep, pod: str) -> ChainHead | None:
+    async def read_voter(step: ReleaseStep) -> ChainHead | None:
         client = clusters[step.cluster].client
-        for reading in await read_figures(client, str(step.namespace), pod, metrics, network.probe.timeout) or ():
+        async with open_release(network, step, client) as session:
+            readings = await read_head(session)
+        for reading in readings or ():
             if is_joined or _is_recent(reading, metrics):
                 return ChainHead(reading.height or 0, round(reading.asked - (reading.block_age or 0)))
-        claim = ObjectRef("v1", "PersistentVolumeClaim", f"data-{pod}", step.namespace)
+        claim = ObjectRef("v1", "PersistentVolumeClaim", f"data-{session.pod}", step.namespace)
         with suppress(ApiError):
             if is_joined and await client.get(claim) is None:
                 return ChainHead(0)
         return None
 
     releases = [step for step in steps if isinstance(step, ReleaseStep) and step.cluster in clusters]
-    heads = await gather_all(read_head(step, f"{ref.name}-0") for step in releases for ref in list_consensus_sets(step))
+    heads = await gather_all(read_voter(step) for step in releases if list_consensus_sets(step))
     return None if is_joined and None in heads else max(filter(None, heads), default=None)
 
 

@@ -8,7 +8,7 @@ from dataclasses import replace
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.block_hashes import HashQuerier, NodePod
 from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks
-from bevel_tui.clusters.nodes.node_queries import read_figures
+from bevel_tui.clusters.nodes.node_sessions import open_node, read_head
 from bevel_tui.network.ledger_forks import ChannelReadings
 from bevel_tui.network.model import Network
 from bevel_tui.network.peer_states import StateOutcome, summarize_states
@@ -65,7 +65,8 @@ async def read_peer_states(
 
     async def read_heights(pod: NodePod) -> list[LedgerMetrics]:
         node = pod.node
-        figures = await read_figures(clients[pod.cluster], node.namespace, pod.pod, metrics, network.probe.timeout)
+        async with open_node(network, node, pod.pod, clients[pod.cluster]) as session:
+            figures = await read_head(session)
         return [replace(one, organization=node.organization, node=node.release) for one in figures or ()]
 
     heights = [one for own in await gather_all(map(read_heights, pods)) for one in own]

@@ -10,13 +10,12 @@ from bevel_tui.clusters.cluster_ledger import ClusterLedger
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.block_hashes import HashQuerier, NodePod
-from bevel_tui.clusters.nodes.forwarded_target import forward_target
-from bevel_tui.network.services import list_ledger_nodes
-from bevel_tui.plan.observed.node_roles import list_consensus_sets, name_ledger_pod
+from bevel_tui.clusters.nodes.node_sessions import ForwardedSession, open_release, read_head
+from bevel_tui.plan.observed.node_roles import list_consensus_sets
 from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
 from bevel_tui.plan.step_queries import select_releases
-from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
-from bevel_tui.platforms.common.checks import LedgerRecovery
+from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable
+from bevel_tui.platforms.common.checks import HeadReader
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.errors import BevelError
@@ -29,18 +28,21 @@ _FAILURES = (ApiError, BevelError, LedgerUnreadable, ProbeError, OSError)
 
 async def read_newest_blocks(clusters: Mapping[str, ConnectedCluster], question: NewestBlocks) -> NodeReadings:
     """Query the nodes concurrently. Those that don't respond are omitted."""
-    recovery = platform(question.network.platform.type).checks().recovery
-    if recovery is None:
+    checks = platform(question.network.platform.type).checks()
+    recovery = checks.recovery
+    reader = checks.head_reader
+    if recovery is None or reader is None:
         return {}
 
     async def read_node(step: ReleaseStep) -> Sequence[LedgerMetrics] | None:
         for endpoint in (one for one in step.endpoints if one.probe == recovery.probe):
             if step.managed and step.cluster in clusters:
-                with suppress(*_FAILURES):
-                    channels = await _read_forwarded(clusters[step.cluster], question, recovery, step, endpoint)
-                    return await _add_hashes(clusters[step.cluster], question, step, channels)
+                async with open_release(question.network, step, clusters[step.cluster].client) as session:
+                    channels = await read_head(session)
+                if channels is not None:
+                    return await _add_hashes(session, question, step, channels)
             with suppress(*_FAILURES):
-                return await _read_public(clusters, question, recovery, endpoint)
+                return await _read_public(clusters, question, reader, endpoint)
         return None
 
     steps = [step for step in select_releases(question.plan.steps) if step.id in question.nodes]
@@ -51,28 +53,18 @@ async def read_newest_blocks(clusters: Mapping[str, ConnectedCluster], question:
     return readings
 
 
-async def _read_forwarded(
-    access: ConnectedCluster, question: NewestBlocks, recovery: LedgerRecovery, step: ReleaseStep, endpoint: Endpoint
-) -> Sequence[LedgerMetrics]:
-    seconds = question.network.probe.timeout
-    pod = name_ledger_pod(step)
-    async with forward_target(access.client, str(step.namespace), pod, recovery.port, seconds) as target:
-        return await recovery.read_blocks(NodeAccess(replace(endpoint, protocol="http"), target))
-
-
 async def _add_hashes(
-    access: ConnectedCluster, question: NewestBlocks, step: ReleaseStep, channels: Sequence[LedgerMetrics]
+    session: ForwardedSession, question: NewestBlocks, step: ReleaseStep, channels: Sequence[LedgerMetrics]
 ) -> Sequence[LedgerMetrics]:
     """Add a voter's hashes of the requested blocks, on a ledger whose blocks are final."""
     network = question.network
     reader = platform(network.platform.type).hash_reader() if question.hashed and list_consensus_sets(step) else None
-    node = next((node for node in list_ledger_nodes(network) if node.id == step.id), None)
-    if reader is None or node is None or reader.count_unconfirmed(network):
+    if reader is None or session.node.role not in reader.PORTS or reader.count_unconfirmed(network):
         return channels
     heights = {figures.channel: figures.height or 0 for figures in channels}
     blocks = [(channel, number) for channel, number in question.hashed if number <= heights.get(channel, 0)]
-    querier = HashQuerier(network, reader, {step.cluster: access.client})
-    pod = NodePod(node, step.cluster, name_ledger_pod(step))
+    querier = HashQuerier(network, reader, {step.cluster: session.client})
+    pod = NodePod(session.node, step.cluster, session.pod)
     hashes: dict[str, dict[int, str]] = {}
     for (channel, number), block_hash in (await querier.read_hashes(pod, blocks)).items():
         hashes.setdefault(channel, {})[number] = block_hash
@@ -80,15 +72,17 @@ async def _add_hashes(
 
 
 async def _read_public(
-    clusters: Mapping[str, ConnectedCluster], question: NewestBlocks, recovery: LedgerRecovery, endpoint: Endpoint
+    clusters: Mapping[str, ConnectedCluster], question: NewestBlocks, reader: HeadReader, endpoint: Endpoint
 ) -> Sequence[LedgerMetrics] | None:
     # Only this endpoint is looked up, because the names and addresses of a lost cluster may not exist.
     steps = []
     for step in question.plan.steps:
         steps.append(replace(step, endpoints=_select_endpoint(step, endpoint)) if isinstance(step, CheckStep) else step)
     ledger = ClusterLedger(question.network, replace(question.plan, steps=tuple(steps)), clusters)
-    node = next((node for node in await ledger.nodes(recovery.probe) if node.target), None)
-    return None if node is None else await recovery.read_blocks(node)
+    for node in await ledger.nodes(endpoint.probe):
+        if node.target is not None:
+            return await reader.read(node.target, node.trust, over_tls=node.endpoint.over_tls)
+    return None
 
 
 def _select_endpoint(check: CheckStep, endpoint: Endpoint) -> tuple[Endpoint, ...]:

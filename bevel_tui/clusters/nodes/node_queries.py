@@ -36,6 +36,7 @@ from bevel_tui.clusters.nodes.node_sessions import (
     SharedResources,
     ask_questions,
     measure_clock_offsets,
+    open_node,
     share_resources,
 )
 from bevel_tui.clusters.nodes.unmetered_nodes import ask_nodes_without_metrics
@@ -51,7 +52,6 @@ from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, ReadOu
 from bevel_tui.platforms.common.node_questions import NodeReply, NotAskedError, QuestionSession
 from bevel_tui.reachability.channel_health import LATENESS, STUCK, evaluate_channels
 from bevel_tui.reachability.ledger_facts import UNNAMED
-from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.http import http
 from bevel_tui.reachability.protocols.streams import ProbeError, Target, connected
 from bevel_tui.records.network import Network
@@ -109,39 +109,33 @@ class NodeAnswers(NamedTuple):
 NO_ANSWERS = NodeAnswers()
 
 
-async def query_process(
-    client: ClusterClient, namespace: str, pod: str, program: Program, seconds: float
-) -> ProcessResponse:
+async def query_process(session: ForwardedSession, program: Program) -> ProcessResponse:
     """Send a request to a node process through a forwarded port.
 
-    The result is ``silent`` only if the port was forwarded successfully and no data arrived within `seconds`.
+    The result is ``silent`` only if the port was forwarded successfully and no data arrived in time.
     """
-    async with AsyncExitStack() as stack:
-        try:
-            async with asyncio.timeout(seconds):
-                local_port = await stack.enter_async_context(client.forward_port(namespace, pod, program.port))
-        except ApiError as error:
-            return ProcessResponse("unasked", error.message, is_unreachable=error.status in _NO_KUBELET)
-        except (TimeoutError, OSError):
-            return ProcessResponse(
-                "unasked", f"the cluster did not forward a port within {seconds:g} s", is_unreachable=True
-            )
-        started = _read_clock_without_cpu_time()
-        try:
-            page = await _send_request(Target("localhost", local_port, "127.0.0.1", Dialer(), seconds), program)
-        except (ProbeError, OSError) as error:
-            if isinstance(error, TimeoutError) or (isinstance(error, ProbeError) and error.kind == "timeout"):
-                return ProcessResponse("silent", f"no response on port {program.port} within {seconds:g} s")
-            # Sandboxed runtimes such as gVisor refuse forwarded connections even when the process is healthy.
-            return ProcessResponse("unasked", f"the forwarded port {program.port} was closed")
-        return ProcessResponse("answers", page=page, seconds=_read_clock_without_cpu_time() - started)
+    seconds = session.seconds
+    try:
+        target = await session.open_port(program.port)
+    except ApiError as error:
+        return ProcessResponse("unasked", error.message, is_unreachable=error.status in _NO_KUBELET)
+    except OSError:
+        detail = f"the cluster did not forward a port within {seconds:g} s"
+        return ProcessResponse("unasked", detail, is_unreachable=True)
+    started = _read_clock_without_cpu_time()
+    try:
+        page = await _send_request(target, program)
+    except (ProbeError, OSError) as error:
+        if isinstance(error, TimeoutError) or (isinstance(error, ProbeError) and error.kind == "timeout"):
+            return ProcessResponse("silent", f"no response on port {program.port} within {seconds:g} s")
+        # Sandboxed runtimes such as gVisor refuse forwarded connections even when the process is healthy.
+        return ProcessResponse("unasked", f"the forwarded port {program.port} was closed")
+    return ProcessResponse("answers", page=page, seconds=_read_clock_without_cpu_time() - started)
 
 
-async def read_figures(
-    client: ClusterClient, namespace: str, pod: str, metrics: NodeMetrics, seconds: float
-) -> Sequence[LedgerMetrics] | None:
-    """Scrape a node's metrics once. Return None if the node does not respond."""
-    reply = await query_process(client, namespace, pod, Program("metrics", "", metrics.port, "/metrics"), seconds)
+async def read_figures(session: ForwardedSession, metrics: NodeMetrics) -> Sequence[LedgerMetrics] | None:
+    """Scrape a node's metrics once, for its counters. Return None if the node does not respond."""
+    reply = await query_process(session, Program("metrics", "", metrics.port, "/metrics"))
     return metrics.read_page(reply.page, replace(UNNAMED, asked=time.time())) if reply.state == "answers" else None
 
 
@@ -461,7 +455,7 @@ class _NodeQuerier:
         client = self.clients[state.cluster]
         offset = self.clock_offsets.get(state.cluster, 0.0)
         return ForwardedSession(
-            self.preset, state.node, state.pod, client, resources, earlier, self._await_figures, offset
+            self.preset, state.node, state.pod, client, resources, self.seconds, earlier, self._await_figures, offset
         )
 
     async def _await_figures(self) -> list[LedgerMetrics]:
@@ -472,10 +466,9 @@ class _NodeQuerier:
         return [one for one in list_node_states(snapshot, self.network) if one.pod and one.cluster in self.clients]
 
     async def ask(self, state: NodeState, program: Program) -> ProcessResponse:
-        async with self._limit:
+        async with self._limit, open_node(self.preset, state.node, state.pod, self.clients[state.cluster]) as session:
             asked = time.time()
-            client = self.clients[state.cluster]
-            reply = await query_process(client, state.node.namespace, state.pod, program, self.seconds)
+            reply = await query_process(session, program)
         if reply.state == "silent":
             self.hung.add(state.node.id)
         if reply.page and program.port == self.metrics.port:

@@ -46,7 +46,7 @@ async def read_rebuild(client: ClusterClient, pod: Pod, recovery: LedgerRecovery
     if recovery is None or recovery.find_rebuild is None:
         return None
     for container in pod.pod_spec.containers:
-        if any(port.number("containerPort") == recovery.port for port in container.ports):
+        if any(port.number("containerPort") == recovery.rebuild_port for port in container.ports):
             return recovery.find_rebuild(await _read_log(client, pod, container.name, _REBUILD_LINES))
     return None
 

@@ -1,4 +1,7 @@
-"""Open the forwarded ports, Secrets and connections that one round of questions needs. See `QuestionSession`."""
+"""Open a session with a node through the API server, so that no gateway is needed. See `QuestionSession`.
+
+A session's ports, Secrets and connections belong to `SharedResources`. Sessions that get the same resources reuse them.
+"""
 
 from __future__ import annotations
 
@@ -6,22 +9,24 @@ import asyncio
 import base64
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Mapping, Sequence
-from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager
+from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager, nullcontext
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.diagnosis.relations.clocks import read_cluster_time
+from bevel_tui.plan.observed.node_roles import name_ledger_pod
 from bevel_tui.platforms.common.node_questions import NodeQuestion, NodeReply, NotAskedError, QuestionSession
+from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.common.quorums import LedgerNode
-from bevel_tui.reachability.protocols.dialer import Dialer
+from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.protocols.grpc_call import GrpcError
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import LedgerMetrics, Snapshot
-from bevel_tui.records.steps import ObjectRef
+from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.tasks import gather_all, gather_or_stop, stop_tasks
 
 _Shared = TypeVar("_Shared")
@@ -81,15 +86,12 @@ class ForwardedSession:
     pod: str
     client: ClusterClient
     resources: SharedResources
+    #: the timeout for one request
+    seconds: float
     earlier: NodeReply = _NO_REPORT
     read_round_figures: Callable[[], Awaitable[Sequence[LedgerMetrics]]] | None = None
     #: how many seconds the cluster's clock is ahead of this machine's
     clock_offset: float = 0.0
-
-    @property
-    def seconds(self) -> float:
-        """The timeout for one request."""
-        return self.network.probe.timeout
 
     def read_time(self) -> float:
         """Return the time on the clock of the node's cluster."""
@@ -114,7 +116,20 @@ class ForwardedSession:
 
     async def forward_port(self, port: int) -> Target:
         """Return the target for a port of the node's pod. Raise NotAskedError."""
-        return await self.resources.load((self.node, port), lambda: self._open_port(port))
+        try:
+            return await self.open_port(port)
+        except ApiError as error:
+            if error.status == 403:
+                detail = f"you need permission to forward ports in namespace {self.node.namespace}"
+                raise NotAskedError("forbidden", detail, is_about_port=True) from None
+            raise NotAskedError("cluster-error", error.message, is_about_port=True) from None
+        except OSError:
+            detail = f"the cluster did not forward a port within {self.seconds:g} s"
+            raise NotAskedError("cluster-error", detail, is_about_port=True) from None
+
+    async def open_port(self, port: int) -> Target:
+        """Like `forward_port`, for callers that tell the cluster's failures apart. Raise ApiError or OSError."""
+        return await self.resources.load((self.node, port), lambda: self._start_forwarding(port))
 
     async def read_secret(self, name: str) -> Mapping[str, bytes]:
         """Return the data of a Secret in the node's namespace. Raise NotAskedError."""
@@ -125,20 +140,10 @@ class ForwardedSession:
         key = (self.node, open_shared)
         return await self.resources.load(key, lambda: self.resources.enter(self.node, open_shared(self)))
 
-    async def _open_port(self, port: int) -> Target:
-        namespace = self.node.namespace
-        try:
-            async with asyncio.timeout(self.seconds):
-                local_port = await self.resources.enter(self.node, self.client.forward_port(namespace, self.pod, port))
-        except ApiError as error:
-            if error.status == 403:
-                detail = f"you need permission to forward ports in namespace {namespace}"
-                raise NotAskedError("forbidden", detail, is_about_port=True) from None
-            raise NotAskedError("cluster-error", error.message, is_about_port=True) from None
-        except OSError:
-            detail = f"the cluster did not forward a port within {self.seconds:g} s"
-            raise NotAskedError("cluster-error", detail, is_about_port=True) from None
-        return Target("localhost", local_port, "127.0.0.1", Dialer(), self.seconds)
+    async def _start_forwarding(self, port: int) -> Target:
+        forwarding = self.client.forward_port(self.node.namespace, self.pod, port)
+        async with asyncio.timeout(self.seconds):
+            return Target.of_forwarded_port(await self.resources.enter(self.node, forwarding), self.seconds)
 
     async def _get_secret(self, name: str) -> dict[str, bytes]:
         namespace = self.node.namespace
@@ -155,6 +160,44 @@ class ForwardedSession:
         if not secret.data:
             raise NotAskedError("missing", f"Secret {name} is missing from namespace {namespace}")
         return {key: base64.b64decode(value) for key, value in secret.data.items()}
+
+
+@asynccontextmanager
+async def open_node(
+    network: Network,
+    node: LedgerNode,
+    pod: str,
+    client: ClusterClient,
+    resources: SharedResources | None = None,
+    *,
+    seconds: float | None = None,
+    clock_offset: float = 0.0,
+) -> AsyncIterator[ForwardedSession]:
+    """Yield a session with a node. Without `resources`, whatever it opens is closed at the end of the block.
+
+    `seconds` replaces the preset's timeout for one request.
+    """
+    async with nullcontext(resources) if resources else share_resources() as owner:
+        seconds = seconds or network.probe.timeout
+        yield ForwardedSession(network, node, pod, client, owner, seconds, clock_offset=clock_offset)
+
+
+def open_release(
+    network: Network, step: ReleaseStep, client: ClusterClient
+) -> AbstractAsyncContextManager[ForwardedSession]:
+    """Open the node that a release runs. Its role is empty if it is no longer part of `network`."""
+    role = find_roles(network).get(step.id, "")
+    node = LedgerNode(str(step.organization), step.cluster, str(step.namespace), step.release, role)
+    return open_node(network, node, name_ledger_pod(step), client)
+
+
+async def read_head(session: QuestionSession) -> Sequence[LedgerMetrics] | None:
+    """Return a node's newest block on each of its channels, or None if it does not report them."""
+    reader = platform(session.network.platform.type).checks().head_reader
+    try:
+        return await reader.read(await session.forward_port(reader.port)) if reader else None
+    except (NotAskedError, ProbeError, OSError):
+        return None
 
 
 async def ask_questions(session: QuestionSession, questions: Sequence[NodeQuestion], *, is_quiet: bool) -> NodeReply:

@@ -18,6 +18,7 @@ from bevel_tui.clusters.nodes.node_control import read_pods
 from bevel_tui.clusters.nodes.node_pods import NodePods, has_started
 from bevel_tui.clusters.nodes.node_queries import NO_ANSWERS, read_figures, sample_nodes
 from bevel_tui.clusters.nodes.node_roles import count_led_channels
+from bevel_tui.clusters.nodes.node_sessions import open_node
 from bevel_tui.clusters.nodes.outvoted_peers import OutvotedPeers, PeerOutcomes
 from bevel_tui.diagnosis.health.evaluate import judge_snapshot
 from bevel_tui.diagnosis.health.judge.consensus import ELECTION_SECONDS
@@ -236,9 +237,8 @@ class NodeReader:
         access = self.clusters.get(node.cluster)
         workloads = list_workloads(self.steps[node.id])
         if access is not None and workloads:
-            pod = f"{workloads[0].name}-0"
-            seconds = self.network.probe.timeout
-            readings = await read_figures(access.client, node.namespace, pod, metrics, seconds)
+            async with open_node(self.network, node, workloads[0].first_pod, access.client) as session:
+                readings = await read_figures(session, metrics)
             if readings is not None:
                 return readings
         return read_facts({name: value for result in await self._ask(node) for name, value in result.facts.items()})

@@ -6,11 +6,10 @@ import asyncio
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 
-from bevel_tui.clusters.ca_certificates import read_node_identity
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.nodes.forwarded_target import forward_target
+from bevel_tui.clusters.nodes.node_sessions import open_node
 from bevel_tui.plan.observed.node_roles import name_ledger_pod
+from bevel_tui.platforms.common.node_questions import NotAskedError
 from bevel_tui.platforms.common.private_stores import PrivateBlock
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
@@ -18,7 +17,7 @@ from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import ReleaseStep
 
-_FAILURES = (ApiError, ProbeError, OSError, KeyError, ValueError)
+_FAILURES = (NotAskedError, ProbeError, OSError, KeyError, ValueError)
 _BLOCKS_PER_CONNECTION = 250
 #: Whole blocks are transferred, which takes much longer than a probe.
 _TIMEOUT_SECONDS = 120.0
@@ -49,10 +48,11 @@ async def read_private_blocks(
         await asyncio.sleep(failure_count * _RETRY_SECONDS)
         failure_count += 1
         with suppress(*_FAILURES):
-            secret = await read_node_identity(client, node, reader.IDENTITY)
-            async with forward_target(client, node.namespace, pod, reader.PORT, _TIMEOUT_SECONDS) as target:
-                delivered = await reader.read_blocks(network, node, secret, target, wanted)
-                blocks |= {block.number: block for block in delivered}
+            async with (
+                open_node(network, node, pod, client, seconds=_TIMEOUT_SECONDS) as session,
+                asyncio.timeout(2 * _TIMEOUT_SECONDS),
+            ):
+                blocks |= {block.number: block for block in await reader.read_blocks(session, wanted)}
         if any(number in blocks for _, number in wanted):
             failure_count = 0
             remaining = [number for number in remaining if number not in blocks]

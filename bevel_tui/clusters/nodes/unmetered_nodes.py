@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.nodes.node_sessions import ForwardedSession, ask_questions, share_resources
-from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states, read_shape
+from bevel_tui.clusters.nodes.node_sessions import ask_questions, open_node
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.platforms.common.node_questions import NodeReply
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, ProcessQueryResult, Snapshot
+from bevel_tui.records.snapshot import NetworkFacts, ProcessQueryResult, Snapshot
 from bevel_tui.tasks import gather_all
 
 
@@ -22,16 +22,13 @@ async def ask_nodes_without_metrics(
     if shape is None or not questions:
         return ()
     states = [state for state in list_node_states(snapshot, network) if state.pod and state.cluster in clients]
-    async with share_resources() as resources:
-        sessions = [
-            ForwardedSession(
-                shape.network, one.node, one.pod, clients[one.cluster], resources, NodeReply(), _read_no_figures
-            )
-            for one in states
-        ]
-        reports = await gather_all(ask_questions(session, questions, is_quiet=False) for session in sessions)
+
+    async def ask_node(state: NodeState) -> NodeReply:
+        async with open_node(shape.network, state.node, state.pod, clients[state.cluster]) as session:
+            return await ask_questions(session, questions, is_quiet=False)
+
     answers = []
-    for state, report in zip(states, reports, strict=True):
+    for state, report in zip(states, await gather_all(map(ask_node, states)), strict=True):
         if any(report):
             node = state.node
             answers.append(
@@ -48,7 +45,3 @@ async def ask_nodes_without_metrics(
                 )
             )
     return tuple(answers)
-
-
-async def _read_no_figures() -> Sequence[LedgerMetrics]:
-    return ()

@@ -9,20 +9,17 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.nodes.block_hashes import HashQuerier
-from bevel_tui.clusters.nodes.forwarded_target import forward_target
 from bevel_tui.clusters.nodes.node_queries import read_figures
+from bevel_tui.clusters.nodes.node_sessions import open_node, read_head
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import VOTER_ROLES, Health
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, read_shape
 from bevel_tui.platforms.registry import platform
-from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.chain_reading import ChainKey, ChainReading
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.snapshot import LedgerMetrics, Snapshot
@@ -114,32 +111,11 @@ class PulseSampler:
                 self._record(ChainReading(chain, time.time(), f"{state.node.id}/{state.start}", *counters, is_behind))
 
     async def _read_node(self, shape: LedgerShape, state: NodeState) -> Sequence[LedgerMetrics]:
-        node = state.node
-        seconds = shape.network.probe.timeout
-        with suppress(ApiError, BevelError, ProbeError, OSError, ValueError):
-            client = self._find_client(state.cluster)
-            if shape.metrics is not None:
-                return await read_figures(client, node.namespace, state.pod, shape.metrics, seconds) or ()
-            ledger = platform(shape.network.platform.type)
-            reader = ledger.hash_reader()
-            if reader is not None:
-                figures = await HashQuerier(shape.network, reader, {state.cluster: client}).read_height(state)
-                return [figures] if figures else ()
-            query = ledger.checks().height_query
-            if query is not None:
-                async with forward_target(client, node.namespace, state.pod, query.ports[node.role], seconds) as target:
-                    return [LedgerMetrics(state.cluster, node.organization, node.release, await query.read(target))]
+        """Only the metrics count transactions, so a ledger without them just shows its height."""
+        with suppress(BevelError, ValueError):
+            async with open_node(shape.network, state.node, state.pod, self._find_client(state.cluster)) as session:
+                return await (read_figures(session, shape.metrics) if shape.metrics else read_head(session)) or ()
         return ()
-
-
-def _list_roles_with_heights(shape: LedgerShape) -> Collection[str]:
-    """Return the roles of the nodes that can be asked for their height, on a ledger without metrics."""
-    ledger = platform(shape.network.platform.type)
-    reader = ledger.hash_reader()
-    if reader is not None:
-        return reader.PORTS
-    query = ledger.checks().height_query
-    return query.ports if query else ()
 
 
 def _list_readable_channels(shape: LedgerShape, state: NodeState) -> Sequence[str]:
@@ -148,7 +124,8 @@ def _list_readable_channels(shape: LedgerShape, state: NodeState) -> Sequence[st
     if state.state != "ready" or any(one.program == role and not one.has_metrics for one in state.answers):
         return ()
     if shape.metrics is None:
-        return ("",) if role in _list_roles_with_heights(shape) else ()
+        reader = platform(shape.network.platform.type).checks().head_reader
+        return ("",) if reader and role in reader.roles else ()
     if role not in shape.metrics.roles:
         return ()
     return ("",) if shape.metrics.block_period else shape.metrics.list_channels(state.node)

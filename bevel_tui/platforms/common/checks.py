@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Coroutine, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Literal, Protocol
+from typing import TYPE_CHECKING, Literal, NamedTuple, Protocol
 
-from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.platforms.common.node_questions import NodeQuestion
@@ -16,6 +15,7 @@ from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import HostProbe
 from bevel_tui.reachability.probe_pod.service_checks import PodProbes
 from bevel_tui.reachability.protocols.streams import Target
+from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import LedgerMetrics
@@ -33,12 +33,22 @@ LinkNeeds = Callable[["Network", "Organization", Sequence[Endpoint]], Iterable[S
 FromPod = Callable[["Network", PodRunner, FailedNodes], Coroutine[object, object, CheckResult]]
 
 
-@dataclass(frozen=True, slots=True)
-class HeightQuery:
-    """How to read a node's block height. `ports` is keyed by role, and `read` raises ProbeError or ValueError."""
+class HeadRequest(Protocol):
+    """Asks a node for its newest block, at a forwarded port or at a public endpoint."""
 
-    ports: Mapping[str, int]
-    read: Callable[[Target], Awaitable[int | None]]
+    async def __call__(
+        self, target: Target, trust: Trust | None = None, *, over_tls: bool = False
+    ) -> Sequence[LedgerMetrics]:
+        """Return one unnamed entry for each channel that the node has joined. Raise ProbeError."""
+        ...
+
+
+class HeadReader(NamedTuple):
+    """The nodes with one of `roles` respond to `read` on this `port` of their pods."""
+
+    roles: Collection[str]
+    port: int
+    read: HeadRequest
 
 
 @dataclass(frozen=True, slots=True)
@@ -135,13 +145,10 @@ class JobNeeds:
 class LedgerRecovery:
     """What a deployment needs to know to bring back voters that have lost data.
 
-    A node reports its newest blocks at its endpoint with this `probe`, and at this `port` of its pod.
+    A node whose pod is out of reach is asked for its newest blocks at its endpoint with this `probe`.
     """
 
     probe: str
-    port: int
-    read_blocks: Callable[[NodeAccess], Awaitable[Sequence[LedgerMetrics]]]
-    """Returns one entry for each channel that the node has joined. Raises ProbeError."""
     list_partners: Callable[[Network, str], Iterable[str]]
     """Returns the names of the partners that hold a channel's blocks, but cannot be queried."""
     list_undone: Callable[[Network, Network, str], Sequence[str]] = lambda saved, current, channel: ()
@@ -151,7 +158,8 @@ class LedgerRecovery:
     job_needs: Mapping[str, JobNeeds] = field(default_factory=dict)
     """By chart, for the Jobs that give up after a few attempts instead of waiting for their nodes."""
     find_rebuild: Callable[[Sequence[str]], LedgerRebuild | None] | None = None
-    """Takes the end of the log of the container that listens on `port`."""
+    """Takes the end of the log of the container that listens on `rebuild_port`."""
+    rebuild_port: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -203,7 +211,7 @@ class Checks:
     After a deployment, failed checks are retried for at least this long, unless the preset sets `probe.retry`.
     """
     recovery: LedgerRecovery | None = None
-    """Set if nodes report their newest blocks, which lets voters that have lost data start in stages."""
+    """Set if voters that have lost data can start in stages. This needs a `head_reader`."""
     round_timers: Callable[[Network], RoundTimers] | None = None
     """Set if validators spread over several clusters keep increasing their round timeouts while they have no quorum."""
     validator_rules: ValidatorRules | None = None
@@ -212,8 +220,8 @@ class Checks:
     """The nodes' metrics. Without them, ledger health is based only on the number of ready pods."""
     questions: tuple[NodeQuestion, ...] = ()
     """What to ask the nodes if they have no `node_metrics`."""
-    height_query: HeightQuery | None = None
-    """For the dashboard's pulse, if the ledger has blocks but neither `node_metrics` nor a `hash_reader`."""
+    head_reader: HeadReader | None = None
+    """Set if the ledger has blocks."""
     health: HealthChecks | None = None
     compare: Sequence[Callable[[Iterable[CheckResult], str], list[CheckResult]]] = ()
     """(results from all clusters, a cluster) -> the differences between that cluster's nodes and the others."""

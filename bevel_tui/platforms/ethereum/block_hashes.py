@@ -8,7 +8,7 @@ from bevel_tui.platforms.common.definition.recovery import BlockDigest, BlockDig
 from bevel_tui.platforms.common.node_questions import QuestionSession
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
-from bevel_tui.reachability.protocols.json_rpc import RpcClient
+from bevel_tui.reachability.protocols.json_rpc import RpcClient, parse_quantity
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import JsonView
 
@@ -22,22 +22,11 @@ def count_unconfirmed(network: Network) -> int:
     return CLIQUE_DEPTH if read_settings(network).consensus == "clique" else 0
 
 
-async def read_height(session: QuestionSession) -> int | None:
-    """Return the number of the node's latest block."""
-    (block,) = await _read_blocks(session, ["latest"])
-    return int(block.text("number"), 16)
-
-
 async def read_hashes(session: QuestionSession, blocks: Sequence[tuple[str, int]]) -> BlockDigests:
     """Return the hashes of the blocks that the node has."""
-    headers = await _read_blocks(session, [hex(number) for _, number in blocks])
-    digests = {}
-    for header in headers:
-        digests["", int(header.text("number"), 16)] = BlockDigest(header.text("hash").removeprefix("0x"))
-    return digests
-
-
-async def _read_blocks(session: QuestionSession, tags: Sequence[str]) -> list[JsonView]:
     client = RpcClient(await session.forward_port(PORTS[session.node.role]), limit=16 << 20)
-    results = await client.read_results([("eth_getBlockByNumber", [tag, False]) for tag in tags])
-    return [JsonView(result) for result in results if isinstance(result, dict) and result.get("hash")]
+    headers = await client.read_results([("eth_getBlockByNumber", [hex(number), False]) for _, number in blocks])
+    digests = {}
+    for header in (JsonView(header) for header in headers if isinstance(header, dict) and header.get("hash")):
+        digests["", parse_quantity(header.get("number"))] = BlockDigest(header.text("hash").removeprefix("0x"))
+    return digests

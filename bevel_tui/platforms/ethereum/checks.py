@@ -8,8 +8,14 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Se
 from dataclasses import replace
 from functools import partial
 
-from bevel_tui.platforms.common.access.ledger_access import NodeAccess
-from bevel_tui.platforms.common.checks import Checks, LedgerRecovery, ReachedNode, RoundTimers, ValidatorRules
+from bevel_tui.platforms.common.checks import (
+    Checks,
+    HeadReader,
+    LedgerRecovery,
+    ReachedNode,
+    RoundTimers,
+    ValidatorRules,
+)
 from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.ethereum import exposure, pod_checks, pod_transaction, private_transaction
 from bevel_tui.platforms.ethereum.besu_settings import Besu
@@ -24,7 +30,6 @@ from bevel_tui.platforms.ethereum.consensus_limits import (
     quorum,
 )
 from bevel_tui.platforms.ethereum.names import NODE_CHARTS
-from bevel_tui.platforms.ethereum.node_clients import create_client
 from bevel_tui.platforms.ethereum.node_figures import QUESTIONS, describe_metrics
 from bevel_tui.platforms.ethereum.probes import grows, json_rpc, mesh, peers, websocket
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
@@ -40,6 +45,7 @@ from bevel_tui.reachability.ledger_probes import Ask, NodeInterface, NodeQueries
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.service_checks import PodProbe, PodProbes, ResponseResult, unhealthy_component
 from bevel_tui.reachability.protocols.http import http, quote_response, raise_for_gateway_error
+from bevel_tui.reachability.protocols.json_rpc import RpcClient, parse_quantity
 from bevel_tui.reachability.protocols.rlpx import probe_rlpx
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
@@ -51,6 +57,8 @@ from bevel_tui.records.steps import Endpoint
 RPC = "json-rpc"
 #: the initial delay of the charts' liveness probes, in seconds [(besu|quorum)-node/templates/node-statefulset.yaml]
 START = 180.0
+#: A higher timestamp is in nanoseconds, which GoQuorum's Raft uses [quorum: raft/minter.go].
+_LATEST_SECONDS = 10**12
 
 
 async def _probe_node(
@@ -187,11 +195,14 @@ def _evaluate_upcheck(where: str, answer: str) -> ResponseResult | None:
     return unhealthy_component(where, answer, [] if "up" in answer.lower() else [answer[:100]])
 
 
-async def _read_height(node: NodeAccess) -> list[LedgerMetrics]:
-    block = await create_client(node).call("eth_getBlockByNumber", "latest", False)
+async def _read_head(target: Target, trust: Trust | None = None, *, over_tls: bool = False) -> list[LedgerMetrics]:
+    client = RpcClient(target, trust, over_tls=over_tls, limit=16 << 20)
+    block = await client.call("eth_getBlockByNumber", "latest", False)
+    asked = time.time()
     try:
-        age = time.time() - int(block["timestamp"], 16)
-        return [replace(UNNAMED, height=int(block["number"], 16), block_age=age)]
+        timestamp = parse_quantity(block["timestamp"])
+        age = asked - (timestamp / 1e9 if timestamp > _LATEST_SECONDS else timestamp)
+        return [replace(UNNAMED, height=parse_quantity(block["number"]), asked=asked, block_age=age)]
     except (KeyError, TypeError, ValueError):
         raise ProbeError("answer", "eth_getBlockByNumber did not return the latest block") from None
 
@@ -227,7 +238,8 @@ def _list_link_needs(
 CHECKS = Checks(
     link_needs=_list_link_needs,
     start=START,
-    recovery=LedgerRecovery(RPC, HTTP_PORT, _read_height, _list_partners),
+    head_reader=HeadReader(("validator", "member"), HTTP_PORT, _read_head),
+    recovery=LedgerRecovery(RPC, _list_partners),
     round_timers=_describe_round_timers,
     validator_rules=ValidatorRules(
         count_needed_votes, find_pause, _find_vote_method, can_vote_back, CONTAINER, ADMINISTRATION_PORT

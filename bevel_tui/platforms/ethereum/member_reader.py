@@ -1,8 +1,8 @@
 """Read the current validators from a Besu or GoQuorum ledger, and the keys that its nodes are connected to.
 
 The RPC method that lists the validators is part of the voting API, which the nodes of closed (hardened) organizations
-do not expose. With QBFT and IBFT, the validators are read from the block header instead, so only Clique needs that
-method.
+only serve on their administration port. With QBFT and IBFT, the validators are read from the block header instead, so
+only Clique needs that method.
 """
 
 from __future__ import annotations
@@ -14,15 +14,13 @@ from dataclasses import replace
 
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
-from bevel_tui.platforms.ethereum.forwarded_nodes import forward_node
 from bevel_tui.platforms.ethereum.members import VALIDATORS, derive_address
-from bevel_tui.platforms.ethereum.node_clients import create_client
+from bevel_tui.platforms.ethereum.node_clients import LIMIT, create_client
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.ethereum.signing import decode_validators
-from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.json_rpc import RpcClient
-from bevel_tui.reachability.protocols.streams import ProbeError, Target
+from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.network import Network
 from bevel_tui.tasks import gather_all, run_tasks
 
@@ -63,10 +61,15 @@ async def _query_nodes(
 async def _query_node(network: Network, access: ContractAccess, node: NodeAccess) -> tuple[int, list[str]]:
     """Return the node's latest block number and its validators, or ``(0, [])`` if it does not report them."""
     consensus = read_settings(network).consensus
+    endpoint = node.endpoint
     try:
         async with AsyncExitStack() as stack:
-            reached = node if node.target else await forward_node(network, access, node, stack)
-            client = create_client(reached)
+            if node.target is None:
+                port = ADMINISTRATION_PORT if consensus == "clique" and endpoint.administration else HTTP_PORT
+                target = await stack.enter_async_context(access.forward_port(endpoint, endpoint.pod, port))
+                client = RpcClient(target, limit=LIMIT)
+            else:
+                client = create_client(node)
             header = await client.call("eth_getBlockByNumber", "latest", False)
             if consensus == "clique":
                 addresses = [signer.lower() for signer in await client.call("clique_getSigners", "latest")]
@@ -88,14 +91,12 @@ async def read_peer_keys(network: Network, access: ContractAccess) -> set[str] |
 
 
 async def _query_peers(network: Network, access: ContractAccess, node: NodeAccess) -> set[str]:
-    service, _, namespace = node.endpoint.service.rpartition(":")[0].partition(".")
-    seconds = network.probe.timeout
     # the nodes of open organizations have no separate port for the admin API
     for port in (ADMINISTRATION_PORT, HTTP_PORT):
-        forwarding = access.forward_port(node.endpoint.cluster, namespace, f"{service}-0", port)
         with suppress(ProbeError, LedgerUnreadable, OSError, LookupError, TypeError, ValueError, AttributeError):
-            async with asyncio.timeout(seconds), forwarding as local_port:
-                client = RpcClient(Target("localhost", local_port, "127.0.0.1", Dialer(), seconds))
+            forwarding = access.forward_port(node.endpoint, node.endpoint.pod, port)
+            async with asyncio.timeout(network.probe.timeout), forwarding as target:
+                client = RpcClient(target)
                 own = await client.call("admin_nodeInfo")
                 peers = await client.call("admin_peers")
             # GoQuorum's `id` is only a hash of the key

@@ -3,19 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 
 from bevel_tui.platforms.common.admin_ports import find_admin_ports
-from bevel_tui.platforms.common.checks import Checks, HeightQuery
+from bevel_tui.platforms.common.checks import Checks, HeadReader
 from bevel_tui.platforms.common.exposure import NamespaceObjects, find_secret_readers
 from bevel_tui.platforms.substrate import probes
 from bevel_tui.platforms.substrate.expected_objects import GENESIS, SUDO_KEY, SUDO_SECRET
 from bevel_tui.platforms.substrate.names import RPC_PORT
+from bevel_tui.reachability.ledger_facts import UNNAMED
 from bevel_tui.reachability.protocols.json_rpc import RpcClient, parse_number
 from bevel_tui.reachability.protocols.streams import Target
+from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.problem import Problem
+from bevel_tui.records.snapshot import LedgerMetrics
 
 _ADMIN_PORTS = {
     9933: "a node's unsafe RPC methods",
@@ -24,12 +28,10 @@ _ADMIN_PORTS = {
 }
 
 
-async def _read_height(target: Target) -> int | None:
-    (header,) = await RpcClient(target).read_results([("chain_getHeader", [])])
-    return parse_number(header.get("number")) if isinstance(header, dict) else None
-
-
-HEIGHT_QUERY = HeightQuery({"validator": RPC_PORT, "member": RPC_PORT}, _read_height)
+async def _read_head(target: Target, trust: Trust | None = None, *, over_tls: bool = False) -> list[LedgerMetrics]:
+    (header,) = await RpcClient(target, trust, over_tls=over_tls).read_results([("chain_getHeader", [])])
+    height = parse_number(header.get("number")) if isinstance(header, dict) else None
+    return [] if height is None else [replace(UNNAMED, height=height)]
 
 
 def _describe_ledger(results: Iterable[CheckResult]) -> Iterator[str]:
@@ -62,7 +64,7 @@ def _find_exposures(network: Network, organization: Organization, objects: Names
 CHECKS = Checks(
     find_exposures=_find_exposures,
     health=probes,
-    height_query=HEIGHT_QUERY,
+    head_reader=HeadReader(("validator", "member"), RPC_PORT, _read_head),
     common=_describe_ledger,
     no_transaction="Bevel's Substrate image cannot sign transactions, and the funded account's key stays in the cluster",
 )

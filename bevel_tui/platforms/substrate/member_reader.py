@@ -6,9 +6,8 @@ from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable
 from bevel_tui.platforms.substrate.members import AUTHORITIES
 from bevel_tui.platforms.substrate.names import RPC_PORT
-from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.json_rpc import RpcClient
-from bevel_tui.reachability.protocols.streams import ProbeError, Target
+from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.tasks import gather_or_stop
@@ -22,24 +21,22 @@ async def read_members(network: Network, access: ContractAccess) -> dict[str, di
     """Return the authorities according to the node with the most recent block. See `MemberReader.read_members`."""
     endpoints = [node.endpoint for node in await access.nodes("tcp")]
     own = [endpoint for endpoint in endpoints if endpoint.health is not None and endpoint.cluster in access.clusters]
-    answers = await gather_or_stop(*(_query_node(network, access, endpoint) for endpoint in own))
+    answers = await gather_or_stop(*(_query_node(access, endpoint) for endpoint in own))
     _, keys = max((answer for answer in answers if answer is not None), default=(0, []))
     if not keys:
         raise LedgerUnreadable("no node returned the list of authorities over a forwarded port (pods/portforward)")
     return {AUTHORITIES: dict.fromkeys(keys, "")}
 
 
-async def _query_node(network: Network, access: ContractAccess, endpoint: Endpoint) -> tuple[int, list[str]] | None:
+async def _query_node(access: ContractAccess, endpoint: Endpoint) -> tuple[int, list[str]] | None:
     """Return a node's latest block number and its authorities, or None if it cannot be queried.
 
     This relies on the node's Service having the same name as its pod.
     """
-    pod, _, namespace = str(endpoint.health).rpartition(":")[0].partition(".")
     calls = [("chain_getHeader", []), ("state_getStorage", [STORAGE_KEY])]
     try:
-        async with access.forward_port(endpoint.cluster, namespace, pod, RPC_PORT) as port:
-            client = RpcClient(Target("localhost", port, "127.0.0.1", Dialer(), network.probe.timeout))
-            header, authorities = await client.read_results(calls, required=True)
+        async with access.forward_port(endpoint, endpoint.health_service, RPC_PORT) as target:
+            header, authorities = await RpcClient(target).read_results(calls, required=True)
         return int(header["number"], 16), decode_keys(authorities)
     except (ProbeError, LedgerUnreadable, LookupError, TypeError, ValueError, AttributeError):
         return None

@@ -210,3 +210,11 @@ def parse_number(quantity: object) -> int | None:
         return int(quantity, 16) if isinstance(quantity, str) and len(quantity) <= 66 else None
     except ValueError:
         return None
+
+
+def parse_quantity(quantity: object) -> int:
+    """Like `parse_number`, but raise ValueError if the value is not a quantity."""
+    number = parse_number(quantity)
+    if number is None:
+        raise ValueError(f"{quantity!r:.80} is not a quantity")
+    return number

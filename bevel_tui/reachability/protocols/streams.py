@@ -61,6 +61,11 @@ class Target:
     timeout: float
     sockets: asyncio.Semaphore | None = None
 
+    @classmethod
+    def of_forwarded_port(cls, local_port: int, timeout: float) -> Target:
+        """Describe a port on 127.0.0.1 that is forwarded to a pod."""
+        return cls("localhost", local_port, "127.0.0.1", Dialer(), timeout)
+
     @property
     def route(self) -> tuple[str, ...]:
         """A line of evidence describing the redirection, if the Dialer redirects this connection."""

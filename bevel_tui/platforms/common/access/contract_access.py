@@ -12,9 +12,10 @@ from bevel_tui.platforms.common.access.ledger_access import LedgerAccess
 from bevel_tui.records.objects import MutableObject
 
 if TYPE_CHECKING:
+    from bevel_tui.reachability.protocols.streams import Target
     from bevel_tui.records.fields import SecretRef
     from bevel_tui.records.objects import Object
-    from bevel_tui.records.steps import ObjectRef
+    from bevel_tui.records.steps import Endpoint, ObjectRef
 
 
 class ContractAccess(LedgerAccess, Protocol):
@@ -31,8 +32,11 @@ class ContractAccess(LedgerAccess, Protocol):
         """Read a secret from an environment variable or a local file. Raises BevelError if it does not exist."""
         ...
 
-    def forward_port(self, cluster: str, namespace: str, pod: str, port: int) -> AbstractAsyncContextManager[int]:
-        """Forward a port on 127.0.0.1 to a pod's port. Raises LedgerUnreadable if the cluster rejects the request."""
+    def forward_port(self, endpoint: Endpoint, pod: str, port: int) -> AbstractAsyncContextManager[Target]:
+        """Yield the target for a port of a pod in the endpoint's namespace, which needs no gateway and no token.
+
+        Raises LedgerUnreadable if the cluster rejects the request.
+        """
         ...
 
     async def get_object(self, cluster: str, ref: ObjectRef) -> MutableObject | None:

@@ -12,11 +12,9 @@ from bevel_tui.records.network import Network
 
 if TYPE_CHECKING:
     from bevel_tui.platforms.common.chain_files import StoredChains
-    from bevel_tui.platforms.common.node_identity import NodeIdentity
     from bevel_tui.platforms.common.node_questions import QuestionSession
     from bevel_tui.platforms.common.private_stores import PrivateBlock, PrivateStore
     from bevel_tui.platforms.common.quorums import LedgerNode
-    from bevel_tui.reachability.protocols.streams import Target
     from bevel_tui.records.objects import PodSpec
 
 
@@ -95,10 +93,6 @@ class HashReader(Protocol):
         """Return how many of the newest blocks are not final yet."""
         ...
 
-    async def read_height(self, session: QuestionSession) -> int | None:
-        """Return the number of a node's latest block. This is only called on platforms without metrics."""
-        ...
-
     async def read_hashes(self, session: QuestionSession, blocks: Sequence[tuple[str, int]]) -> BlockDigests:
         """Return the digests of the (channel, number) pairs, omitting the blocks that the node refuses or doesn't have."""
         ...
@@ -107,9 +101,6 @@ class HashReader(Protocol):
 class PrivateDataReader(Protocol):
     """The `private_data_reader` module, for nodes that fetch missing private data from each other."""
 
-    #: the port to forward
-    PORT: int
-    IDENTITY: NodeIdentity
     #: the name of the ConfigMap with a node's variables, with ``{release}`` in it
     SETTINGS_MAP: str
     #: the variables with which a node catches up without waiting for private data
@@ -120,13 +111,6 @@ class PrivateDataReader(Protocol):
     #: the contracts whose private data is the ledger's own bookkeeping
     SYSTEM_CONTRACTS: frozenset[str]
 
-    async def read_blocks(
-        self,
-        network: Network,
-        node: LedgerNode,
-        secret: Mapping[str, bytes],
-        target: Target,
-        blocks: Sequence[tuple[str, int]],
-    ) -> list[PrivateBlock]:
+    async def read_blocks(self, session: QuestionSession, blocks: Sequence[tuple[str, int]]) -> list[PrivateBlock]:
         """Return those of the (channel, number) pairs that the node delivers. Raises the errors of `HashReader`."""
         ...

@@ -6,8 +6,7 @@ import json
 from collections.abc import Iterator, Sequence
 from functools import partial
 
-from bevel_tui.platforms.common.access.ledger_access import NodeAccess
-from bevel_tui.platforms.common.checks import Checks, JobNeeds, LedgerRecovery
+from bevel_tui.platforms.common.checks import Checks, HeadReader, JobNeeds, LedgerRecovery
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
 from bevel_tui.platforms.common.node_questions import NodeQuestion, NodeReply, QuestionSession
 from bevel_tui.platforms.common.organizations import founder
@@ -41,6 +40,7 @@ from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import Endpoint
 
 OPERATIONS = "fabric-operations"
+_OPERATIONS_PORT = 9443
 #: A peer that is this many blocks behind endorses with old state, and reports a commit only once it has caught up.
 _TOLERATED_LAG = 100
 _JOB_NEEDS = {
@@ -98,9 +98,9 @@ def _evaluate_health(component: str, response: str) -> ResponseResult | None:
     return unhealthy_component(component, response, _list_failed_components(response))
 
 
-async def _read_heights(node: NodeAccess) -> list[LedgerMetrics]:
-    response = await http(node.target, None, False, {}, path="/metrics", limit=16 << 20) if node.target else None
-    if response is None or response.status != 200:
+async def _read_head(target: Target, trust: Trust | None = None, *, over_tls: bool = False) -> list[LedgerMetrics]:
+    response = await http(target, trust, over_tls, {}, path="/metrics", limit=16 << 20)
+    if response.status != 200:
         raise ProbeError("answer", "the node does not serve its metrics")
     return read_page(response.text)
 
@@ -120,7 +120,7 @@ async def _connect_early(session: QuestionSession) -> NodeReply:
 def _describe_metrics(network: Network) -> NodeMetrics:
     definitions = [one for chaincode in chaincodes(network) for one in split_by_channel(network, chaincode)]
     return NodeMetrics(
-        port=9443,
+        port=_OPERATIONS_PORT,
         roles=frozenset({"peer", "orderer"}),
         read_page=read_page,
         name_validation_code=lambda code: VALIDATION_CODES.get(code, str(code)),
@@ -171,15 +171,9 @@ CHECKS = Checks(
     compare=(compare_nodes,),
     common=describe_channels,
     node_metrics=_describe_metrics,
+    head_reader=HeadReader(("peer", "orderer"), _OPERATIONS_PORT, _read_head),
     recovery=LedgerRecovery(
-        OPERATIONS,
-        9443,
-        _read_heights,
-        list_partners,
-        list_undone_changes,
-        TRANSACTION_CHARTS,
-        _JOB_NEEDS,
-        find_rebuild,
+        OPERATIONS, list_partners, list_undone_changes, TRANSACTION_CHARTS, _JOB_NEEDS, find_rebuild, _OPERATIONS_PORT
     ),
     pod_transaction=prove,
     exposure_probes={OPERATIONS: probe_log_level},

@@ -30,11 +30,6 @@ def count_unconfirmed(network: Network) -> int:
     return 0
 
 
-async def read_height(session: QuestionSession) -> int | None:
-    """Return None, because the heights are in the nodes' metrics."""
-    return None
-
-
 async def read_hashes(session: QuestionSession, blocks: Sequence[tuple[str, int]]) -> BlockDigests:
     """Return the hashes of the blocks that the node delivers."""
     signer, connection = await gather_or_stop(read_signer(session, session.node.release), connect_node(session))

@@ -11,7 +11,7 @@ import secrets
 import time
 from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
@@ -25,9 +25,8 @@ from bevel_tui.platforms.fabric.msp import MspPart
 from bevel_tui.platforms.fabric.names import fabric_roles
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.protobuf import read_bytes, read_number
-from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.grpc_call import GrpcConnection, GrpcError, Status, connect_grpc
-from bevel_tui.reachability.protocols.streams import ProbeError, Target
+from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.commands import CHECK, DEPLOY, DIAGNOSE, next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
@@ -258,10 +257,8 @@ async def open_gateway(
             try:
                 target = public_target
                 if target is None:
-                    namespace = namespace_of(network, organization)
-                    forwarding = access.forward_port(endpoint.cluster, namespace, get_peer_pod_name(peer), PEER_PORT)
-                    port = await stack.enter_async_context(forwarding)
-                    target = Target(endpoint.host, port, "127.0.0.1", Dialer(), network.probe.timeout)
+                    forwarding = access.forward_port(endpoint, get_peer_pod_name(peer), PEER_PORT)
+                    target = replace(await stack.enter_async_context(forwarding), host=endpoint.host)
                 connection = await stack.enter_async_context(
                     connect_grpc(target, await read_ca_certificate(access, peer))
                 )

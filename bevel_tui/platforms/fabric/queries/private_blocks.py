@@ -16,20 +16,14 @@ block has a hash for each private write. The difference is what is missing. The 
 
 from __future__ import annotations
 
-import secrets
-import time
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import replace
 
+from bevel_tui.platforms.common.node_questions import QuestionSession
 from bevel_tui.platforms.common.private_stores import PrivateBlock, PrivateWrite
-from bevel_tui.platforms.common.quorums import LedgerNode
-from bevel_tui.platforms.fabric.messages.gateway_messages import Signer
-from bevel_tui.platforms.fabric.names import find_msp_id, find_msp_owner, list_custom_msp_ids
-from bevel_tui.platforms.fabric.node_identity import NODE_IDENTITY
-from bevel_tui.protobuf import encode, read_bytes, read_fields, read_number, read_text
-from bevel_tui.reachability.protocols.grpc_call import connect_grpc
-from bevel_tui.reachability.protocols.streams import Target
-from bevel_tui.records.network import Network
+from bevel_tui.platforms.fabric.health.node_client import connect_node, read_signer
+from bevel_tui.platforms.fabric.messages.deliver_messages import make_seek_request
+from bevel_tui.platforms.fabric.names import find_msp_owner, list_custom_msp_ids
+from bevel_tui.protobuf import read_bytes, read_fields, read_number, read_text
 
 WAIT_VARIABLE = "CORE_PEER_GOSSIP_PVTDATA_PULLRETRYTHRESHOLD"
 BATCH_VARIABLE = "CORE_PEER_GOSSIP_PVTDATA_RECONCILEBATCHSIZE"
@@ -47,12 +41,8 @@ SETTINGS_MAP = "{release}-config"
 #: the system chaincode whose implicit collections hold the organizations' approvals
 LIFECYCLE = "_lifecycle"
 
-PORT = 7051
-IDENTITY = NODE_IDENTITY
 SYSTEM_CONTRACTS = frozenset({LIFECYCLE})
 DELIVER_WITH_PRIVATE_DATA = "/protos.Deliver/DeliverWithPrivateData"
-_DELIVER_SEEK_INFO = 5
-_FAIL_IF_NOT_READY = 1
 _ENDORSER_TRANSACTION = 3
 #: the index of the validation codes in a block's metadata
 _CODES = 2
@@ -60,36 +50,20 @@ _CODES = 2
 _CONCURRENT_BLOCKS = 25
 
 
-async def read_blocks(
-    network: Network,
-    node: LedgerNode,
-    secret: Mapping[str, bytes],
-    target: Target,
-    blocks: Sequence[tuple[str, int]],
-) -> list[PrivateBlock]:
+async def read_blocks(session: QuestionSession, blocks: Sequence[tuple[str, int]]) -> list[PrivateBlock]:
     """Return those of the (channel, number) pairs that the peer delivers."""
-    msp_ids = list_custom_msp_ids(network)
-    signer = Signer(find_msp_id(msp_ids, node.organization), secret["signcerts"], secret["keystore"])
-    named = replace(target, host=f"{node.release}.{node.namespace}")  # a name in the node's certificate
+    msp_ids = list_custom_msp_ids(session.network)
+    signer = await read_signer(session, session.node.release)
+    connection = await connect_node(session)
     delivered = []
-    async with connect_grpc(named, secret["tlscacerts"].decode()) as connection:
-        for start in range(0, len(blocks), _CONCURRENT_BLOCKS):
-            wanted = blocks[start : start + _CONCURRENT_BLOCKS]
-            requests = [_make_request(channel, number, signer) for channel, number in wanted]
-            for response in await connection.call_all(DELIVER_WITH_PRIVATE_DATA, requests, target.timeout):
-                message = read_bytes(response, 4) if isinstance(response, bytes) else b""
-                if message:
-                    delivered.append(parse_block(message, msp_ids))
+    for start in range(0, len(blocks), _CONCURRENT_BLOCKS):
+        wanted = blocks[start : start + _CONCURRENT_BLOCKS]
+        requests = [make_seek_request(channel, number, signer, is_whole=True) for channel, number in wanted]
+        for response in await connection.call_all(DELIVER_WITH_PRIVATE_DATA, requests, session.seconds):
+            message = read_bytes(response, 4) if isinstance(response, bytes) else b""
+            if message:
+                delivered.append(parse_block(message, msp_ids))
     return delivered
-
-
-def _make_request(channel: str, number: int, signer: Signer) -> bytes:
-    position = encode((3, encode((1, number))))
-    seek_info = encode((1, position), (2, position), (3, _FAIL_IF_NOT_READY))
-    channel_header = encode((1, _DELIVER_SEEK_INFO), (3, encode((1, int(time.time())))), (4, channel))
-    signature_header = encode((1, signer.identity), (2, secrets.token_bytes(24)))
-    payload = encode((1, encode((1, channel_header), (2, signature_header))), (2, seek_info))
-    return encode((1, payload), (2, signer.sign(payload)))
 
 
 def parse_block(message: bytes, msp_ids: Mapping[str, str]) -> PrivateBlock:

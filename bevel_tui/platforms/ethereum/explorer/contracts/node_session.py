@@ -12,8 +12,8 @@ from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 from bevel_tui.platforms.ethereum.explorer.abi import Abi
-from bevel_tui.platforms.ethereum.forwarded_nodes import forward_node
 from bevel_tui.platforms.ethereum.node_clients import create_client, with_block_timeout
+from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.reachability.protocols.json_rpc import RpcCall, RpcReply
 from bevel_tui.reachability.protocols.streams import ProbeError
@@ -54,7 +54,12 @@ async def open_session(
     for listed_node in [*(node for node in nodes if node.target), *(replace(node, target=None) for node in nodes)]:
         async with AsyncExitStack() as stack:
             try:
-                node = listed_node if listed_node.target else await forward_node(network, access, listed_node, stack)
+                node = listed_node
+                if node.target is None:
+                    target = await stack.enter_async_context(
+                        access.forward_port(node.endpoint, node.endpoint.pod, HTTP_PORT)
+                    )
+                    node = NodeAccess(replace(node.endpoint, protocol="http"), target)
                 chain_id, genesis = await create_client(node).read_results(
                     [("eth_chainId", []), ("eth_getBlockByNumber", ["0x0", False])]
                 )
