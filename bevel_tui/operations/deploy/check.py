@@ -5,6 +5,7 @@ If one cluster cannot be read, the others are still checked.
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import partial
 
 from bevel_tui.clusters.connect_clusters import connect_some
@@ -13,10 +14,12 @@ from bevel_tui.diagnosis.refused_deployments import warn_about_refusals
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.links.link_tester import LinkTester
 from bevel_tui.operations.deploy.links.unfinished_network import check_unfinished, find_unfinished
-from bevel_tui.operations.deploy.probe.check_step import CheckSettings, check_unmanaged_cluster, run_checks
+from bevel_tui.operations.deploy.probe.check_step import STOPPED, check_endpoints, summarize_results
 from bevel_tui.operations.deploy.probe.ledger_health import check_ledger_health, list_failed_nodes
 from bevel_tui.operations.deploy.propose import list_failed_checks, make_partial_proposal
-from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
+from bevel_tui.operations.deploy.run.check_results import CheckResults
+from bevel_tui.operations.deploy.run.check_round import CheckRound
+from bevel_tui.operations.deploy.run.reachability_interface import PodVerdict, Reachability
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHold, execute
 from bevel_tui.platforms.registry import platform
@@ -43,37 +46,27 @@ async def check_network(run: Run) -> bool:
     )
     tester = LinkTester(run.network, run.plan, run.clusters, reach, lambda event: None)
     from_pods = run.options.vantage in ("clusters", "both")
-    managed_ids = (step.id for step in steps if step.managed and step.cluster in run.clusters)
-    settings = CheckSettings(
-        reach=reach,
-        plan=run.plan,
-        emit=lambda event: run.emit(_account_for_refusals(event, refusals)),
-        cancel=run.cancel,
-        hosts=run.progress.hosts,
-        rounds=CheckRounds(managed_ids, platform(run.network.platform.type).checks().common),
-        retry=run.options.retry,
-        together=True,
-        here=run.options.vantage != "clusters",
-        inside=from_pods and not (unfinished and unfinished.is_first),
-        transaction=partial(list_failed_nodes, run.proposal, run.clusters) if run.options.transaction else None,
-        evaluate=partial(check_ledger_health, run.proposal, run.clusters, retry=run.options.retry),
-    )
+    probes_from_pods = from_pods and not (unfinished and unfinished.is_first)
+    check_round = _RequestedRound(run, reach, refusals, probes_from_pods=probes_from_pods)
+
+    async def run_share(step: CheckStep) -> Result:
+        results = await run.cancel.unless_stopped(check_round.run_share(step))
+        return STOPPED if results is None else summarize_results(results)
 
     async def perform(task: Task, hold: TaskHold) -> Result:
         step = by_id[task.id]
         own_access = run.clusters.get(step.cluster)
         any_access = next(iter(run.clusters.values()))
-        access = own_access or any_access
-        with explain_api_errors(access.client):
+        with explain_api_errors((own_access or any_access).client):
             if not step.managed:
-                return await check_unmanaged_cluster(reach, any_access, step, run.emit)
+                return await _check_from_outside(run, reach, any_access, step)
             if own_access is None:
-                return await _check_unreadable_cluster(run, settings, access, step, cluster_errors[step.cluster])
+                return await _check_unreadable_cluster(run, check_round, any_access, step, cluster_errors[step.cluster])
             if unfinished is None:
-                result = await run_checks(settings, access, step)
+                result = await run_share(step)
                 return _report_refusals(run, step, refusals) or result
             links, result = await gather_or_stop(
-                check_unfinished(run, tester, step, unfinished, from_pods=from_pods), run_checks(settings, access, step)
+                check_unfinished(run, tester, step, unfinished, from_pods=from_pods), run_share(step)
             )
             return _report_refusals(run, step, refusals) or (links if links.outcome != "ok" else result)
 
@@ -85,10 +78,59 @@ async def check_network(run: Run) -> bool:
     return True
 
 
-def _account_for_refusals(event: CheckDone, refusals: list[CheckResult]) -> CheckDone:
-    """Add a warning to a check's remedy if a deployment would be refused, because many remedies end in one."""
-    result = event.result.with_advice(warn_about_refusals(event.result.advice, refusals))
-    return event.model_copy(update={"result": result})
+class _RequestedRound(CheckRound):
+    """The round of `bevel-tui check`. `refusals` are the problems that would block a deployment."""
+
+    def __init__(self, run: Run, reach: Reachability, refusals: list[CheckResult], *, probes_from_pods: bool) -> None:
+        super().__init__(
+            run.plan.network_name, reach, CheckResults(platform(run.network.platform.type).checks().common)
+        )
+        self.reports_local = run.options.vantage != "clusters"
+        self._run = run
+        self._refusals = refusals
+        self._probes_from_pods = probes_from_pods
+
+    def report(self, step: CheckStep, result: CheckResult) -> None:
+        super().report(step, result)
+        self._emit(step, result)
+
+    def _emit(self, step: CheckStep, result: CheckResult) -> None:
+        """Emit a result, with a warning in its remedy if a deployment would be refused. Many remedies end in one."""
+        advice = warn_about_refusals(result.advice, self._refusals)
+        self._run.emit(CheckDone(step=step.id, result=result.with_advice(advice)))
+
+    async def check_from_here(self, step: CheckStep) -> None:
+        run = self._run
+        async for result in check_endpoints(run, self.reach, self.results, step, run.options.retry, settled=True):
+            self.report_local(step, result)
+
+    async def probe_from_pod(self, step: CheckStep) -> PodVerdict | None:
+        if not self._probes_from_pods:
+            return None
+        return await self.reach.inside(self._run.clusters[step.cluster], self.results, self._run.options.retry)
+
+    async def send_transactions(self, step: CheckStep) -> list[CheckResult]:
+        if not self._run.options.transaction:
+            return []
+        failed = await list_failed_nodes(self._run.proposal, self._run.clusters, self.results.list_all())
+        return await self.reach.transactions(self.results, failed)
+
+    async def report_ledger(self, step: CheckStep, summary: CheckResult | None) -> None:
+        run = self._run
+        results = [*self.results.list_all(), *filter(None, [summary])]
+        revise = partial(self._emit, step) if self.reports_local else lambda result: None
+        self.report(step, await check_ledger_health(run.proposal, run.clusters, results, revise, run.options.retry))
+
+
+async def _check_from_outside(run: Run, reach: Reachability, near: ConnectedCluster, step: CheckStep) -> Result:
+    """Check the hostnames and services of a cluster that this run cannot read. Raises ApiError.
+
+    Endpoints whose addresses only the cluster's operator can look up are skipped.
+    """
+    visible_step = replace(step, endpoints=tuple(e for e in step.endpoints if e.address is None and not e.node_port))
+    async for result in reach.elsewhere(near, visible_step):
+        run.emit(CheckDone(step=step.id, result=result))
+    return Result("ok")
 
 
 def _report_refusals(run: Run, step: CheckStep, refusals: list[CheckResult]) -> Result | None:
@@ -100,7 +142,7 @@ def _report_refusals(run: Run, step: CheckStep, refusals: list[CheckResult]) -> 
 
 
 async def _check_unreadable_cluster(
-    run: Run, settings: CheckSettings, managed_access: ConnectedCluster, step: CheckStep, error: BevelError
+    run: Run, check_round: CheckRound, managed_access: ConnectedCluster, step: CheckStep, error: BevelError
 ) -> Result:
     """Report that a managed cluster cannot be read, and check it from the outside instead. Raises ApiError."""
     result = CheckResult(
@@ -114,8 +156,8 @@ async def _check_unreadable_cluster(
         evidence=error.details,
     ).with_advice(error.remedy, kubectl(None, "version").for_context(run.network.cluster(step.cluster).context))
     run.emit(CheckDone(step=step.id, result=result))
-    settings.rounds.add_result(result)
-    await check_unmanaged_cluster(settings.reach, managed_access, step, run.emit)
+    check_round.results.others[step.cluster] = [result]
+    await _check_from_outside(run, check_round.reach, managed_access, step)
     return Result.failed(error.message, error.remedy)
 
 

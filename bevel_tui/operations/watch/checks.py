@@ -9,9 +9,10 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import time
-from collections.abc import Awaitable, Callable, Iterable, Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
-from itertools import count
+from functools import cached_property
+from itertools import count, starmap
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
@@ -28,7 +29,8 @@ from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters, read_listed_voters
 from bevel_tui.operations.deploy.probe.reachability import LiveReachability
-from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
+from bevel_tui.operations.deploy.run.check_results import CheckResults
+from bevel_tui.operations.deploy.run.check_round import CheckRound
 from bevel_tui.operations.watch.check_result_store import CheckResultStore
 from bevel_tui.plan.decide.absence.received_steps import omit_pending_changes
 from bevel_tui.plan.decide.command import Planner
@@ -216,8 +218,8 @@ async def examine_once(watching: CheckedClusters, network: Network) -> bool:
     """
     loop = asyncio.get_running_loop()
     first_deadline = loop.time() + network.probe.timeout + _SPARE_SECONDS
-    checks = NetworkChecks(watching, network, defers_traces=True)
     needs_block_wait: asyncio.Future[bool] = loop.create_future()
+    checks = _WatchRound(watching, network, needs_block_wait)
 
     async def finish_checks(health: Health) -> None:
         # limit the wait, because the checks would be waiting for blocks that cannot arrive or for a dead machine
@@ -228,7 +230,7 @@ async def examine_once(watching: CheckedClusters, network: Network) -> bool:
                 await check_task
         await checks.trace_failures()
 
-    async with run_tasks(checks.run(needs_block_wait)) as (check_task,):
+    async with run_tasks(checks.run()) as (check_task,):
         health = await query_nodes_once(watching, network.name)
         needs_block_wait.set_result(not _can_skip_block_wait(health))
         recounting = _recount_requests(watching, network.name, health)
@@ -269,97 +271,102 @@ def _has_current_nodes(health: Health) -> bool:
 
 async def probe_once(watching: CheckedClusters, network: Network) -> None:
     """Run all checks once on a network's managed clusters, and trace their failures."""
-    await NetworkChecks(watching, network, defers_traces=False).run()
+    await _WatchRound(watching, network).run()
 
 
-class NetworkChecks:
-    """One round of checks.
+class _WatchRound(CheckRound):
+    """The round of `status` and the dashboard, which starts no pods and stores its results in the watch.
 
     A failure is normally traced before it is stored, so that a dashboard's finding does not change twice in each round.
-    With `defers_traces`, the caller calls `trace_failures` instead, which also works after `run` was cancelled.
+    A caller that queries the nodes meanwhile passes `needs_block_wait`. The checks that wait for new blocks then come
+    last, and only run if its result is true. That caller must call `trace_failures`, even if it has cancelled `run`.
     """
 
-    def __init__(self, watching: CheckedClusters, network: Network, *, defers_traces: bool) -> None:
+    reach: LiveReachability
+
+    def __init__(
+        self, watching: CheckedClusters, network: Network, needs_block_wait: asyncio.Future[bool] | None = None
+    ) -> None:
+        reach = LiveReachability(network, RunOptions(kubeconfig=watching.kubeconfig, journal=False))
+        super().__init__(network.name, reach, CheckResults(platform(network.platform.type).checks().common))
         self._watching = watching
         self._network = network
-        self._defers_traces = defers_traces
-        #: by cluster: a function that traces its failed checks and stores the results
-        self._traces: dict[str, Callable[[], Awaitable[None]]] = {}
+        self._needs_block_wait = needs_block_wait
+        self._began = watching.checks.begin()
+        self._feeds: dict[str, ClusterFeed] = {}
+        #: the clusters whose checks have begun, with their located endpoints
+        self._checked: list[tuple[ConnectedCluster, CheckStep]] = []
 
-    async def run(self, needs_block_wait: asyncio.Future[bool] | None = None) -> None:
-        """Check every cluster that responds, then add a summary of whether the ledger works.
+    @cached_property
+    def _plan(self) -> Plan:
+        planner = self._watching.planner
+        recorded_state = read_recorded_state(self._network, self._watching.founding(self.network_name))
+        return omit_pending_changes(planner(self._network, recorded_state), recorded_state, planner)
 
-        With `needs_block_wait`, the checks that wait for new blocks come last, and only run if its result is true.
-        """
-        watching = self._watching
-        network = self._network
-        recorded_state = read_recorded_state(network, watching.founding(network.name))
+    async def run(self) -> None:
+        """Run the shares of the managed clusters that are connected."""
         try:
-            plan = omit_pending_changes(watching.planner(network, recorded_state), recorded_state, watching.planner)
+            steps = [step for step in self._plan.steps if isinstance(step, CheckStep) and step.managed]
         except BevelError:
             return
-        reach = LiveReachability(network, RunOptions(kubeconfig=watching.kubeconfig, journal=False))
-        rounds = CheckRounds((), platform(network.platform.type).checks().common)
-        began = watching.checks.begin()
-        steps = [step for step in plan.steps if isinstance(step, CheckStep) and step.managed]
-        await gather_or_stop(*(self._check_cluster(plan, step, reach, rounds, needs_block_wait) for step in steps))
-        if rounds.endpoints:
-            self._store("", began, _summarize(network.name, reach, rounds))
+        feeds = ((step.cluster, self._watching.cluster_of(self.network_name, step.cluster)) for step in steps)
+        self._feeds = {name: feed for name, feed in feeds if feed is not None and feed.client is not None}
+        await gather_or_stop(*(self.run_share(step) for step in steps if step.cluster in self._feeds))
 
-    async def trace_failures(self) -> None:
-        """Trace the failures that `run` has found so far."""
-        await gather_or_stop(*(trace() for trace in self._traces.values()))
-
-    async def _check_cluster(
-        self,
-        plan: Plan,
-        step: CheckStep,
-        reach: LiveReachability,
-        rounds: CheckRounds,
-        needs_block_wait: asyncio.Future[bool] | None,
-    ) -> None:
-        feed = self._watching.cluster_of(self._network.name, step.cluster)
-        if feed is None or feed.client is None:
-            return
-        results: dict[tuple[str, str], CheckResult] = {}
-        began = self._watching.checks.begin()
-        gateway = find_gateway_step(plan, step.cluster)
-
-        async def check(checked_step: CheckStep, *, is_settled: bool) -> None:
-            async for result in reach.check(access, checked_step, gateway, 0.0, settled=is_settled, should_trace=False):
-                results[result.id, result.target] = result
-                rounds.answered(result)
-
-        async def trace() -> None:
-            failures = _select_unexplained(self._watching, self._network.name, results.values())
-            if not failures:
-                return
-            with contextlib.suppress(ApiError, BevelError):
-                for result in await reach.trace(access, located_step, gateway, failures):
-                    results[result.id, result.target] = result
-                    rounds.answered(result)
-            self._store(step.cluster, began, results.values())
-
+    async def check_from_here(self, step: CheckStep) -> None:
         try:
-            located_step = replace(step, endpoints=await locate_endpoints(step.endpoints, feed.client, plan))
-            access = await _open_access(feed, step.cluster)
-            self._traces[step.cluster] = trace
-            await check(located_step, is_settled=needs_block_wait is None)
-            waiting_endpoints = _select_waiting_endpoints(self._network, located_step, results.values())
-            if needs_block_wait is not None and waiting_endpoints and await asyncio.shield(needs_block_wait):
-                await check(replace(step, endpoints=waiting_endpoints), is_settled=True)
-            rounds.endpoints[step.cluster] = located_step.endpoints
-            if not self._defers_traces:
-                await trace()
+            access = await _open_access(self._feeds[step.cluster], step.cluster)
+            endpoints = await locate_endpoints(step.endpoints, access.client, self._plan)
+            await self._check_cluster(access, replace(step, endpoints=endpoints))
         except (ApiError, BevelError):
             pass  # the diagnosis already reports unusable clusters
         finally:  # keep the results even if the round is interrupted
-            self._store(step.cluster, began, results.values())
-        _store_figures(self._watching, self._network.name, step, results.values())
+            self._store(step.cluster, self._list_results(step))
+        _store_figures(self._watching, self.network_name, step, self._list_results(step))
 
-    def _store(self, cluster: str, began: float, results: Iterable[CheckResult]) -> None:
-        name = self._network.name
-        self._watching.checks.put(name, cluster, began, _rename_clusters(results, self._watching.names(name)))
+    async def _check_cluster(self, access: ConnectedCluster, step: CheckStep) -> None:
+        self._checked.append((access, step))
+        self.results.reset_local(step.cluster, step.endpoints)
+        await self._check_endpoints(access, step, settled=self._needs_block_wait is None)
+        if self._needs_block_wait is None:
+            await self._trace(access, step)
+            return
+        waiting_endpoints = _select_waiting_endpoints(self._network, step, self._list_results(step))
+        is_needed = bool(waiting_endpoints) and await asyncio.shield(self._needs_block_wait)
+        if is_needed:
+            await self._check_endpoints(access, replace(step, endpoints=waiting_endpoints), settled=True)
+
+    async def _check_endpoints(self, access: ConnectedCluster, step: CheckStep, *, settled: bool) -> None:
+        gateway = find_gateway_step(self._plan, step.cluster)
+        async for result in self.reach.check(access, step, gateway, 0.0, settled=settled, should_trace=False):
+            self.results.add_local(result)
+
+    async def trace_failures(self) -> None:
+        """Trace the failures that `run` has found so far."""
+        await gather_or_stop(*starmap(self._trace, self._checked))
+
+    async def _trace(self, access: ConnectedCluster, step: CheckStep) -> None:
+        failures = _select_unexplained(self._watching, self.network_name, self._list_results(step))
+        if failures:
+            for result in await self.reach.trace(access, step, find_gateway_step(self._plan, step.cluster), failures):
+                self.results.add_local(result)
+            self._store(step.cluster, self._list_results(step))
+
+    async def report_ledger(self, step: CheckStep, summary: CheckResult | None) -> None:
+        """Store the comparisons and their summary. The views complete the line from the nodes' responses."""
+        if summary is not None and summary.status == "ok" and self.results.has_local_failure:
+            # unlike `check`, the views don't show the failed check next to the line
+            text = f"some nodes cannot be reached; {summary.summary}"
+            summary = summary.model_copy(update={"status": "warning", "summary": text})
+        comparisons = (result for _, results in sorted(self.results.others.items()) for result in results)
+        self._store("", [*comparisons, *filter(None, [summary])])
+
+    def _list_results(self, step: CheckStep) -> list[CheckResult]:
+        return [result for result in self.results.local if result.cluster == step.cluster]
+
+    def _store(self, cluster: str, results: Iterable[CheckResult]) -> None:
+        name = self.network_name
+        self._watching.checks.put(name, cluster, self._began, _rename_clusters(results, self._watching.names(name)))
         self._watching.touch()
 
 
@@ -386,19 +393,6 @@ def _select_unexplained(watching: CheckedClusters, network: str, results: Iterab
     failed_nodes = (state for state in health.nodes if state.state == "down" or state.unresponsive_processes)
     explained = {host for state in failed_nodes for host in state.hosts}
     return [result for result in failures if split_target(result.target)[0] not in explained]
-
-
-def _summarize(network: str, reach: LiveReachability, rounds: CheckRounds) -> list[CheckResult]:
-    """Return the results of the cross-cluster comparisons, followed by an overall result for the ledger."""
-    compared = [result for cluster in sorted(rounds.endpoints) for result in reach.agreement(cluster, rounds)]
-    for result in compared:
-        rounds.add_result(result)
-    line = rounds.proof(min(rounds.endpoints), network)
-    if line is None:
-        return compared
-    if line.status == "ok" and any(result.status == "failed" for result in rounds.results):
-        line = line.model_copy(update={"status": "warning", "summary": f"some nodes cannot be reached; {line.summary}"})
-    return [*compared, line]
 
 
 def _rename_clusters(results: Iterable[CheckResult], names: Mapping[str, str]) -> tuple[CheckResult, ...]:

@@ -31,7 +31,8 @@ from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.entry_points import check, deploy, destroy
-from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
+from bevel_tui.operations.deploy.run.check_results import CheckResults
+from bevel_tui.operations.deploy.run.reachability_interface import PodVerdict
 from bevel_tui.reachability.checks import Ready
 from bevel_tui.reachability.dns.updates import UpdateError, UpdateResult
 from bevel_tui.reachability.dns.wait import GateState
@@ -712,27 +713,24 @@ class MemoryReachability:
         for result in ():
             yield result
 
-    def agreement(self, cluster: str, rounds: CheckRounds) -> list[CheckResult]:
+    def agreement(self, cluster: str, results: CheckResults) -> list[CheckResult]:
         return []
 
-    async def transactions(self, rounds: CheckRounds, failed: object = ()) -> list[CheckResult]:
+    async def transactions(self, results: CheckResults, failed: object = ()) -> list[CheckResult]:
         self.transactions_sent += 1
         return [
             CheckResult(id="ledger-transaction", cluster="east", target="supply", status="ok", summary="it was read")
         ]
 
-    async def inside(
-        self, access: ConnectedCluster, step: str, rounds: CheckRounds, retry: float
-    ) -> AsyncIterator[CheckResult]:
+    async def inside(self, access: ConnectedCluster, results: CheckResults, retry: float) -> PodVerdict:
         self.probed_clusters.append(access.name)
         if self.before_probe is not None:
             self.before_probe()
             await asyncio.sleep(120.0)
-        rounds.inside.leave(step)
-        await rounds.inside.wait()
-        for to in rounds.endpoints:
+        paths = []
+        for to in results.endpoints:
             bad = (access.name, to) in self.barred
-            yield CheckResult(
+            path = CheckResult(
                 id="cluster-path",
                 category="clusters",
                 cluster=to,
@@ -741,6 +739,8 @@ class MemoryReachability:
                 summary="refused" if bad else "reached",
                 vantage=access.name,
             )
+            paths.append(path)
+        return lambda: paths
 
 
 @dataclass(frozen=True)

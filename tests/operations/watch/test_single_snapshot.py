@@ -18,6 +18,7 @@ from bevel_tui.clusters.state import inventory
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.network.save import dump
 from bevel_tui.operations.watch import checks, watch
+from bevel_tui.operations.watch.check_result_store import CheckResultStore
 from bevel_tui.operations.watch.watch import WatchScope, take_snapshot
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
@@ -89,17 +90,19 @@ def examine(monkeypatch: pytest.MonkeyPatch, health: Any, query_seconds: float) 
         await asyncio.sleep(query_seconds)
         return health
 
-    async def run_checks(_: object, needs_block_wait: asyncio.Future[bool]) -> None:
+    async def run_checks(check_round: Any) -> None:
         await asyncio.sleep(NETWORK.probe.timeout)
-        block_waits.append(await needs_block_wait)
+        block_waits.append(await check_round._needs_block_wait)
 
     async def measure() -> float:
         began = asyncio.get_running_loop().time()
-        await checks.examine_once(SimpleNamespace(now=lambda: SimpleNamespace(checks=())), NETWORK)
+        store = CheckResultStore(lambda: 0.0)
+        watching = SimpleNamespace(now=lambda: SimpleNamespace(checks=()), kubeconfig=None, checks=store)
+        await checks.examine_once(watching, NETWORK)
         return asyncio.get_running_loop().time() - began
 
     monkeypatch.setattr(checks, "query_nodes_once", query_nodes)
-    monkeypatch.setattr(checks.NetworkChecks, "run", run_checks)
+    monkeypatch.setattr(checks._WatchRound, "run", run_checks)
     return block_waits, run_in_virtual_time(measure())
 
 

@@ -1,71 +1,36 @@
 """Run the check steps for deployed components, retrying failed checks for a while because ledgers start slowly.
 
-Every step runs its checks from this machine. With `CheckSettings.together`, it also compares the results of all
-clusters, and with `CheckSettings.inside`, a pod in the cluster checks every gateway. `bevel-tui check` does all of this
-in one step per cluster, whereas a deployment uses separate steps (see `cross_cluster_checks`).
+These steps check one cluster each, from this machine. The checks that involve all clusters follow in
+`cross_cluster_checks`.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Collection, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import AsyncIterator, Callable, Collection
+from dataclasses import replace
+from functools import partial
 
-from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.endpoint_addresses import find_gateway_step, locate_endpoints
-from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.probe.round_timeouts import reset_grown_round_timeouts
-from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
-from bevel_tui.operations.deploy.run.event_log import Emitter
+from bevel_tui.operations.deploy.run.check_results import CheckResults
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Result, skip_for
 from bevel_tui.operations.deploy.run.wait_for_nodes import NodeWait, is_ledger_new, wait_until_caught_up
-from bevel_tui.plan.graph import Plan
-from bevel_tui.platforms.common.pod_commands import FailedNodes
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.checks import Ready
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import CommandAccess
-from bevel_tui.records.events import CheckDone, CheckRetried, FindingRaised, StepWaiting
+from bevel_tui.records.events import CheckDone, CheckRetried, FindingRaised
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import CheckStep, Endpoint, ReleaseStep
 from bevel_tui.tasks import gather_or_stop, run_tasks
 
 STOPPED = Result("cancelled", "stopped while checking")
-_Report = Callable[[CheckResult], None]
-
-
-@dataclass(frozen=True, slots=True, kw_only=True)
-class CheckSettings:
-    """The settings for a run's checks.
-
-    - `hosts`: receives the addresses that were found, keyed by endpoint
-    - `rounds`: receives the results
-    - `retry`: how long to retry failed checks, in seconds
-    - `together`: wait for the steps of all clusters and compare their results
-    - `here`: report the results of checks from this machine
-    - `inside`: also run checks from pods
-    - `ready`: waits until an endpoint can be checked
-    - `transaction`: if set, a test transaction is sent, which avoids the nodes that this function returns
-    - `evaluate`: computes the final line from all results, replacing the default summary, and may revise some of them
-    """
-
-    reach: Reachability
-    plan: Plan
-    emit: Callable[[CheckDone], object]
-    cancel: Cancellation
-    hosts: dict[str, str]
-    rounds: CheckRounds
-    retry: float = 0.0
-    together: bool = False
-    here: bool = True
-    inside: bool = False
-    ready: Ready | None = None
-    transaction: Callable[[Sequence[CheckResult]], Awaitable[FailedNodes]] | None = None
-    evaluate: Callable[[Sequence[CheckResult], _Report], Awaitable[CheckResult | None]] | None = None
 
 
 async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunContext, CheckStep], None]) -> Result:
@@ -75,37 +40,28 @@ async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunConte
     """
     ctx.tools.reach.report_retry = lambda result, seconds: ctx.emit(CheckRetried(result=result, seconds_left=seconds))
     needs = ctx.progress.needs.get(step.id, ())
-    releases = [each for each in ctx.plan.steps if isinstance(each, ReleaseStep) and each.id in needs]
-
-    async def ready(endpoint: Endpoint | None) -> None:
-        awaited_releases = needs if endpoint is None else [each.id for each in releases if is_served_by(endpoint, each)]
-        missing = ctx.progress.find_unfinished(awaited_releases)
-        if missing:
-            waiting_for = tuple(f"{name} to finish" for name in missing)
-            ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=waiting_for))
-            await ctx.progress.wait_for_success(awaited_releases)
-        await _wait_for_rebuilds(ctx, step, awaited_releases)
-
-    settings = CheckSettings(
-        reach=ctx.tools.reach,
-        plan=ctx.plan,
-        emit=ctx.emit,
-        cancel=ctx.cancel,
-        hosts=ctx.progress.hosts,
-        rounds=ctx.checks.results,
-        retry=choose_retry_time(ctx.network),
-        ready=ready if ctx.progress.find_unfinished(needs) or _list_rebuilding_candidates(ctx, needs) else None,
-    )
 
     async def skip_after_failure() -> Result:
         return skip_for(await ctx.progress.wait_for_failure(needs))
 
     async def check_unless_skipped() -> Result:
-        async with run_tasks(_check_components(ctx, step, settings, answered), skip_after_failure()) as tasks:
+        async with run_tasks(_check_components(ctx, step, answered), skip_after_failure()) as tasks:
             await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
             return next(task for task in tasks if task.done()).result()
 
     return await ctx.cancel.unless_stopped(check_unless_skipped()) or STOPPED
+
+
+async def _wait_for_endpoint(ctx: RunContext, step: CheckStep, endpoint: Endpoint | None) -> None:
+    """Wait until an endpoint can be checked, or until all can if `endpoint` is None."""
+    needs = ctx.progress.needs.get(step.id, ())
+    releases = [each for each in ctx.plan.steps if isinstance(each, ReleaseStep) and each.id in needs]
+    awaited_releases = needs if endpoint is None else [each.id for each in releases if is_served_by(endpoint, each)]
+    missing = ctx.progress.find_unfinished(awaited_releases)
+    if missing:
+        ctx.report_wait(step, *(f"{name} to finish" for name in missing))
+        await ctx.progress.wait_for_success(awaited_releases)
+    await NodeWait(ctx, step, (), _list_rebuilding_candidates(ctx, awaited_releases)).run()
 
 
 def _list_rebuilding_candidates(ctx: RunContext, step_ids: Collection[str]) -> list[str]:
@@ -117,10 +73,6 @@ def _list_rebuilding_candidates(ctx: RunContext, step_ids: Collection[str]) -> l
     return [node.id for node in ctx.catch_up.nodes if node.id in changed_ids]
 
 
-async def _wait_for_rebuilds(ctx: RunContext, step: CheckStep, step_ids: Collection[str]) -> None:
-    await NodeWait(ctx, step, (), _list_rebuilding_candidates(ctx, step_ids)).run()
-
-
 async def _has_caught_up_since(ctx: RunContext, step: CheckStep) -> bool:
     """Wait for the cluster's nodes that are making progress, and return whether there were any."""
     await ctx.catch_up.refresh(0.0)
@@ -130,22 +82,32 @@ async def _has_caught_up_since(ctx: RunContext, step: CheckStep) -> bool:
 
 
 async def _check_components(
-    ctx: RunContext, step: CheckStep, settings: CheckSettings, answered: Callable[[RunContext, CheckStep], None]
+    ctx: RunContext, step: CheckStep, answered: Callable[[RunContext, CheckStep], None]
 ) -> Result:
     needs = ctx.progress.needs.get(step.id, ())
+    retry = choose_retry_time(ctx.network)
+    must_wait = ctx.progress.find_unfinished(needs) or _list_rebuilding_candidates(ctx, needs)
     await reset_grown_round_timeouts(ctx, step)
-    result = await run_checks(settings, ctx.access(step), step)
+    result = await _check_once(ctx, step, retry, partial(_wait_for_endpoint, ctx, step) if must_wait else None)
     if result.outcome == "failed" and ctx.progress.find_unfinished(needs):
         await ctx.progress.wait_for_success(needs)  # they can take minutes, and may fix the failure
-        result = await run_checks(replace(settings, ready=None, retry=0.0), ctx.access(step), step)
+        result = await _check_once(ctx, step, 0.0)
     if result.outcome == "failed" and await _has_caught_up_since(ctx, step):
-        result = await run_checks(replace(settings, ready=None), ctx.access(step), step)
+        result = await _check_once(ctx, step, retry)
     if result.outcome == "ok":
         answered(ctx, step)
     await ctx.progress.wait_for_success(needs)
     if result.outcome == "failed":
         await _report_crashing_pods(ctx, step)
     return result
+
+
+async def _check_once(ctx: RunContext, step: CheckStep, retry: float, ready: Ready | None = None) -> Result:
+    results = []
+    async for result in check_endpoints(ctx, ctx.tools.reach, ctx.checks.results, step, retry, ready=ready):
+        results.append(result)
+        ctx.emit(CheckDone(step=step.id, result=result))
+    return summarize_results(results)
 
 
 async def _report_crashing_pods(ctx: RunContext, step: CheckStep) -> None:
@@ -190,90 +152,28 @@ def choose_retry_time(network: Network) -> float:
     return max(network.probe.retry, platform(network.platform.type).checks().start)
 
 
-async def run_checks(settings: CheckSettings, access: ConnectedCluster, step: CheckStep) -> Result:
-    """Run a step's checks, reporting each result as it arrives, until they finish or the run is stopped.
+async def check_endpoints(
+    run: Run | RunContext,
+    reach: Reachability,
+    results: CheckResults,
+    step: CheckStep,
+    retry: float,
+    *,
+    settled: bool = False,
+    ready: Ready | None = None,
+) -> AsyncIterator[CheckResult]:
+    """Run `Reachability.check` for a step, and record and yield each result as it arrives. Raises ApiError.
 
-    Addresses that were unknown at planning time are looked up first. Raises ApiError.
+    Addresses that were unknown at planning time are looked up first.
     """
-    step = replace(step, endpoints=await locate_endpoints(step.endpoints, access.client, settings.plan))
-    settings.hosts.update({endpoint.id: endpoint.host for endpoint in step.endpoints})
-    results: list[CheckResult] = []
-
-    def report(result: CheckResult) -> None:
-        results.append(result)
-        settings.emit(CheckDone(step=step.id, result=result))
-
-    async def check_all() -> Result:
-        await _check_from_here(settings, access, step, report if settings.here else lambda result: None)
-        if settings.together:
-            await _check_with_others(settings, access, step, report)
-        return summarize_results(results)
-
-    try:
-        return await settings.cancel.unless_stopped(check_all()) or STOPPED
-    finally:
-        if settings.together:
-            settings.rounds.leave(step.id)
-
-
-async def _check_from_here(settings: CheckSettings, access: ConnectedCluster, step: CheckStep, report: _Report) -> None:
-    rounds = settings.rounds
-    reach = settings.reach
-    gateway = find_gateway_step(settings.plan, step.cluster)
-    rounds.forget(step.cluster)
-    rounds.endpoints[step.cluster] = tuple(one for one in step.endpoints if one.id not in reach.uninstalled_ids)
-    async for result in reach.check(
-        access, step, gateway, settings.retry, settled=settings.together, ready=settings.ready
-    ):
-        rounds.answered(result)
-        report(result)
-    if settings.together:
-        rounds.here.leave(step.id)
-        await rounds.here.wait()
-        for result in reach.agreement(step.cluster, rounds):
-            rounds.add_result(result)
-            report(result)
-
-
-async def _check_with_others(
-    settings: CheckSettings, access: ConnectedCluster, step: CheckStep, report: _Report
-) -> None:
-    """Run the checks that involve all clusters: the in-cluster checks, the test transaction and the ledger summary."""
-    rounds = settings.rounds
-
-    def revise(result: CheckResult) -> None:
-        if settings.here:
-            settings.emit(CheckDone(step=step.id, result=result))
-
-    if settings.inside:
-        async for result in settings.reach.inside(access, step.id, rounds, settings.retry):
-            rounds.add_result(result)
-            report(result)
-    if settings.transaction and rounds.first(step.cluster):
-        failed = await settings.transaction(rounds.list_results())
-        for result in await settings.reach.transactions(rounds, failed):
-            rounds.add_result(result)
-            report(result)
-    rounds.end.leave(step.id)
-    await rounds.end.wait()
-    line = rounds.proof(step.cluster, settings.plan.network_name)
-    if settings.evaluate is not None and rounds.first(step.cluster):
-        line = await settings.evaluate([*rounds.list_results(), *([line] if line else [])], revise) or line
-    if line is not None:
-        report(line)
-
-
-async def check_unmanaged_cluster(
-    reach: Reachability, near: ConnectedCluster, step: CheckStep, emit: Emitter
-) -> Result:
-    """Check the hostnames and services of another operator's cluster from this machine. Raises ApiError.
-
-    Endpoints whose addresses only that operator can look up are skipped.
-    """
-    visible_step = replace(step, endpoints=tuple(e for e in step.endpoints if e.address is None and not e.node_port))
-    async for result in reach.elsewhere(near, visible_step):
-        emit(CheckDone(step=step.id, result=result))
-    return Result("ok")
+    access = run.clusters[step.cluster]
+    step = replace(step, endpoints=await locate_endpoints(step.endpoints, access.client, run.plan))
+    run.progress.hosts.update({endpoint.id: endpoint.host for endpoint in step.endpoints})
+    results.reset_local(step.cluster, (one for one in step.endpoints if one.id not in reach.uninstalled_ids))
+    gateway = find_gateway_step(run.plan, step.cluster)
+    async for result in reach.check(access, step, gateway, retry, settled=settled, ready=ready):
+        results.add_local(result)
+        yield result
 
 
 def summarize_results(results: list[CheckResult]) -> Result:

@@ -21,15 +21,17 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterable
 from dataclasses import replace
+from functools import partial
 
 from bevel_tui.clusters.endpoint_addresses import find_gateway_step
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.operations.deploy.probe import check_step
 from bevel_tui.operations.deploy.probe.check_step import STOPPED, choose_retry_time, summarize_results
 from bevel_tui.operations.deploy.probe.ledger_health import check_ledger_health, list_ledger_faults
-from bevel_tui.operations.deploy.run.check_barriers import CheckProgress, CheckRounds
-from bevel_tui.operations.deploy.run.reachability_interface import Reachability
-from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.check_results import CheckResults, select_latest
+from bevel_tui.operations.deploy.run.check_round import CheckRound
+from bevel_tui.operations.deploy.run.reachability_interface import PodVerdict
+from bevel_tui.operations.deploy.run.run_context import CheckProgress, RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.operations.deploy.run.wait_for_nodes import is_ledger_new, wait_until_caught_up
 from bevel_tui.plan.decide.keys.reissued_certificates import REISSUED
@@ -80,7 +82,7 @@ def plan_final_checks(proposal: Proposal, steps: Iterable[Step]) -> CheckProgres
         failed_marks=failed_marks,
         is_first_deployment=is_first,
         needs_transaction=can_send and (is_first or is_recovery or is_owed),
-        results=CheckRounds((step.id for step in final_steps), common_checks),
+        results=CheckResults(common_checks),
     )
 
 
@@ -91,16 +93,20 @@ def start_early_checks(ctx: RunContext, answered: CheckStep) -> None:
     get that far, `cancel_early_checks` cleans up.
     """
     ctx.checks.answered_clusters.add(answered.cluster)
-    complete = {step.cluster for step in ctx.checks.final_steps} <= ctx.checks.answered_clusters
-    if not complete or ctx.checks.early or not ctx.checks.results.well or not _should_check_inside(ctx):
-        return
-    for step in ctx.checks.final_steps:
-        ctx.checks.early[step.cluster] = asyncio.ensure_future(_check_from_pod(ctx, step))
+    if {step.cluster for step in ctx.checks.final_steps} <= ctx.checks.answered_clusters:
+        for step in ctx.checks.final_steps:
+            _start_early_pod(ctx, step)
+
+
+def _start_early_pod(ctx: RunContext, step: CheckStep) -> None:
+    checks = ctx.checks
+    if step.cluster not in checks.early_pods and not checks.results.has_local_failure and _should_check_inside(ctx):
+        checks.early_pods[step.cluster] = asyncio.ensure_future(_probe_from_pod(ctx, step))
 
 
 async def cancel_early_checks(ctx: RunContext) -> None:
     """Cancel the checks started by `start_early_checks`, and wait until their pods are deleted."""
-    await stop_tasks(*ctx.checks.early.values())
+    await stop_tasks(*ctx.checks.early_pods.values())
 
 
 def _should_check_inside(ctx: RunContext) -> bool:
@@ -129,22 +135,12 @@ def _has_final_results(ctx: RunContext) -> bool:
     for name, result in ctx.progress.results.items():
         if result.outcome != "unchanged" and not isinstance(ctx.progress.steps[name], CheckStep):
             return False
-    rounds = ctx.checks.results
-    return rounds.well and platform(ctx.network.platform.type).checks().is_synchronized(rounds.results)
+    results = ctx.checks.results
+    return not results.has_local_failure and platform(ctx.network.platform.type).checks().is_synchronized(results.local)
 
 
-async def _check_from_pod(ctx: RunContext, step: CheckStep) -> list[CheckResult]:
-    inside = ctx.tools.reach.inside(ctx.access(step), step.id, ctx.checks.results, ctx.network.probe.retry)
-    return [result async for result in inside]
-
-
-async def _results_from_inside(ctx: RunContext, step: CheckStep) -> list[CheckResult]:
-    """Return the results of the early in-cluster checks, rerunning them if they never ran or any of them failed."""
-    early = ctx.checks.early.get(step.cluster)
-    early_results = await early if early is not None else []
-    if early_results and all(result.status != "failed" for result in early_results):
-        return early_results
-    return await _check_from_pod(ctx, step)
+async def _probe_from_pod(ctx: RunContext, step: CheckStep) -> PodVerdict:
+    return await ctx.tools.reach.inside(ctx.access(step), ctx.checks.results, ctx.network.probe.retry)
 
 
 async def _check_after_closing(ctx: RunContext, step: CheckStep) -> list[CheckResult]:
@@ -161,136 +157,100 @@ async def _check_after_closing(ctx: RunContext, step: CheckStep) -> list[CheckRe
 
 async def perform(ctx: RunContext, step: CheckStep) -> Result:
     """Run a check step, which is either part of the plan or a final check. Raises ApiError."""
-    if step in ctx.checks.final_steps:
-        return await _FinalCheck(ctx, step).run()
-    return await check_step.perform(ctx, step, start_early_checks)
+    if step not in ctx.checks.final_steps:
+        return await check_step.perform(ctx, step, start_early_checks)
+    ctx.checks.final_round = ctx.checks.final_round or _FinalRound(ctx)
+    results = await ctx.cancel.unless_stopped(ctx.checks.final_round.run_share(step))
+    if results is None:
+        return STOPPED
+    summary = summarize_results(select_latest(results))
+    return summary if _should_check_inside(ctx) or summary.outcome != "ok" else Result("unchanged", WITHOUT.spell())
 
 
-class _FinalCheck:
-    """Runs one cluster's share of the network-wide checks, synchronizing with the other clusters between rounds."""
+class _FinalRound(CheckRound):
+    """The round at the end of a deployment. It builds on the results of the plan's check steps."""
 
-    def __init__(self, ctx: RunContext, step: CheckStep) -> None:
+    def __init__(self, ctx: RunContext) -> None:
+        super().__init__(ctx.plan.network_name, ctx.tools.reach, ctx.checks.results)
         self._ctx = ctx
-        self._step = step
-        self._rounds = ctx.checks.results
-        self._reach = ctx.tools.reach
-        self._is_from_inside = _should_check_inside(ctx)
-        self._sends_transaction = ctx.checks.needs_transaction and self._rounds.first(step.cluster)
-        self._results: dict[tuple[str, str, str, str], CheckResult] = {}
-        self._early_transaction: asyncio.Future[list[CheckResult]] | None = None
-        self._early_pod: asyncio.Future[list[CheckResult]] | None = None
+        #: By cluster: the transactions that its step has sent early, and when it has checked the nodes.
+        self._early_transactions: dict[str, asyncio.Future[list[CheckResult]]] = {}
+        self._checked_at: dict[str, float] = {}
 
-    async def run(self) -> Result:
-        """Run all rounds and return the step's result. Raises ApiError."""
+    async def run_share(self, step: CheckStep) -> list[CheckResult]:
         try:
-            return await self._ctx.cancel.unless_stopped(self._run_rounds()) or STOPPED
-        finally:
-            self._rounds.leave(self._step.id)
-            await stop_tasks(self._early_transaction, self._early_pod)
+            return await super().run_share(step)
+        finally:  # a retry must not reuse the work that this attempt has started early
+            await stop_tasks(self._ctx.checks.early_pods.pop(step.cluster, None))
+            await stop_tasks(self._early_transactions.pop(step.cluster, None))
 
-    async def _run_rounds(self) -> Result:
+    def report(self, step: CheckStep, result: CheckResult) -> None:
+        super().report(step, result)
+        self._emit(step, result)
+
+    def _emit(self, step: CheckStep, result: CheckResult) -> None:
+        self._ctx.emit(CheckDone(step=step.id, result=result))
+
+    async def check_from_here(self, step: CheckStep) -> None:
         ctx = self._ctx
-        step = self._step
-        rounds = self._rounds
-        loop = asyncio.get_running_loop()
         await wait_until_caught_up(ctx, step, _list_awaited_nodes(ctx))
-        if rounds.well:
-            self._start_early()
+        if ctx.checks.needs_transaction and self.is_first(step) and not self.results.has_local_failure:
+            self._early_transactions[step.cluster] = asyncio.ensure_future(self.reach.transactions(self.results))
+        _start_early_pod(ctx, step)
         if not _has_final_results(ctx):
-            await self._check_nodes(ctx.network.probe.retry)
-        checked_at = loop.time()
-        rounds.here.leave(step.id)
-        await rounds.here.wait()
-        self._add_results(self._reach.agreement(step.cluster, rounds))
-        self._add_results(await self._run_extra_checks())
-        rounds.end.leave(step.id)
-        await rounds.end.wait()
-        has_failed = any((result.status, result.vantage) == ("failed", "here") for result in self._results.values())
-        if has_failed and loop.time() - checked_at > _STALE_AFTER_SECONDS:
-            await self._check_nodes(0.0)
-        rounds.repeated.leave(step.id)
-        await rounds.repeated.wait()
-        if rounds.first(step.cluster):
-            line = await _check_ledger(ctx, step)
-            if line is not None:
-                self._report(line)
-        summary = summarize_results(list(self._results.values()))
-        return summary if self._is_from_inside or summary.outcome != "ok" else Result("unchanged", WITHOUT.spell())
+            await self._check_nodes(step, ctx.network.probe.retry)
+        self._checked_at[step.cluster] = asyncio.get_running_loop().time()
 
-    def _start_early(self) -> None:
-        if self._sends_transaction:
-            self._early_transaction = asyncio.ensure_future(self._reach.transactions(self._rounds))
-        if self._is_from_inside:
-            self._early_pod = asyncio.ensure_future(_results_from_inside(self._ctx, self._step))
-
-    async def _check_nodes(self, retry: float) -> None:
-        step = replace(self._step, endpoints=self._rounds.endpoints.get(self._step.cluster, ()))
+    async def _check_nodes(self, step: CheckStep, retry: float) -> None:
+        step = replace(step, endpoints=self.results.endpoints.get(step.cluster, ()))
         gateway = find_gateway_step(self._ctx.plan, step.cluster)
-        async for result in self._reach.settled(self._ctx.access(step), step, gateway, retry):
-            self._rounds.answered(result)
+        async for result in self.reach.settled(self._ctx.access(step), step, gateway, retry):
+            self.results.add_local(result)
             if result.id != "protocol":  # already reported by the first check
-                self._report(result)
+                self.report(step, result)
 
-    async def _run_extra_checks(self) -> list[CheckResult]:
-        results = []
-        if self._is_from_inside:
-            results += await self._finish_inside_checks()
-        if self._sends_transaction:
-            results += await _send_transactions(self._reach, self._rounds, self._early_transaction)
+    async def probe_from_pod(self, step: CheckStep) -> PodVerdict | None:
+        """Use the early pod's report, unless it shows a problem, because the nodes may still have been connecting."""
+        early_pods = self._ctx.checks.early_pods
+        if step.cluster in early_pods:
+            evaluate_pod = await early_pods[step.cluster]
+            await asyncio.wait(early_pods.values())  # only the other reports show which peers are missing
+            if not any(map(self._may_be_premature, evaluate_pod())):
+                return evaluate_pod
+        return await _probe_from_pod(self._ctx, step) if _should_check_inside(self._ctx) else None
+
+    def _may_be_premature(self, result: CheckResult) -> bool:
+        is_connecting = result.code == "ledger-missing-peers" and not self.results.has_local_failure
+        return result.status == "failed" or is_connecting
+
+    async def send_transactions(self, step: CheckStep) -> list[CheckResult]:
+        """Use the early transactions, unless one has failed already, because the nodes may have had no peers yet."""
+        early = self._early_transactions.get(step.cluster)
+        if early is not None and not (early.done() and any(one.status == "failed" for one in early.result())):
+            return await early
+        return await self.reach.transactions(self.results) if self._ctx.checks.needs_transaction else []
+
+    async def follow_up(self, step: CheckStep) -> None:
         if self._ctx.options.close:
-            results += await _check_after_closing(self._ctx, self._step)
-        return results
+            self.add_results(step, await _check_after_closing(self._ctx, step))
+        has_failed = any((one.status, one.vantage) == ("failed", "here") for one in self.reported[step.cluster])
+        if has_failed and asyncio.get_running_loop().time() - self._checked_at[step.cluster] > _STALE_AFTER_SECONDS:
+            await self._check_nodes(step, 0.0)
 
-    async def _finish_inside_checks(self) -> list[CheckResult]:
-        """Return the in-cluster results, repeating the checks if they ran while the nodes were still connecting."""
-        if self._early_pod is None:
-            return await _results_from_inside(self._ctx, self._step)
-        results = await self._early_pod
-        if self._rounds.well and any(result.code == "ledger-missing-peers" for result in results):
-            return await _check_from_pod(self._ctx, self._step)
-        return results
-
-    def _add_results(self, results: Iterable[CheckResult]) -> None:
-        for result in results:
-            self._rounds.add_result(result)
-            self._report(result)
-
-    def _report(self, result: CheckResult) -> None:
-        self._results[result.id, result.cluster, result.target, result.vantage] = result
-        self._ctx.emit(CheckDone(step=self._step.id, result=result))
-
-
-async def _check_ledger(ctx: RunContext, step: CheckStep) -> CheckResult | None:
-    total = ctx.checks.results.proof(step.cluster, ctx.plan.network_name)
-    if total is None and not ctx.network.platform.joins_chain:
-        return None
-    results = [*ctx.checks.results.list_results(), *filter(None, [total])]
-    retry = choose_retry_time(ctx.network)
-
-    def revise(result: CheckResult) -> None:
-        ctx.emit(CheckDone(step=step.id, result=result))
-
-    is_unchanged = not (ctx.progress.changed or ctx.proposal.removed or ctx.proposal.repairs)
-    is_unchanged = is_unchanged and not ctx.checks.pending_clusters
-    line = await check_ledger_health(
-        ctx.proposal, ctx.clusters, results, revise, retry, holds_lease=True, is_unchanged=is_unchanged
-    )
-    if line.status == "failed":
-        for cause in await list_ledger_faults(ctx, results):
-            ctx.emit(FindingRaised(step=step.id, finding=cause))
-    return line
-
-
-async def _send_transactions(
-    reach: Reachability, rounds: CheckRounds, early: asyncio.Future[list[CheckResult]] | None
-) -> list[CheckResult]:
-    """Return the results of the test transactions, reusing those that were sent early if possible.
-
-    A transaction that failed before the nodes were checked is sent again, because the nodes may have had no peers yet.
-    """
-    if early is None:
-        return await reach.transactions(rounds)
-    too_early = early.done()
-    early_results = await early
-    failed = any(result.status == "failed" for result in early_results)
-    return await reach.transactions(rounds) if too_early and failed else early_results
+    async def report_ledger(self, step: CheckStep, summary: CheckResult | None) -> None:
+        ctx = self._ctx
+        if summary is None and not ctx.network.platform.joins_chain:
+            return
+        results = [*self.results.list_all(), *filter(None, [summary])]
+        revise = partial(self._emit, step)
+        retry = choose_retry_time(ctx.network)
+        has_changed = (
+            ctx.progress.changed or ctx.proposal.removed or ctx.proposal.repairs or ctx.checks.pending_clusters
+        )
+        line = await check_ledger_health(
+            ctx.proposal, ctx.clusters, results, revise, retry, holds_lease=True, is_unchanged=not has_changed
+        )
+        if line.status == "failed":
+            for cause in await list_ledger_faults(ctx, results):
+                ctx.emit(FindingRaised(step=step.id, finding=cause))
+        self.report(step, line)

@@ -21,7 +21,7 @@ from bevel_tui.clusters.route_objects import Routes
 from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.probe import exposure
-from bevel_tui.operations.deploy.run.check_barriers import NOTHING_TO_PROBE, CheckRounds
+from bevel_tui.operations.deploy.run.check_results import NOTHING_TO_PROBE, CheckResults
 from bevel_tui.platforms.common.checks import BetweenNodes, Checks, ReachedNode
 from bevel_tui.platforms.common.pod_commands import FailedNodes, PodRunner, nothing_sent
 from bevel_tui.platforms.registry import platform
@@ -50,6 +50,7 @@ from bevel_tui.tasks import gather_or_stop
 from bevel_tui.text.address_names import read_address
 
 if TYPE_CHECKING:  # `status` never writes or waits for records, so don't make it import these
+    from bevel_tui.operations.deploy.run.reachability_interface import PodVerdict
     from bevel_tui.reachability.dns.updates import Updater, UpdateResult
     from bevel_tui.reachability.dns.wait import GateState
     from bevel_tui.records.events import DnsRecord
@@ -85,15 +86,16 @@ class _EndpointCredentials:
 class _PodTest:
     """The checks that a cluster's probe pod runs against all gateways (`paths`) and against the cluster's own nodes."""
 
-    def __init__(self, network: Network, checks: Checks, rounds: CheckRounds, cluster: str) -> None:
-        self.earlier = cluster_paths.results_by_cluster(rounds.results)
+    def __init__(self, network: Network, checks: Checks, results: CheckResults, cluster: str) -> None:
+        self.earlier = cluster_paths.results_by_cluster(results.local)
         self.paths = {
             name: cluster_paths.questions(endpoints, self.earlier.get(name, cluster_paths.LocalResults()))
-            for name, endpoints in rounds.endpoints.items()
+            for name, endpoints in results.endpoints.items()
         }
-        self._own = rounds.endpoints.get(cluster, ())
-        self._other_nodes = sum(endpoint.health is not None for endpoint in chain(*rounds.endpoints.values())) - 1
+        self._own = results.endpoints.get(cluster, ())
+        self._other_nodes = sum(endpoint.health is not None for endpoint in chain(*results.endpoints.values())) - 1
         self._network = network
+        self._results = results
         self._health = checks.health
         self._probes = checks.pod_probes(network)
 
@@ -113,6 +115,15 @@ class _PodTest:
             *about_health,
             *external_nodes.evaluate_probes(self._network, report),
         ]
+
+    def evaluate(self, report: PodReport) -> list[CheckResult]:
+        """Return all results of a pod, including its row of the matrix of which clusters can reach which gateways."""
+        results = self._results
+        reports = list(results.reports.values())
+        health = self._health
+        compared = health.compare(reports, results.endpoints, report.cluster, results.local) if health else ()
+        paths = cluster_paths.evaluate(reports, self.paths, self.earlier, only=report.cluster)
+        return [*self.evaluate_own_nodes(report), *compared, *paths]
 
     def should_retry(self, report: PodReport) -> bool:
         return (
@@ -418,32 +429,32 @@ class LiveReachability:
         if result.id == "dns-address" and result.status != "failed" and "addresses" in result.facts:
             self._host_addresses[result.target] = choose_address(result.facts["addresses"].split(), result.target)
 
-    def agreement(self, cluster: str, rounds: CheckRounds) -> list[CheckResult]:
+    def agreement(self, cluster: str, results: CheckResults) -> list[CheckResult]:
         """Compare a cluster's nodes with all others to detect a different ledger, diverging state or missing peers."""
-        return [result for compare in self._checks.compare for result in compare(rounds.results, cluster)]
+        return [result for compare in self._checks.compare for result in compare(results.local, cluster)]
 
-    async def transactions(self, rounds: CheckRounds, failed: FailedNodes = ()) -> list[CheckResult]:
+    async def transactions(self, results: CheckResults, failed: FailedNodes = ()) -> list[CheckResult]:
         """Send the platform's zero-value test transactions, and return one result for each kind."""
-        results = []
+        outcomes = []
         has_routes = self._network.exposure.rpc != "none"
         pod_transaction = self._checks.pod_transaction if has_routes else self._checks.transaction_inside
         if self._checks.transaction is not None:
-            reached = await self._list_reached_nodes(rounds)
+            reached = await self._list_reached_nodes(results)
             nodes = [
                 one for one in reached if (one.endpoint.organization, one.endpoint.release) not in failed
             ] or reached
             if has_routes:
-                results.append(await self._send_between_nodes(rounds, nodes, self._checks.transaction))
+                outcomes.append(await self._send_between_nodes(results, nodes, self._checks.transaction))
             if self._checks.private_transaction is not None:
-                reports = list(rounds.reports.values())
-                private = await self._checks.private_transaction(self._network, nodes, reports, rounds.endpoints)
-                results += [private] if private is not None else []
+                reports = list(results.reports.values())
+                private = await self._checks.private_transaction(self._network, nodes, reports, results.endpoints)
+                outcomes += [private] if private is not None else []
         if pod_transaction is not None:
-            results.append(await pod_transaction(self._network, self._make_pod_runner(), failed))
-        if not results:
+            outcomes.append(await pod_transaction(self._network, self._make_pod_runner(), failed))
+        if not outcomes:
             reason = self._checks.no_transaction or f"bevel-tui cannot send a transaction on {self._platform.title}"
-            results.append(self._describe_nothing_sent(rounds, reason))
-        return results
+            outcomes.append(self._describe_nothing_sent(results, reason))
+        return outcomes
 
     def _make_pod_runner(self) -> PodRunner:
         from bevel_tui.clusters.pod_commands import ClusterPods  # `status` never starts pods
@@ -453,18 +464,18 @@ class LiveReachability:
             unwanted = "it needs a pod, but --from here runs tests only from this machine"
         return ClusterPods(self._network, self._checked, unwanted)
 
-    async def _list_reached_nodes(self, rounds: CheckRounds) -> list[ReachedNode]:
+    async def _list_reached_nodes(self, results: CheckResults) -> list[ReachedNode]:
         """Return the nodes that accept transactions and are reachable from this machine."""
-        answered = {r.target for r in rounds.results if r.id == "protocol" and r.status == "ok"}
+        answered = {r.target for r in results.local if r.id == "protocol" and r.status == "ok"}
         return [
             ReachedNode(endpoint, await self._open_interface(self._checked[cluster], endpoint))
-            for cluster, endpoints in sorted(rounds.endpoints.items())
+            for cluster, endpoints in sorted(results.endpoints.items())
             for endpoint in endpoints
             if endpoint.probe == self._checks.transaction_probe and endpoint.exposed and endpoint.url in answered
         ]
 
     async def _send_between_nodes(
-        self, rounds: CheckRounds, reached: Sequence[ReachedNode], send: BetweenNodes
+        self, results: CheckResults, reached: Sequence[ReachedNode], send: BetweenNodes
     ) -> CheckResult:
         """Send a transaction from one cluster to all others, or between two nodes if there is only one cluster."""
         nodes = [node.interface for node in reached]
@@ -472,14 +483,14 @@ class LiveReachability:
         if self._network.platform.joins_chain or self._options.transaction:  # a receipt is all that a client needs
             receivers = receivers or nodes
         if not nodes:
-            return self._describe_nothing_sent(rounds, "no node is reachable from this machine")
+            return self._describe_nothing_sent(results, "no node is reachable from this machine")
         if not receivers:
-            return self._describe_nothing_sent(rounds, "fewer than two nodes are reachable from this machine")
+            return self._describe_nothing_sent(results, "fewer than two nodes are reachable from this machine")
         one_each = {node.cluster: node for node in reversed(receivers)}
         return await send(self._network, nodes[0], list(one_each.values()))
 
-    def _describe_nothing_sent(self, rounds: CheckRounds, reason: str) -> CheckResult:
-        return nothing_sent(self._network, min(rounds.endpoints, default=self._network.clusters[0].name), reason)
+    def _describe_nothing_sent(self, results: CheckResults, reason: str) -> CheckResult:
+        return nothing_sent(self._network, min(results.endpoints, default=self._network.clusters[0].name), reason)
 
     async def _open_interface(self, access: ConnectedCluster, endpoint: Endpoint) -> NodeInterface:
         """Return an interface to a node, connecting in the same way as `check_cluster`."""
@@ -511,28 +522,12 @@ class LiveReachability:
                 if result.id == "protocol" or result.id.startswith("ledger-"):
                     yield result
 
-    async def inside(
-        self, access: ConnectedCluster, step: str, rounds: CheckRounds, retry: float
-    ) -> AsyncIterator[CheckResult]:
-        """Check every gateway from a pod in the cluster, and yield the results.
-
-        They include the cluster's row of the connectivity matrix, which shows which clusters can reach which gateways.
-        """
-        test = _PodTest(self._network, self._checks, rounds, access.name)
+    async def inside(self, access: ConnectedCluster, results: CheckResults, retry: float) -> PodVerdict:
+        """Check every gateway from a pod in the cluster, and add its report to `results`."""
+        test = _PodTest(self._network, self._checks, results, access.name)
         report = await self._repeat_probe(access, test, retry)
-        for result in test.evaluate_own_nodes(report):
-            yield result
-        rounds.reports[access.name] = report
-        rounds.inside.leave(step)
-        await rounds.inside.wait()
-        health = self._checks.health
-        if health is not None:
-            for result in health.compare(rounds.reports.values(), rounds.endpoints, report.cluster, rounds.results):
-                yield result
-        for result in cluster_paths.evaluate(
-            list(rounds.reports.values()), test.paths, test.earlier, only=report.cluster
-        ):
-            yield result
+        results.reports[access.name] = report
+        return partial(test.evaluate, report)
 
     async def _repeat_probe(self, access: ConnectedCluster, test: _PodTest, retry: float) -> PodReport:
         loop = asyncio.get_running_loop()

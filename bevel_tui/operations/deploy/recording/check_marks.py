@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.clusters.state import interrupted_checks
-from bevel_tui.operations.deploy.run.check_barriers import NOTHING_TO_PROBE
+from bevel_tui.operations.deploy.run.check_results import NOTHING_TO_PROBE
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import RAN
 from bevel_tui.plan.observed import stored_records
@@ -51,7 +51,7 @@ def _choose_failed_mark(ctx: RunContext) -> str | None:
     outcomes = {result.outcome for name, result in ctx.progress.results.items() if isinstance(steps[name], CheckStep)}
     if not ctx.network.probe.pods or outcomes.isdisjoint({"failed", "timed-out"}):
         return None
-    statuses = {one.status for one in ctx.checks.results.list_results() if one.id in (TRANSACTION, PRIVATE_TRANSACTION)}
+    statuses = {one.status for one in ctx.checks.results.list_all() if one.id in (TRANSACTION, PRIVATE_TRANSACTION)}
     needs_transaction = ctx.checks.needs_transaction and statuses != {"ok"}
     return stored_records.TRANSACTION if needs_transaction else stored_records.MATRIX
 

@@ -5,11 +5,11 @@ It is implemented by `operations.deploy.probe.reachability.LiveReachability`.
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator, AsyncIterator, Sequence
+from collections.abc import AsyncGenerator, AsyncIterator, Callable, Sequence
 from typing import TYPE_CHECKING, Protocol
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
+from bevel_tui.operations.deploy.run.check_results import CheckResults
 from bevel_tui.platforms.common.pod_commands import FailedNodes
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import DnsRecord
@@ -21,6 +21,9 @@ if TYPE_CHECKING:
     from bevel_tui.reachability.dns.wait import GateState
     from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
     from bevel_tui.reachability.probe_pod.script import LinkProbe, Probe, ProbeLog
+
+#: Evaluates the report of one probe pod, together with the reports that the other clusters have sent by then.
+PodVerdict = Callable[[], list[CheckResult]]
 
 
 class Reachability(Protocol):
@@ -104,11 +107,11 @@ class Reachability(Protocol):
         """
         ...
 
-    def agreement(self, cluster: str, rounds: CheckRounds) -> list[CheckResult]:
+    def agreement(self, cluster: str, results: CheckResults) -> list[CheckResult]:
         """Check that a cluster's nodes have the same ledger as the nodes in all other clusters."""
         ...
 
-    async def transactions(self, rounds: CheckRounds, failed: FailedNodes = ()) -> list[CheckResult]:
+    async def transactions(self, results: CheckResults, failed: FailedNodes = ()) -> list[CheckResult]:
         """Send a transaction in one cluster and check that all others receive it, except for the `failed` nodes.
 
         No other check writes to the ledger.
@@ -121,13 +124,10 @@ class Reachability(Protocol):
         """Yield the ledger-wide results that a cluster's nodes can only report once all clusters are deployed."""
         ...
 
-    def inside(
-        self, access: ConnectedCluster, step: str, rounds: CheckRounds, retry: float
-    ) -> AsyncIterator[CheckResult]:
-        """Check the gateways of all clusters from a pod in one cluster, and yield the results.
+    async def inside(self, access: ConnectedCluster, results: CheckResults, retry: float) -> PodVerdict:
+        """Check the gateways of all clusters from a pod in one cluster, and add its report to `results`.
 
-        Each result is evaluated together with those from other vantage points. Failures that only occur in this cluster
-        are retried for `retry` seconds.
+        Failures that only occur in this cluster are retried for `retry` seconds.
         """
         ...
 

@@ -18,18 +18,21 @@ from bevel_tui.clusters.state.lease import Lease
 from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl, WorkSignal
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.backend_interface import Diagnoser
-from bevel_tui.operations.deploy.run.check_barriers import CheckProgress
+from bevel_tui.operations.deploy.run.check_results import CheckResults
+from bevel_tui.operations.deploy.run.check_round import CheckRound
 from bevel_tui.operations.deploy.run.event_log import Emitter
 from bevel_tui.operations.deploy.run.handoffs import Handoffs
+from bevel_tui.operations.deploy.run.reachability_interface import PodVerdict
 from bevel_tui.operations.deploy.run.stall_watch import StallWatch
 from bevel_tui.operations.deploy.run.step_results import Progress
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.observed import stored_records
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.events import Notice, StepWaiting
-from bevel_tui.records.steps import ObjectRef, Step, StepNeed
+from bevel_tui.records.steps import CheckStep, ObjectRef, Step, StepNeed
 
 T = TypeVar("T")
 
@@ -49,6 +52,41 @@ class Schedule:
     #: Ensures that `reset_raft_leader` restarts the other nodes only once, however many steps are waiting for it.
     leader_reset: asyncio.Lock = field(default_factory=asyncio.Lock)
     is_leader_reset: bool = False
+
+
+@dataclass(slots=True)
+class CheckProgress:
+    """The state of a deployment's checks.
+
+    The first five fields are set when the checks are planned, and `cross_cluster_checks` updates the others.
+    """
+
+    #: The check steps at the end of a deployment, which are not part of the plan.
+    final_steps: tuple[CheckStep, ...] = ()
+    #: The clusters whose in-cluster checks an earlier run left pending (see `interrupted_checks`).
+    pending_clusters: frozenset[str] = frozenset()
+    #: The marks that an earlier run's failed checks have left, by cluster.
+    failed_marks: Mapping[str, str] = field(default_factory=dict)
+    #: Whether this run starts or resumes the network's first deployment.
+    is_first_deployment: bool = False
+    #: Whether the test transaction of a first deployment or a recovery has yet to succeed.
+    needs_transaction: bool = False
+    results: CheckResults = field(default_factory=CheckResults)
+    #: The round that the final steps share, once the first of them has started.
+    final_round: CheckRound | None = None
+    #: The clusters whose components have passed all checks from this machine.
+    answered_clusters: set[str] = field(default_factory=set)
+    #: The probe pods that have started ahead of their turn in that round, by cluster.
+    early_pods: dict[str, asyncio.Future[PodVerdict]] = field(default_factory=dict)
+
+    @property
+    def pending_mark(self) -> str | None:
+        """The value that marks the final checks as pending in the inventory, or None if there are no final checks."""
+        if not self.final_steps:
+            return None
+        if not self.needs_transaction:
+            return stored_records.MATRIX
+        return stored_records.TRANSACTION if self.is_first_deployment else stored_records.LATER_TRANSACTION
 
 
 @dataclass(slots=True, kw_only=True)

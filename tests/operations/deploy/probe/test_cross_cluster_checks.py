@@ -11,6 +11,7 @@ import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.probe_pod import Place, run_probe
 from bevel_tui.clusters.state.interrupted_checks import AGAIN
@@ -19,7 +20,7 @@ from bevel_tui.network.load import load
 from bevel_tui.network.model import Probe
 from bevel_tui.operations.deploy.probe.cross_cluster_checks import final_check_steps
 from bevel_tui.operations.deploy.probe.reachability import LiveReachability
-from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
+from bevel_tui.operations.deploy.run.check_results import CheckResults
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, execute
 from bevel_tui.plan.observed.stored_records import FAILED_CHECKS, OWED
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
@@ -63,7 +64,8 @@ async def test_missing_peers_are_reported_only_if_they_are_still_missing_at_the_
     async def inside(*_: Any) -> Any:
         status = statuses.pop(0)
         code = "ledger-missing-peers" if status == "warning" else None
-        yield CheckResult(id="ledger-mesh", cluster="east", target="nodes", status=status, summary="", code=code)
+        mesh = CheckResult(id="ledger-mesh", cluster="east", target="nodes", status=status, summary="", code=code)
+        return lambda: [mesh]
 
     harness.reach.inside = inside
     results = [event.result for event in await harness.run() if event.type == "check-done"]
@@ -116,9 +118,9 @@ async def test_the_first_transaction_does_not_wait_for_an_idle_block(harness: An
     harness.reach.before_settled = sent.wait
     transactions = harness.reach.transactions
 
-    async def transaction(rounds: CheckRounds) -> list[CheckResult]:
+    async def transaction(results: CheckResults) -> list[CheckResult]:
         sent.set()
-        return await transactions(rounds)
+        return await transactions(results)
 
     harness.reach.transactions = transaction
     assert (await harness.run(timeout=600.0))[-1].exit_code == 0
@@ -129,7 +131,7 @@ async def test_transaction_that_failed_too_early_is_sent_again(harness: Any, lat
     harness.reach.before_settled = lambda: asyncio.sleep(5.0)
     statuses = ["failed", later]
 
-    async def transaction(rounds: CheckRounds) -> list[CheckResult]:
+    async def transaction(results: CheckResults) -> list[CheckResult]:
         status = statuses.pop(0)
         return [CheckResult(id="ledger-transaction", cluster="east", target="supply", status=status, summary="said")]
 
@@ -180,6 +182,18 @@ async def test_failed_early_checks_from_pods_are_repeated(harness: Any) -> None:
         harness.reach.barred.clear() if len(harness.reach.probed_clusters) > 1 else None
     )
     assert paths(await harness.run()) == {"east -> east": "ok"}
+
+
+async def test_early_pod_that_meets_an_api_outage_is_started_again(harness: Any) -> None:
+    inside = harness.reach.inside
+
+    async def fail_once(*_: Any) -> Any:
+        harness.reach.inside = inside
+        raise ApiError(0, "Unreachable", "connection refused")
+
+    harness.reach.inside = fail_once
+    events = await harness.run()
+    assert (paths(events), events[-1].exit_code) == ({"east -> east": "ok"}, 0)
 
 
 async def test_besu_nodes_get_more_time_to_start_than_others(harness: Any) -> None:
@@ -244,7 +258,7 @@ async def test_a_run_without_pods_keeps_the_mark_unless_the_preset_disables_them
 
 
 async def test_failed_transaction_is_repeated_without_making_the_network_look_new(harness: Any) -> None:
-    async def fail(rounds: CheckRounds) -> list[CheckResult]:
+    async def fail(results: CheckResults) -> list[CheckResult]:
         return [CheckResult(id="ledger-transaction", cluster="east", target="supply", status="failed", summary="no")]
 
     send, harness.reach.transactions = harness.reach.transactions, fail
@@ -353,20 +367,20 @@ async def test_failed_probe_pod_checks_are_repeated_until_the_timeout(
         return PodReport(access.name, left.pop(0), namespace="alpha")
 
     monkeypatch.setattr("bevel_tui.operations.deploy.probe.reachability.run_probe", looks)
-    rounds = CheckRounds(["east/check"])
+    known = CheckResults()
     node = Endpoint(
         id="rpc", cluster="east", organization="alpha", release="node", host=HOST, port=80, protocol="tcp", probe="tcp",
         service="node-0.alpha:80", health="node-0.alpha:9933",
     )  # fmt: skip
-    rounds.endpoints |= {"east": (node,), "west": (replace(node, cluster="west", exposed=False),)}
+    known.endpoints |= {"east": (node,), "west": (replace(node, cluster="west", exposed=False),)}
     for id, target in (("dns-address", HOST), ("tcp-connect", f"{ADDRESS}:80")):
         facts = {"addresses": ADDRESS}
-        rounds.answered(CheckResult(id=id, cluster="east", target=target, status="ok", summary="", facts=facts))
+        known.add_local(CheckResult(id=id, cluster="east", target=target, status="ok", summary="", facts=facts))
     access = ConnectedCluster("east", "east", Path("kubeconfig"), harness.clusters["east"])
     # its nodes are asked by pods only
     network = harness.network.model_copy(update={"platform": load("substrate-one-cluster").platform})
     reach = LiveReachability(network, RunOptions())
-    results = [r async for r in reach.inside(access, "east/check", rounds, retry)]
+    results = (await reach.inside(access, known, retry))()
     assert looked == pytest.approx(at) and not left
     assert {r.code for r in results} == codes
     assert sorted({r.id for r in results}) == ["cluster-path", "cluster-pod", "ledger-health"]
