@@ -51,6 +51,20 @@ async def test_results_keep_their_order_behind_any_batch_limit(batch_limit):
             assert await client.read_results(calls) == list(range(7))
 
 
+@pytest.mark.parametrize("batch_limit", [1024, 0])
+async def test_a_connection_limits_all_responses_to_one_list_of_calls(batch_limit):
+    calls = [("echo", ["x" * 1000])] * 8
+    async with (
+        serve_node(echo, batch_limit) as target,
+        contextlib.aclosing(RpcConnection(target, 30, limit=5000)) as connection,
+    ):
+        with pytest.raises(ProbeError, match=r"^the response is longer than 5000 bytes$"):
+            await connection.send(calls)
+        for _ in range(2):
+            assert len(await connection.send(calls[:3])) == 3
+        assert len(await RpcClient(target, limit=5000).send(calls)) == 8
+
+
 @pytest.mark.parametrize(
     ("fields", "expected"),
     [

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import reduce
@@ -19,6 +18,7 @@ from bevel_tui.network.fatal_losses import list_critical_clusters
 from bevel_tui.platforms.common.checks import ValidatorRules
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.registry import platform
+from bevel_tui.reachability.protocols.json_rpc import format_request
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, build_json_request, kubectl
 from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.network import Network
@@ -223,9 +223,7 @@ def build_removal_vote(
     rules = platform(network.platform.type).checks().validator_rules
     if rules is None:
         return None
-    method = rules.find_vote_method(network)
-    request = {"jsonrpc": "2.0", "id": 1, "method": method, "params": [address, False]}
-    body = json.dumps(request, separators=(",", ":"))
+    body = format_request(rules.find_vote_method(network), address, False)
     voters = [seat.state for seat in validators.seats if seat.state and seat.state.has_answered and not seat.is_missing]
     voters.sort(key=lambda state: (state.cluster, state.node.release))
     commands = [

@@ -68,8 +68,7 @@ class RpcClient:
 
     async def call(self, method: str, *params: object, size: int = 0) -> Any:
         """Return the result of one call, or raise ProbeError if it fails. The request is padded to `size` bytes."""
-        response = await self._request(format_request(method, *params).rjust(size))
-        reply = _parse_reply(self._parse_document(response))
+        reply, response = await self._send_single((method, params), size)
         if reply.error:
             raise self._describe_failure(reply.describe_error(method), response)
         return reply.result
@@ -94,11 +93,15 @@ class RpcClient:
                 raise ProbeError("answer", reply.describe_error(method), phases=self.phases)
         return [reply.result for reply in replies]
 
+    async def _send_single(self, call: RpcCall, size: int = 0) -> tuple[RpcReply, Response]:
+        response = await self._request(format_request(call[0], *call[1]).rjust(size))
+        return _parse_reply(self._parse_document(response)), response
+
     async def _send_batch(self, batch: Sequence[RpcCall]) -> list[RpcReply] | None:
         """Return the replies, or None if a batch of several calls is too large."""
         if len(batch) == 1:
-            ((method, params),) = batch
-            return [_parse_reply(self._parse_document(await self._request(format_request(method, *params))))]
+            reply, _ = await self._send_single(batch[0])
+            return [reply]
         requests = [_build_request(number, call) for number, call in enumerate(batch)]
         try:
             document = self._parse_document(await self._request(json.dumps(requests)))
@@ -146,7 +149,8 @@ class RpcClient:
 class RpcConnection(RpcClient):
     """A client for a forwarded port, where each new connection costs a stream through the API server.
 
-    It keeps one connection without TLS open, so call `aclose` afterwards. All requests together get `seconds`.
+    It keeps one connection without TLS open, so call `aclose` afterwards. All requests together get `seconds`. The
+    responses to one `send` together get `limit` bytes, so a batch whose response is too long fails without being halved.
     """
 
     def __init__(self, target: Target, seconds: float, *, limit: int) -> None:
@@ -154,6 +158,14 @@ class RpcConnection(RpcClient):
         self._deadline = time.monotonic() + seconds
         self._stack = AsyncExitStack()
         self._streams: Streams | None = None
+        self._bytes_left = limit
+
+    async def send(self, calls: Sequence[RpcCall]) -> list[RpcReply]:
+        """Return the reply to each call, in order."""
+        try:
+            return await super().send(calls)
+        finally:
+            self._bytes_left = self._limit
 
     async def aclose(self) -> None:
         """Close the connection if it is open."""
@@ -162,13 +174,16 @@ class RpcConnection(RpcClient):
 
     async def _post(self, body: bytes) -> Response:
         try:
-            return await self._exchange(body, "keep-alive", RESPONSE_LIMIT)
+            return await self._exchange(body, "keep-alive", min(RESPONSE_LIMIT, self._bytes_left))
         except ResponseTooLongError:
             pass  # `exchange` only finds the end of a longer response if the server closes the connection
         except ProbeError as error:
             if error.kind != "closed":
                 raise
-        return await self._exchange(body, "close", self._limit)
+        try:
+            return await self._exchange(body, "close", self._bytes_left)
+        except ResponseTooLongError:
+            raise ProbeError("answer", f"the response is longer than {self._limit} bytes") from None
 
     async def _exchange(self, body: bytes, persistence: str, limit: int) -> Response:
         remaining = self._deadline - time.monotonic()
@@ -185,6 +200,7 @@ class RpcConnection(RpcClient):
             raise
         if "close" in (persistence, response.headers.get("Connection", "").lower()):
             await self.aclose()
+        self._bytes_left -= len(response.body)
         return response
 
 

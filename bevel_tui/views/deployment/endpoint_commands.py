@@ -59,7 +59,9 @@ def call(endpoint: EndpointSummary, platform: str, loopbacks: Mapping[str, str] 
 
 
 def _call_without_token(endpoint: EndpointSummary, platform: str, loopback: str | None) -> str:
-    from bevel_tui.platforms.registry import PLATFORMS  # imported here because its models are slow to load
+    # imported here because the models and the TLS client are slow to load
+    from bevel_tui.platforms.registry import PLATFORMS
+    from bevel_tui.reachability.protocols.json_rpc import format_request
 
     scheme, host, port = _split_address(endpoint.url)
     target = loopback or f"{host}:{port}"
@@ -72,10 +74,9 @@ def _call_without_token(endpoint: EndpointSummary, platform: str, loopback: str 
     if scheme not in ("http", "https"):
         return f"nc -vz {' '.join(target.rsplit(':', 1))}"
     record = PLATFORMS.get(platform)
-    if record is None or not record.shell_question:
+    if record is None or not record.shell_method:
         return f"curl -sS {endpoint.url}{connect_options}"
-    method, params = record.shell_question
-    body = f'{{"jsonrpc":"2.0","id":1,"method":"{method}","params":{params}}}'
+    body = format_request(record.shell_method)
     return f"curl -sS {endpoint.url}{connect_options} -H 'Content-Type: application/json' -d '{body}'"
 
 

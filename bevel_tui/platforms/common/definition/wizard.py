@@ -46,8 +46,8 @@ class WizardMembers(PlatformNaming):
     """Whether the platform is maintained upstream, and which version Bevel's charts deploy."""
     list_loss_notes: Callable[[Network], Sequence[str]] = lambda network: ()
     """Return the notes about losing a cluster that `list_notes` may include. The wizard's review has its own."""
-    shell_question: tuple[str, str] | None = None
-    """A JSON-RPC method and parameters that every node responds to, for use in example commands."""
+    shell_method: str = ""
+    """A JSON-RPC method without parameters that every node responds to, for use in example commands."""
     proposed_settings: Mapping[str, Any] = field(default_factory=dict)
     """Settings that the wizard writes into a new preset because omitting them would mean something else.
 

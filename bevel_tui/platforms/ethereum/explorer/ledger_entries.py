@@ -8,6 +8,7 @@ from decimal import Decimal
 from bevel_tui.platforms.ethereum.explorer.abi import parse_hex
 from bevel_tui.platforms.ethereum.explorer.ledger_methods import KnownContracts
 from bevel_tui.platforms.ethereum.signing import Item, decode, encode
+from bevel_tui.reachability.protocols.json_rpc import parse_quantity
 from bevel_tui.records.ledger import DetailValue, LedgerBlock, LedgerTransaction
 from bevel_tui.records.objects import JsonView
 
@@ -17,11 +18,6 @@ _MARKER_ADDRESSES = frozenset(f"0x{number:040x}" for number in (0x7A, 0x7D, 0x7E
 _PRIVATE_V = frozenset({37, 38})
 #: how many characters of a transaction's input to show
 _SHOWN_INPUT = 1000
-
-
-def parse_quantity(value: object) -> int:
-    """Parse a JSON-RPC quantity such as "0x1a". Raise ValueError if it is invalid."""
-    return int(str(value), 16)
 
 
 class _RpcObject(JsonView):

@@ -7,12 +7,12 @@ from collections.abc import Mapping
 
 from bevel_tui.platforms.ethereum.explorer.ledger_entries import (
     parse_block,
-    parse_quantity,
     recover_clique_signer,
     recover_istanbul_signer,
 )
 from bevel_tui.platforms.ethereum.explorer.ledger_methods import KnownContracts
 from bevel_tui.platforms.ethereum.settings import read_settings
+from bevel_tui.reachability.protocols.json_rpc import parse_quantity
 from bevel_tui.records.ledger import LedgerBlock
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import Endpoint

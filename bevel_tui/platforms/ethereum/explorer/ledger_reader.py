@@ -18,7 +18,6 @@ from bevel_tui.platforms.common.access.ledger_access import LedgerAccess, Ledger
 from bevel_tui.platforms.common.explorer.block_search import find_first_block
 from bevel_tui.platforms.ethereum.explorer.ledger_entries import (
     list_contract_addresses,
-    parse_quantity,
     parse_transaction,
 )
 from bevel_tui.platforms.ethereum.explorer.ledger_methods import KnownContracts
@@ -28,7 +27,7 @@ from bevel_tui.platforms.ethereum.names import name_node
 from bevel_tui.platforms.ethereum.node_clients import create_client, with_block_timeout
 from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.reachability.protocols.http_exchange import ResponseTooLongError
-from bevel_tui.reachability.protocols.json_rpc import BATCH_SIZE, format_request
+from bevel_tui.reachability.protocols.json_rpc import BATCH_SIZE, format_request, parse_quantity
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.reachability.protocols.websocket import receive_messages
