@@ -34,7 +34,7 @@ class Routes:
         self._name = (
             load_route_writer(self._type).name_gateway(network.cluster(step.cluster)) if facts.protocols else ""
         )
-        namespaces = {e.service.partition(".")[2].partition(":")[0] for e in step.endpoints if e.exposed}
+        namespaces = {endpoint.namespace for endpoint in step.endpoints if endpoint.exposed}
         if gateway.service.kind == "Service":  # few users can list routes in a Gateway's namespace
             namespaces.add(str(gateway.service.namespace))
         self._namespaces = sorted(namespaces)

@@ -160,7 +160,7 @@ def _build_client_rule(
     """Return the ingress rule that admits clients. `neighbours` holds all organizations in the cluster."""
     ports = _list_client_ports(network, neighbours[0].cluster, endpoints)
     # node discovery uses the same port over UDP
-    ports += _list_ports({_read_port(endpoint) for endpoint in endpoints if endpoint.id.endswith("/p2p")}, "UDP")
+    ports += _list_ports({endpoint.service_port for endpoint in endpoints if endpoint.id.endswith("/p2p")}, "UDP")
     clients = find_client_namespaces(network, neighbours[0].cluster)
     if clients is None and not any(endpoint.exposed for endpoint in endpoints):
         return {"from": [{"namespaceSelector": {}}], "ports": ports}
@@ -182,7 +182,7 @@ def list_admitted_namespaces(steps: Iterable[Step], endpoint: Endpoint) -> tuple
     if policy is None:
         return (ALL_NAMESPACES,)
     namespaces = {str(policy.namespace)}
-    port = {"port": _read_port(endpoint), "protocol": "TCP"}
+    port = {"port": endpoint.service_port, "protocol": "TCP"}
     for rule in map(JsonView, policy.values["ingress"]):
         for source in rule.parts("from") if port in rule.get("ports", ()) else ():
             expressions = source.parts("namespaceSelector", "matchExpressions")
@@ -226,16 +226,11 @@ def _find_mesh(network: Network, cluster: str) -> ServiceMesh | None:
 
 def _list_client_ports(network: Network, cluster: str, endpoints: Sequence[Endpoint]) -> list[Object]:
     """Return the endpoints' TCP ports, plus the tunnel port of the service mesh that the preset allows."""
-    numbers = set(map(_read_port, endpoints))
+    numbers = {endpoint.service_port for endpoint in endpoints}
     mesh = _find_mesh(network, cluster)
     if mesh:
         numbers.add(_TUNNEL_PORTS[mesh])
     return _list_ports(numbers)
-
-
-def _read_port(endpoint: Endpoint) -> int:
-    """Return an endpoint's container port, which equals its Service port in all charts."""
-    return int(endpoint.service.rpartition(":")[2])
 
 
 def _list_ports(numbers: set[int], protocol: str = "TCP") -> list[Object]:

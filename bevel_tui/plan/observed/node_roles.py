@@ -47,7 +47,7 @@ def list_ledger_sets(step: ReleaseStep) -> list[ObjectRef]:
 
 def name_ledger_pod(step: ReleaseStep) -> str:
     """Return the name of the pod in which a node stores its blocks. The release must have a StatefulSet."""
-    return f"{list_ledger_sets(step)[0].name}-0"
+    return list_ledger_sets(step)[0].first_pod
 
 
 def is_raft_voter(step: ReleaseStep) -> bool:

@@ -83,12 +83,13 @@ def _convert_to_results(
     report: PodReport, endpoint: Endpoint, own_id: str, peers: Sequence[str]
 ) -> Iterator[CheckResult]:
     """Convert a closed node's response into the check results that querying an open node would have produced."""
-    name, _, namespace = endpoint.service.partition(":")[0].partition(".")
     # the proxy's image has Node.js, but no curl
     options = f"{{method:'POST',body:JSON.stringify({PEERS_REQUEST})}}"
     script = f"fetch('http://127.0.0.1:{ADMINISTRATION_PORT}',{options}).then(r=>r.text()).then(console.log)"
     request = f"node --eval {quoted(script)}"
-    command = kubectl(namespace, f"exec {name}-0 -c {CONTAINER} -- {request}").for_context(report.context)
+    command = kubectl(endpoint.namespace, f"exec {endpoint.pod} -c {CONTAINER} -- {request}").for_context(
+        report.context
+    )
     answer = partial(CheckResult, cluster=endpoint.cluster, target=endpoint.url, status="ok", summary="")
     yield answer(id="protocol", facts={NODE: own_id}).with_advice(None, command)
     yield answer(id="ledger-peers", facts={PEERS: " ".join(peers)})

@@ -192,5 +192,5 @@ def _parse_health(answer: str) -> tuple[int, bool] | None:
 
 
 def _make_logs_command(report: PodReport, endpoint: Endpoint) -> ShellCommand:
-    name, _, namespace = str(endpoint.health).rpartition(":")[0].partition(".")
-    return kubectl(namespace, f"logs service/{name} --all-containers --tail=50").for_context(report.context)
+    command = kubectl(endpoint.namespace, f"logs service/{endpoint.health_service} --all-containers --tail=50")
+    return command.for_context(report.context)

@@ -243,4 +243,4 @@ async def _list_starting_pods(
 
 def _list_unready_pods(running: ObservedState, step: ReleaseStep, sets: Iterable[ObjectRef]) -> list[str]:
     later = pair_each(partial(running.get, step.cluster), (ref for ref in sets if ref in step.later))
-    return [f"{ref.name}-0" for ref, obj in later if evaluate_readiness(ref.kind, obj).state != "ready"]
+    return [ref.first_pod for ref, obj in later if evaluate_readiness(ref.kind, obj).state != "ready"]

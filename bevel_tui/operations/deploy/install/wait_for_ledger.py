@@ -185,7 +185,7 @@ def _describe_stalled_sync(ctx: RunContext, wait: LedgerWait, lagging: Sequence[
     verdict = wait.verdict
     holder_ids = {copy.node.id for copy in verdict.copies if copy not in lagging and not copy.is_returning}
     restarts = [
-        kubectl(node.namespace, f"delete pod {ref.name}-0").for_context(ctx.access(node).context).spell()
+        kubectl(node.namespace, f"delete pod {ref.first_pod}").for_context(ctx.access(node).context).spell()
         for node in select_releases(ctx.plan.steps)
         if node.managed and node.id in holder_ids
         for ref in list_consensus_sets(node)

@@ -23,7 +23,6 @@ from bevel_tui.reachability.trace.hops import find_stop
 from bevel_tui.reachability.trace.layout import PathLayout, PathObjects
 from bevel_tui.reachability.trace.requests import RepeatedRequest
 from bevel_tui.records.checks import CheckResult, split_target
-from bevel_tui.records.gateways.routes import Backend
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.steps import AddressStep, Endpoint
 from bevel_tui.records.trace import LOST, UNCONNECTED, PathTrace
@@ -60,7 +59,7 @@ class FailureTracer:
 
     async def trace(self, failures: Sequence[CheckResult]) -> list[CheckResult]:
         """Return `failures` in the same order, with their traces and remedies. Raises ApiError and BevelError."""
-        namespaces = {Backend.planned(endpoint.service).namespace for endpoint in self.endpoints}
+        namespaces = {endpoint.namespace for endpoint in self.endpoints}
         namespaces |= {self._gateway_service.partition("/")[0], self.probe_pod.namespace or ""}
         objects = await read_path_objects(self.access.client, namespaces - {""})
         all_groups = self._group_failures(failures, objects)

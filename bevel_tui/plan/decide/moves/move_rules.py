@@ -115,7 +115,7 @@ def _select_data_holders(move: Move) -> list[OldCluster]:
 
 def _predict_claims(step: ReleaseStep) -> list[str]:
     """Return a name that stands for the claims of each of a release's StatefulSets, and the names of its other claims."""
-    names = [f"data-{ref.name}-0" for ref in list_rendered(step, "StatefulSet")]
+    names = [f"data-{ref.first_pod}" for ref in list_rendered(step, "StatefulSet")]
     return names + [ref.name for ref in list_rendered(step, "PersistentVolumeClaim")]
 
 

@@ -183,7 +183,7 @@ def _has_lost_blocks(running: ObservedState, step: ReleaseStep) -> bool:
         stateful_set = running.get(step.cluster, ref)
         if stateful_set is None or evaluate_readiness("StatefulSet", stateful_set).state == "ready":
             continue
-        lines = running.answer(LastLogLines(step.cluster, str(step.namespace), f"{ref.name}-0", node.container))
+        lines = running.answer(LastLogLines(step.cluster, str(step.namespace), ref.first_pod, node.container))
         if any(re.search(pattern, line) for line in lines):
             return True
     return False

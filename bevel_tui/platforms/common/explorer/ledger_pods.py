@@ -88,10 +88,9 @@ def build_command(
 
     All nodes must be in one cluster, and `script` may use `FUNCTIONS`.
     """
-    service = nodes[0].endpoint.health or nodes[0].endpoint.service
     return PodCommand(
         cluster=nodes[0].endpoint.cluster,
-        namespace=service.rpartition(":")[0].partition(".")[2],
+        namespace=nodes[0].endpoint.namespace,
         role=role,
         image=network.probe_image,
         script=FUNCTIONS + script,

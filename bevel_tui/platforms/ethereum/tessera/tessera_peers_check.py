@@ -167,8 +167,9 @@ def _report_unresponsive_manager(report: PodReport, endpoint: Endpoint) -> Check
     if report.probe_log is None or NO_TOOL in _read_responses(report, endpoint):
         reason = report.skipped if report.probe_log is None else "the probe image does not include curl"
         return make_result(status="skipped", summary=f"not checked: {reason}")
-    name, _, namespace = str(endpoint.health).rpartition(":")[0].partition(".")
-    command = kubectl(namespace, f"get pods,endpointslices -l app.kubernetes.io/part-of={name}")
+    command = kubectl(
+        endpoint.namespace, f"get pods,endpointslices -l app.kubernetes.io/part-of={endpoint.health_service}"
+    )
     return make_result(
         status="warning" if report.policies else "failed",
         summary="the transaction manager is not responding, so its node cannot send or read private transactions",

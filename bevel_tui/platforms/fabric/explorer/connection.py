@@ -42,8 +42,10 @@ def _use_service(endpoint: Endpoint, cluster: str) -> Endpoint:
     """
     if endpoint.cluster != cluster or endpoint.probe != "fabric-grpc":
         return endpoint
-    host, _, port = endpoint.service.rpartition(":")
-    return replace(endpoint, host=host, port=int(port), certificate_names=(_get_certificate_host(endpoint),))
+    host = f"{endpoint.service_name}.{endpoint.namespace}"
+    return replace(
+        endpoint, host=host, port=endpoint.service_port, certificate_names=(_get_certificate_host(endpoint),)
+    )
 
 
 def _select_endpoints(endpoints: Sequence[Endpoint], *probes: str) -> list[Endpoint]:
