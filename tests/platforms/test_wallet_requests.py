@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from functools import cache
 
 import pytest
 from aiohttp import web
@@ -13,9 +14,11 @@ from bevel_tui.platforms.common.node_questions import NodeReply
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.ethereum.activity.headers import summarize_block
 from bevel_tui.platforms.ethereum.activity.node_question import ask_node
+from bevel_tui.platforms.ethereum.rpc_interfaces import BESU_ALL_APIS, BESU_PUBLIC_APIS
 from bevel_tui.platforms.ethereum.signing import encode
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
+from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import LedgerMetrics
 
 FIRST, SECOND, ADDED = (f"0x{digit * 40}" for digit in "12f")
@@ -34,6 +37,14 @@ def make_header(number, validators, vote=(), round_number=0):
     }
 
 
+@cache
+def load_network(exposure="closed", consensus="qbft"):
+    network = api.load("besu-one-cluster")
+    organizations = [one.model_copy(update={"exposure": exposure}) for one in network.organizations]
+    platform = network.platform.model_copy(update={"consensus": consensus})
+    return network.model_copy(update={"organizations": organizations, "platform": platform})
+
+
 @dataclass
 class FakeNode:
     """A member node of a chain on which two validators vote in a third, with the last vote in block `decided`."""
@@ -43,24 +54,39 @@ class FakeNode:
     broken_method: str = ""
     error: str = "Internal error"
     results: dict = field(default_factory=dict)
-    network = api.load("besu-one-cluster")
-    node = LedgerNode("bank", "east", "bank-bes", "member-1", "member")
+    block_age: float = 0.0
+    network: Network = field(default_factory=load_network)
+    #: the methods that were sent to a port on which their API is off
+    misdirected: list = field(default_factory=list)
+    ports: list = field(default_factory=list)
     earlier = NodeReply()
     target = None
 
+    @property
+    def node(self):
+        return LedgerNode(self.network.organizations[0].name, "east", "bank-bes", "member-1", "member")
+
     async def read_figures(self):
-        return [LedgerMetrics("east", "bank", "member-1", HEIGHT)]
+        return [LedgerMetrics("east", self.node.organization, "member-1", HEIGHT, block_age=self.block_age)]
 
     async def forward_port(self, port):
-        return self.target
+        self.ports.append(port)
+        return replace(self.target, host=f"port-{port}")
+
+    def list_apis(self, request):
+        is_closed = self.network.organizations[0].is_closed
+        return BESU_PUBLIC_APIS if is_closed and request.host.startswith("port-8545") else BESU_ALL_APIS
 
     def find_block(self, tag):
         number = HEIGHT if tag == "latest" else int(tag, 16)
         vote = [bytes.fromhex(ADDED[2:]), b"\xff"] if self.decided - 1 <= number <= self.decided else ()
         return make_header(number, [FIRST, SECOND, ADDED][: 2 + (number > self.decided)], vote)
 
-    def reply(self, call):
+    def reply(self, call, apis):
         method = call["method"]
+        if method.partition("_")[0].upper() not in apis:
+            self.misdirected.append(method)
+            return {"id": call["id"], "error": {"code": -32604, "message": "Method not enabled"}}
         if method == self.broken_method:
             return {"id": call["id"], "error": {"code": -32603, "message": self.error}}
         if method in self.results:
@@ -74,12 +100,12 @@ class FakeNode:
         self.peers = {*getattr(self, "peers", ()), request.transport.get_extra_info("peername")}
         calls = await request.json()
         if isinstance(calls, dict):
-            return web.json_response(self.reply(calls))
+            return web.json_response(self.reply(calls, self.list_apis(request)))
         if len(calls) > self.largest_batch:
             return web.json_response(
                 {"error": {"code": -32005, "message": "Number of requests exceeds max batch size"}}
             )
-        return web.json_response([self.reply(call) for call in calls])
+        return web.json_response([self.reply(call, self.list_apis(request)) for call in calls])
 
 
 async def ask(node, handle=None):
@@ -113,14 +139,17 @@ async def test_a_pool_that_cannot_be_read_is_untested():
     assert (activity.pool, activity.untested) == (None, ("the transaction pool, because the TXPOOL API is off",))
 
 
-async def test_a_node_reports_the_facts_that_can_be_read():
+@pytest.mark.parametrize(("exposure", "block_age", "ports"), [("open", 0.0, [8545]), ("closed", 3600.0, [8545, 8548])])
+async def test_a_node_reports_its_facts_on_the_ports_that_serve_them(exposure, block_age, ports):
     results = {
         "web3_clientVersion": "besu/validator-1/v25.1.0/linux-aarch_64/openjdk-java-21",
         "net_version": "7",
         "net_listening": True,
         "admin_nodeInfo": {"protocols": {"eth": {"config": {"qbft": {"blockPeriodSeconds": 5}}}}},
     }
-    activity = (await ask(FakeNode(broken_method="miner_getMinGasPrice", results=results))).activity
+    node = FakeNode(results=results, network=load_network(exposure), block_age=block_age)
+    activity = (await ask(node)).activity
+    assert (node.ports, node.misdirected) == (ports, [])
     assert activity.facts == {
         "version": "v25.1.0",
         "chain ID": "1337",
@@ -130,6 +159,28 @@ async def test_a_node_reports_the_facts_that_can_be_read():
         "listening": "true",
         "rules.qbft.blockPeriodSeconds": "5",
     }
+
+
+async def test_a_healthy_closed_node_is_asked_on_one_port():
+    node = FakeNode()
+    await ask(node)
+    assert (node.ports, node.misdirected) == ([8545], [])
+
+
+async def test_a_failing_administration_port_costs_only_the_rules():
+    node = FakeNode(block_age=3600.0)
+
+    async def handle(request):
+        return web.Response(status=502) if request.host.startswith("port-8548") else await node.handle(request)
+
+    activity = (await ask(node, handle)).activity
+    assert (node.ports, len(activity.validators), activity.facts["chain ID"]) == ([8545, 8548], 3, "1337")
+
+
+@pytest.mark.parametrize("exposure", ["open", "closed"])
+async def test_cliques_signers_are_read_on_the_port_that_serves_them(exposure):
+    node = FakeNode(network=load_network(exposure, "clique"), results={"clique_getSigners": [SECOND, FIRST]})
+    assert ((await ask(node)).activity.validators, node.misdirected) == ((FIRST, SECOND), [])
 
 
 @pytest.mark.parametrize("error", ["Upfront cost exceeds account balance", "insufficient funds for transfer"])

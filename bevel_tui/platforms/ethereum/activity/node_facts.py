@@ -1,4 +1,7 @@
-"""Read what a node says about its own version and rules, in terms that can be compared between nodes."""
+"""Read what a node says about its own version and rules, in terms that can be compared between nodes.
+
+Besu's minimum gas price is not among the facts, because no port of a node has the MINER API.
+"""
 
 from __future__ import annotations
 
@@ -8,35 +11,30 @@ from collections.abc import Iterator, Mapping
 from bevel_tui.platforms.ethereum.activity.wallet_calls import is_syncing
 from bevel_tui.reachability.protocols.json_rpc import RpcCall, RpcReply, parse_number
 
-_COMMON_CALLS: tuple[RpcCall, ...] = (
+#: Every node serves these on its own port.
+FACT_CALLS: tuple[RpcCall, ...] = (
     ("web3_clientVersion", []),
     ("net_version", []),
     ("net_listening", []),
-    ("admin_nodeInfo", []),
     ("eth_getBlockByNumber", ["0x0", False]),
 )
-_MINIMUM_PRICE = "miner_getMinGasPrice"
+#: The node of a closed organization only serves this on its administration port.
+RULES_CALL: RpcCall = ("admin_nodeInfo", [])
 _MAX_DEPTH = 4
 
 
-def list_fact_calls(*, is_besu: bool) -> list[RpcCall]:
-    """Return the calls for `read_node_facts`. GoQuorum logs a warning for each method that it does not have."""
-    return [*_COMMON_CALLS, (_MINIMUM_PRICE, [])] if is_besu else [*_COMMON_CALLS]
-
-
 def read_node_facts(replies: Mapping[str, RpcReply]) -> dict[str, str]:
-    """Return the facts that could be read, given the replies to a wallet's calls and to `list_fact_calls` by method."""
+    """Return the facts that could be read, given the replies by method: a wallet's, `FACT_CALLS` and `RULES_CALL`."""
     results = {method: reply.result for method, reply in replies.items()}
     values = {
         "version": _read_version(results.get("web3_clientVersion")),
         "chain ID": parse_number(results.get("eth_chainId")),
         "network ID": results.get("net_version"),
         "genesis hash": _read_field(results.get("eth_getBlockByNumber"), "hash"),
-        "minimum gas price": parse_number(results.get(_MINIMUM_PRICE)),
         "syncing": is_syncing(replies),
         "listening": results.get("net_listening"),
     }
-    protocols = _read_field(results.get("admin_nodeInfo"), "protocols")
+    protocols = _read_field(results.get(RULES_CALL[0]), "protocols")
     for protocol in ("istanbul", "eth"):
         rules = _read_field(_read_field(protocols, protocol), "config")
         if isinstance(rules, dict):

@@ -2,10 +2,14 @@
 
 The requests go to the node's own port, so they need no token and no route, whatever `exposure.rpc` is. A healthy node
 gets two batches on one connection. Only two nodes are also asked for earlier blocks.
+
+The node of a closed organization serves its rules and Clique's signers on a second port, which costs another stream
+through the API server. It is therefore only asked for its rules while some node does not follow the chain.
 """
 
 from __future__ import annotations
 
+import asyncio
 import re
 import time
 from collections.abc import Mapping, Sequence
@@ -15,16 +19,18 @@ from bevel_tui.masking.redaction import mask_text
 from bevel_tui.platforms.common.node_questions import NodeReply, NotAskedError, QuestionSession
 from bevel_tui.platforms.ethereum.activity import pool_sample, wallet_calls
 from bevel_tui.platforms.ethereum.activity.headers import parse_address
-from bevel_tui.platforms.ethereum.activity.node_facts import list_fact_calls, read_node_facts
+from bevel_tui.platforms.ethereum.activity.node_facts import FACT_CALLS, RULES_CALL, read_node_facts
 from bevel_tui.platforms.ethereum.activity.recent_blocks import MAX_RESPONSE, BlockReader, request_block
 from bevel_tui.platforms.ethereum.besu_settings import Besu
-from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
+from bevel_tui.platforms.ethereum.consensus_limits import longest_pause
+from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.reachability.ledger_facts import HASH_DIGITS
-from bevel_tui.reachability.protocols.json_rpc import RpcCall, RpcConnection, RpcReply, parse_number
+from bevel_tui.reachability.protocols.json_rpc import RpcCall, RpcClient, RpcConnection, RpcReply, parse_number
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.chain_activity import BlockSummary, ChainActivity
 from bevel_tui.records.client_trials import ClientTrial
+from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import LedgerMetrics
 
 _NEWEST_BLOCK: RpcCall = ("eth_getBlockByNumber", ["latest", False])
@@ -37,6 +43,8 @@ _TOLERATED_LAG = 2
 _FULL = 0.5
 #: all requests together get this multiple of the timeout for one
 _TIMEOUTS = 1.5
+#: the same for the administration port. Both must add up to less than the timeout of a question
+_ADMINISTRATION_TIMEOUTS = 0.4
 
 
 async def ask_node(session: QuestionSession) -> NodeReply:
@@ -81,13 +89,16 @@ class _NodeInterview:
         self._connection = connection
         self._asked = asked
         self._is_besu = isinstance(settings, Besu)
+        self._consensus = settings.consensus
+        closed_names = {one.name for one in session.network.organizations if one.is_closed}
+        self._is_closed = session.node.organization in closed_names
         self._chain_id = settings.chain_id
         self._blocks = BlockReader(connection, settings.consensus)
         self._trial: ClientTrial | None = None
         self._activity: ChainActivity | None = None
 
     async def ask(self) -> None:
-        replies, facts = await self._call_as_wallet()
+        replies, fact_replies = await self._call_as_wallet()
         newest = self._blocks.summarize(replies[_NEWEST_BLOCK[0]].result)
         if newest is None:
             return
@@ -97,14 +108,19 @@ class _NodeInterview:
             gas_price=wallet_calls.read_gas_price(replies),
             is_syncing=wallet_calls.is_syncing(replies),
             blocks=(newest,),
-            facts=facts,
+            facts=read_node_facts(replies | fact_replies),
         )
         figures = await self._session.read_figures()
         self._activity = await self._add_details(self._activity, replies, figures)
+        if self._is_closed and _has_stalled_node(self._session.network, figures):
+            fact_replies[RULES_CALL[0]] = await self._call_administration(RULES_CALL)
+            self._activity = replace(self._activity, facts=read_node_facts(replies | fact_replies))
         rank = rank_reader(self._session, figures)
         if rank >= _READERS:
             return
         self._activity = await self._blocks.add_history(self._activity)
+        if not self._activity.blocks[-1].validators:
+            self._activity = await self._add_listed_validators(self._activity)
         if self._activity.overdue or _are_full(self._activity.blocks):
             self._activity = await self._blocks.add_senders(self._activity)
         if rank == 0 and not self._activity.changes:
@@ -134,12 +150,12 @@ class _NodeInterview:
             trial = replace(trial, refusals=2 + sum(earlier.refusals for earlier in self._session.earlier.trials))
         return NodeReply((trial,), self._activity)
 
-    async def _call_as_wallet(self) -> tuple[dict[str, RpcReply], dict[str, str]]:
-        """Make the wallet's calls, twice if the node refuses them. Return the replies by method, and its facts."""
+    async def _call_as_wallet(self) -> tuple[dict[str, RpcReply], dict[str, RpcReply]]:
+        """Make the wallet's calls, twice if the node refuses them. Return their replies, and those with facts."""
         calls = [*wallet_calls.REQUIRED_CALLS, *wallet_calls.OPTIONAL_CALLS, _NEWEST_BLOCK]
         calls += [("net_enode", []), pool_sample.COUNT_POOL] if self._is_besu else [("eth_coinbase", [])]
         serves_clients = self._session.node.role == "member"
-        fact_calls = list_fact_calls(is_besu=self._is_besu)
+        fact_calls = FACT_CALLS if self._is_closed else (*FACT_CALLS, RULES_CALL)
         for _ in range(2):
             batch = await self._connection.send([*calls, *fact_calls])
             replies = _index_by_method(calls, batch[: len(calls)])
@@ -147,7 +163,26 @@ class _NodeInterview:
             if trial.outcome != "refused":
                 break
         self._trial = trial
-        return replies, read_node_facts(replies | _index_by_method(fact_calls, batch[len(calls) :]))
+        return replies, _index_by_method(fact_calls, batch[len(calls) :])
+
+    async def _call_administration(self, call: RpcCall) -> RpcReply:
+        """Call a method of the admin or voting APIs, on the port that serves them."""
+        if not self._is_closed:
+            return (await self._connection.send([call]))[0]
+        try:
+            async with asyncio.timeout(_ADMINISTRATION_TIMEOUTS * self._connection.target.timeout):
+                return (await RpcClient(await self._session.forward_port(ADMINISTRATION_PORT)).send([call]))[0]
+        except (NotAskedError, ProbeError, TimeoutError):
+            return RpcReply(error="no response")
+
+    async def _add_listed_validators(self, activity: ChainActivity) -> ChainActivity:
+        """The headers do not list Clique's signers, or validators that a contract manages."""
+        if self._is_besu:
+            method = "clique_getSigners" if self._consensus == "clique" else "qbft_getValidatorsByBlockNumber"
+            listed = (await self._call_administration((method, ["latest"]))).result
+            if isinstance(listed, list) and listed and all(map(parse_address, listed)):
+                return replace(activity, validators=tuple(sorted(map(parse_address, listed))))
+        return replace(activity, untested=(*activity.untested, "the validators, because the blocks do not list them"))
 
     async def _add_details(
         self, activity: ChainActivity, replies: Mapping[str, RpcReply], figures: Sequence[LedgerMetrics]
@@ -191,6 +226,11 @@ class _NodeInterview:
 
 def _index_by_method(calls: Sequence[RpcCall], replies: Sequence[RpcReply]) -> dict[str, RpcReply]:
     return dict(zip((method for method, _ in calls), replies, strict=True))
+
+
+def _has_stalled_node(network: Network, figures: Sequence[LedgerMetrics]) -> bool:
+    """A node with other rules rejects the chain's blocks, or stops the chain if its vote is needed."""
+    return max((one.block_age or 0.0 for one in figures), default=0.0) > longest_pause(network)
 
 
 def _are_full(blocks: Sequence[BlockSummary]) -> bool:

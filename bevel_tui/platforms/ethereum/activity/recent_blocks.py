@@ -59,7 +59,7 @@ class BlockReader:
         blocks = await self._read_preceding(activity.blocks[-1])
         activity = replace(activity, blocks=tuple(blocks))
         if not blocks[-1].validators:
-            return await self._ask_for_validators(activity)
+            return activity
         validators = predict_validators(blocks)
         open_votes = tuple(vote for vote in list_votes(blocks) if vote.is_addition != (vote.subject in validators))
         return replace(activity, validators=validators, changes=tuple(list_changes(blocks)), open_votes=open_votes)
@@ -116,14 +116,6 @@ class BlockReader:
         headers = await self._connection.read_results([request_block(number) for number in numbers])
         blocks = zip(numbers, map(self.summarize, headers), strict=True)
         return [block for number, block in blocks if block is not None and block.number == number]
-
-    async def _ask_for_validators(self, activity: ChainActivity) -> ChainActivity:
-        """The headers do not list Clique's signers, or validators that a contract manages."""
-        method = "clique_getSigners" if self._consensus == "clique" else "qbft_getValidatorsByBlockNumber"
-        (listed,) = await self._connection.read_results([(method, ["latest"])])
-        if isinstance(listed, list) and listed and all(map(parse_address, listed)):
-            return replace(activity, validators=tuple(sorted(map(parse_address, listed))))
-        return replace(activity, untested=(*activity.untested, "the validators, because the blocks do not list them"))
 
 
 def _count_senders(transactions: Iterable[object]) -> tuple[SenderShare, ...]:

@@ -23,7 +23,12 @@ from bevel_tui.platforms.besu.versions import requires_balance
 from bevel_tui.platforms.common.versions.supported_node_versions import parse_version
 from bevel_tui.platforms.ethereum.consensus_limits import quorum
 from bevel_tui.platforms.ethereum.patch_names import BALANCE_CHECK_VARIABLE, PEERS_VARIABLE
-from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, format_api_variables, read_apis
+from bevel_tui.platforms.ethereum.rpc_interfaces import (
+    ADMINISTRATION_PORT,
+    BESU_ALL_APIS,
+    format_api_variables,
+    read_apis,
+)
 from bevel_tui.records.objects import JsonView, MutableObject, Object, Pod
 from bevel_tui.sandbox.ledgers.common.blocks import Blocks, Branch, NodeVolumes, SimulatedDatabase
 from bevel_tui.sandbox.ledgers.common.download_speed import DownloadSpeed
@@ -117,9 +122,12 @@ class SimulatedNode:
 
     def serves(self, method: str, port: int) -> bool:
         """Return whether the API that provides `method` is enabled on `port`."""
+        api = method.partition("_")[0]
+        if port == ADMINISTRATION_PORT:  # GoQuorum serves all APIs on its socket
+            return not self.config or api.upper() in BESU_ALL_APIS
         overrides = format_api_variables(self.pod["spec"]["containers"][0].get("env") or ())
         apis = _read_apis(overrides.encode() + (self.config or self.command.encode()), port)
-        return port == ADMINISTRATION_PORT or apis is None or method.partition("_")[0] in apis
+        return apis is None or api in apis
 
     @property
     def chain(self) -> str:
@@ -820,7 +828,8 @@ def _call_method(ledger: Ledger, node: SimulatedNode, method: str, params: list[
         return [*own, *({"id": f"0x{key}", "name": "besu"} for key in ledger.list_external_peers(node))]
     if method == "admin_nodeInfo" or (method == "net_enode" and node.config):
         enode = f"enode://{node.key.public}@0.0.0.0:30303"
-        return enode if method == "net_enode" else {"enode": enode, "id": node.key.public}
+        protocols = {"eth": {"config": _parse_genesis(node.genesis)[0].get("config", {})}}
+        return enode if method == "net_enode" else {"enode": enode, "id": node.key.public, "protocols": protocols}
     if re.fullmatch(r"(qbft|ibft)_getValidatorsByBlockNumber|istanbul_getValidators|clique_getSigners", method):
         return ledger.validators(node)
     if re.fullmatch(r"(qbft|ibft)_proposeValidatorVote|clique_propose|istanbul_propose", method):
