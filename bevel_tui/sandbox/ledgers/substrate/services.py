@@ -30,16 +30,16 @@ def _report_health(world: World, component: Component) -> str:
 def _handle_rpc_request(
     world: World, component: Component, method: str, path: str, body: bytes
 ) -> SimulatedHttpResponse:
-    """Handle a batch of JSON-RPC requests or a kubelet probe."""
+    """Handle a JSON-RPC request, a batch of them, or a kubelet probe."""
     if method != "POST":
         return SimulatedHttpResponse(200)
     try:
-        responses = [
-            {"jsonrpc": "2.0", "id": call["id"], **_call_method(world, component, call)} for call in json.loads(body)
-        ]
+        document = json.loads(body)
+        calls = document if isinstance(document, list) else [document]
+        responses = [{"jsonrpc": "2.0", "id": call["id"], **_call_method(world, component, call)} for call in calls]
     except (ValueError, LookupError, TypeError):
         return SimulatedHttpResponse(400)
-    return build_json_response(responses)
+    return build_json_response(responses if isinstance(document, list) else responses[0])
 
 
 def _call_method(world: World, component: Component, call: Mapping[str, Any]) -> dict[str, object]:
