@@ -295,12 +295,10 @@ def workload_of(snapshot: ClusterSnapshot, obj: Object, kind: str) -> tuple[str,
     """
     current = KubeObject(obj)
     for _ in range(4):
-        owner = current.owner
+        owner = Pod(current).workload if kind == "Pod" else current.owner
         if not owner:
             break
         parent = snapshot.find(owner.kind, current.namespace, owner.name)
-        if parent is None and owner.kind == "ReplicaSet":  # not watched, but named after its Deployment plus a hash
-            return "Deployment", owner.name.rpartition("-")[0]
         if parent is None:
             return owner.kind, owner.name
         current = parent

@@ -26,6 +26,9 @@ RELEASE_NAMESPACE_ANNOTATION = "meta.helm.sh/release-namespace"
 RELEASE_FIELD = ("f:metadata", "f:annotations", f"f:{RELEASE_ANNOTATION}")
 #: the API server sets this label on every namespace, with the namespace's name as the value
 NAMESPACE_LABEL = "kubernetes.io/metadata.name"
+#: the labels that a StatefulSet and a Deployment put on their pods
+POD_NAME_LABEL = "statefulset.kubernetes.io/pod-name"
+TEMPLATE_HASH_LABEL = "pod-template-hash"
 #: where the ServiceAccount token is mounted in a container
 TOKEN_FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount"  # noqa: S105 - a path
 #: the containers that service meshes add to a pod
@@ -314,6 +317,27 @@ class Pod(KubeObject):
     def has_ended(self) -> bool:
         """Whether the pod has terminated or is being deleted."""
         return self.phase in {"Succeeded", "Failed"} or self.is_being_deleted
+
+    @property
+    def workload(self) -> ObjectReference:
+        """The kind and name of the workload that the pod was created for, or an empty view for a bare pod.
+
+        Unlike `owner`, it leads through the ReplicaSet to the Deployment, and is still known after the pod is orphaned.
+        """
+        if self.labels.get(POD_NAME_LABEL) == self.name:  # a copy of the pod has the label, but another name
+            return ObjectReference({"kind": "StatefulSet", "name": self.name.rpartition("-")[0]})
+        owner = self.owner
+        if owner.kind == "ReplicaSet":  # named after its Deployment, plus the hash
+            return ObjectReference({"kind": "Deployment", "name": owner.name.rpartition("-")[0]})
+        if owner or TEMPLATE_HASH_LABEL not in self.labels:
+            return owner
+        deployment = self.meta.text("generateName").rpartition(f"-{self.labels[TEMPLATE_HASH_LABEL]}-")[0]
+        return ObjectReference({"kind": "Deployment", "name": deployment} if deployment else None)
+
+    @property
+    def is_orphaned(self) -> bool:
+        """Whether the pod has lost its controller, so that nothing would replace it."""
+        return not self.owner and bool(self.workload)
 
 
 class Workload(KubeObject):

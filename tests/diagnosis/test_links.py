@@ -10,6 +10,7 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.finding import ClusterItem
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Facts, FindingDraft
+from bevel_tui.records.objects import POD_NAME_LABEL
 from bevel_tui.records.snapshot import (
     Access,
     ChangedObject,
@@ -302,6 +303,9 @@ def test_a_rollback_also_deletes_the_pod_that_is_stuck() -> None:
     changed = ChangedObject("StatefulSet", "org", "node", "node", 1, ("template.spec.containers[0].image",))
     ready = {"conditions": [{"type": "Ready", "status": "True"}]}
     statuses = {"node-0": {}, "node-1": ready, "other-0": {}}
-    pods = tuple({"metadata": {"name": name, "namespace": "org"}, "status": one} for name, one in statuses.items())
+    pods = tuple(
+        {"metadata": {"name": name, "namespace": "org", "labels": {POD_NAME_LABEL: name}}, "status": status}
+        for name, status in statuses.items()
+    )
     found = diagnose(Snapshot(NOW, (ClusterSnapshot("east", NOW, {"Pod": pods}, changed=(changed,)),))).findings
     assert [str(one.command).rpartition(" delete pod ")[2] for one in found if one.code == "CHANGED"] == ["node-0"]

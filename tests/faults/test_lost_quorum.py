@@ -138,7 +138,7 @@ async def test_a_chain_that_grew_from_one_validator_returns_without_volumes(depl
     ((height, first),) = read_blocks(testbed, "west").values()
     await testbed.restore(backup, tmp_path, volumes=False)
     refusal = (await testbed.deploy())[-1]
-    assert "-n beta-bes scale statefulset besu-node-member-beta-1 --replicas=0" in refusal.remedy
+    assert "-n beta-bes scale --replicas=0 statefulset besu-node-member-beta-1" in refusal.remedy
     await scale(testbed.world, find_nodes(testbed.world, "member"), 0)
     await testbed.back_up("saved", "west")
     await testbed.recover()

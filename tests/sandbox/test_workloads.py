@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.records.objects import Pod, Workload
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.workloads import api_writes as cluster_writer
 from bevel_tui.sandbox.workloads import watch_cache
@@ -121,6 +122,34 @@ async def test_a_pod_that_never_became_ready_keeps_its_template(
         await box.clients["east"].delete(ObjectRef("v1", "Pod", "db-0", "test"))
     await box.until("east", ("StatefulSet",), lambda: state().get("readyReplicas") == 1)
     assert box.state("east", "Pod", "db-0")["spec"]["containers"][0]["image"] == "example.com/right:1"
+
+
+@pytest.mark.parametrize("kinds", [["StatefulSet"], ["Deployment"], ["Deployment", "ReplicaSet"]], ids="-".join)
+async def test_recreated_workload_adopts_only_the_orphans_that_it_selects(box: Box, kinds: list[str]) -> None:
+    client = box.clients["east"]
+    labels = {"app": "web"}
+    spec = {"selector": {"matchLabels": labels}, "template": pod_template(labels)}
+    workload = {
+        "apiVersion": "apps/v1",
+        "kind": kinds[0],
+        "metadata": {"name": "web", "namespace": "test"},
+        "spec": spec,
+    }
+    stranger = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "web-1", "namespace": "test"}}
+
+    async def create_workload() -> dict[str, bool]:
+        await box.apply("east", workload)
+        await box.until("east", kinds[:1], lambda: Workload(box.state("east", kinds[0], "web")).ready_replicas)
+        return {pod.uid: bool(pod.owner) for pod in map(Pod, await client.list("v1", "Pod", "test"))}
+
+    await box.apply("east", {**stranger, "spec": spec["template"]["spec"]})
+    before = await create_workload()
+    for kind in kinds:
+        (owner,) = await client.list("apps/v1", kind, "test")
+        await client.delete(Workload(owner).ref, propagation="Orphan")
+        await box.until("east", (kind,), lambda kind=kind: not box.world.sites["east"].view.all(kind, "test"))
+    assert await create_workload() == before
+    assert sorted(before.values()) == [False, True]
 
 
 async def test_deployment_rolls_and_reports(box: Box) -> None:

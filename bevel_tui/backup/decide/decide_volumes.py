@@ -14,6 +14,7 @@ from typing import Literal
 from bevel_tui.backup.backup_file import SavedVolume
 from bevel_tui.backup.decide.volume_nodes import WORKLOAD_KINDS, OrganizationLocation, VolumeNode, list_volume_nodes
 from bevel_tui.kubernetes_objects.argocd import get_argocd_application
+from bevel_tui.kubernetes_objects.workload_pods import refuse_orphans
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.operations.object_parts import select_fields
 from bevel_tui.plan.decide.proposal import Proposal
@@ -156,10 +157,12 @@ def _list_claim_names(proposal: Proposal, organization: Organization) -> set[str
 def _plan_organization(
     proposal: Proposal, organization: Organization, nodes: Sequence[VolumeNode], method: Method
 ) -> OrganizationVolumes:
-    """Plan the backup of these nodes' volumes. Raises BevelError if the user does not have the required permissions."""
+    """Plan the backup of these nodes' volumes. Raises BevelError if the user lacks permissions or a node cannot be stopped."""
     running = proposal.running
     namespace = namespace_of(proposal.network, organization)
     require_volume_permissions(running, organization.cluster, namespace, method)
+    workloads = [workload for node in nodes for workload in node.replicas]
+    refuse_orphans(organization.cluster, running.list_orphans(organization.cluster, workloads))
     usable: list[tuple[VolumeNode, dict[str, KubeObject]]] = []
     problems: list[str] = []
     for node, claims in pair_each(partial(_read_claims, running), nodes):

@@ -17,6 +17,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.catch_up_watch import POLL_SECONDS
 from bevel_tui.clusters.nodes.node_pods import NodePods, find_pod_rebuild, has_started, is_ready
 from bevel_tui.clusters.wait_until_gone import wait_for_pods
+from bevel_tui.kubernetes_objects.workload_pods import refuse_orphans
 from bevel_tui.network.catch_up import CatchUpTracker, NodeReading
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.commands import kubectl
@@ -46,7 +47,11 @@ async def read_pods(node: NodePods) -> list[Pod]:
 
 
 async def delete_pods(access: ConnectedCluster, pods: Sequence[Object]) -> set[str]:
-    """Delete pods so that their controllers replace them, and return their UIDs. May raise ApiError."""
+    """Delete pods so that their controllers replace them, and return their UIDs.
+
+    Raise BevelError if nothing would replace one of them. May raise ApiError.
+    """
+    refuse_orphans(access.name, [pod for pod in map(Pod, pods) if pod.is_orphaned])
     uids = set()
     for pod in map(Pod, pods):
         await access.client.delete(ObjectRef("v1", "Pod", pod.name, pod.namespace), uid=pod.uid)

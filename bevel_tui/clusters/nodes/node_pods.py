@@ -13,6 +13,7 @@ from dataclasses import dataclass
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.node_roles import STARTUP_LOG_TIMEOUT, read_rebuild, reports_consensus, reports_start
+from bevel_tui.kubernetes_objects.workload_pods import is_pod_of
 from bevel_tui.network.model import Network
 from bevel_tui.plan.observed.node_roles import find_consensus_container, find_endorser
 from bevel_tui.platforms.common.checks import LedgerRebuild
@@ -60,13 +61,8 @@ class NodePods:
         return cls(access, str(step.namespace), step.release, replicas, step.chart, network, role)
 
     def owns(self, pod: Object) -> bool:
-        """Return whether a pod belongs to the node. A Deployment's pods are matched through their ReplicaSets."""
-        return any(
-            (workload.kind, workload.name) == (owner.kind, owner.name)
-            or (owner.kind == "ReplicaSet" and re.fullmatch(re.escape(workload.name) + r"-[a-z0-9]+", owner.name))
-            for owner in Pod(pod).owners
-            for workload in self.replicas
-        )
+        """Return whether a pod belongs to the node."""
+        return any(is_pod_of(workload, Pod(pod)) for workload in self.replicas)
 
 
 def is_ready(pod: Pod) -> bool:
@@ -115,4 +111,4 @@ def _is_companion(node: NodePods, pod: Pod) -> bool:
     program = find_consensus_container(node.chart) or find_endorser(node.chart)
     if program is None or len(node.replicas) == 1:
         return False
-    return pod.owner.kind != program.kind or not re.fullmatch(program.workload, pod.owner.name)
+    return pod.workload.kind != program.kind or not re.fullmatch(program.workload, pod.workload.name)

@@ -5,8 +5,7 @@ from __future__ import annotations
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.shares import list_lapses
 from bevel_tui.diagnosis.health.stop_states import list_judged_services
-from bevel_tui.diagnosis.object_fields import workload_of
-from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, index_pods
 from bevel_tui.network.fatal_losses import FatalLoss, Host, list_fatal_losses
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
@@ -33,10 +32,5 @@ def _list_hosts(snapshot: Snapshot, state: NodeState) -> set[Host]:
     cluster = snapshot.cluster(state.cluster)
     if cluster is None or not state.workloads:
         return set()
-    hosts = set()
-    for pod in cluster.of("Pod"):
-        if pod.namespace == state.node.namespace and pod.is_ready and pod.pod_spec.node_name:
-            kind, name = workload_of(cluster, pod, "Pod")
-            if f"{kind}/{state.node.namespace}/{name}" == state.workloads[0]:
-                hosts.add(Host(state.cluster, pod.pod_spec.node_name))
-    return hosts
+    pods = index_pods(cluster).get(state.workloads[0], ())
+    return {Host(state.cluster, pod.pod_spec.node_name) for pod in pods if pod.is_ready and pod.pod_spec.node_name}

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 from typing import Literal
 
-from bevel_tui.diagnosis.object_fields import list_claim_names, workload_of
+from bevel_tui.diagnosis.object_fields import list_claim_names
 from bevel_tui.diagnosis.relations.clocks import correct_block_age
 from bevel_tui.diagnosis.relations.network_presence import list_gone_steps
 from bevel_tui.network.load import parse_stored
@@ -397,12 +397,12 @@ def _measure_age(cluster: ClusterSnapshot, moment: float | None) -> float:
 
 
 def index_pods(cluster: ClusterSnapshot) -> dict[str, list[Pod]]:
-    """Return a cluster's pods, grouped by the key of their workload."""
+    """Return a cluster's pods, grouped by the key of their workload, whether or not that still exists."""
     if "pods by workload" not in cluster.memo:
         index: dict[str, list[Pod]] = {}
         for pod in cluster.of("Pod"):
-            kind, name = workload_of(cluster, pod, "Pod")
-            index.setdefault(f"{kind}/{pod.namespace}/{name}", []).append(pod)
+            workload = pod.workload
+            index.setdefault(f"{workload.kind}/{pod.namespace}/{workload.name}", []).append(pod)
         cluster.memo["pods by workload"] = index
     pods: dict[str, list[Pod]] = cluster.memo["pods by workload"]
     return pods

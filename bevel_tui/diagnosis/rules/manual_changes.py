@@ -14,7 +14,7 @@ from typing import Literal
 
 from bevel_tui.diagnosis.configuration.descriptions import describe_age
 from bevel_tui.diagnosis.finding import ClusterItem, Pending, cluster_rule
-from bevel_tui.diagnosis.object_fields import list_mounted_objects, workload_of
+from bevel_tui.diagnosis.object_fields import list_mounted_objects
 from bevel_tui.diagnosis.relations.ledger_nodes import index_pods
 from bevel_tui.diagnosis.rules.ledger_settings import summarize_differences
 from bevel_tui.kubernetes_objects.changed_objects import (
@@ -193,8 +193,7 @@ def _is_harmless_limit_increase(cluster: ClusterSnapshot, change: ChangedObject)
         before, after = (number(value) for value in change.values.get(field, ("", "")))
         if ".resources.limits." not in field or before is None or after is None or after < before:
             return False
-    pods = (pod for pod in cluster.of("Pod") if pod.namespace == change.namespace)
-    phases = {pod.phase for pod in pods if workload_of(cluster, pod, "Pod") == (change.kind, change.name)}
+    phases = {pod.phase for pod in _list_workload_pods(cluster, change)}
     return bool(change.fields) and phases == {"Running"}
 
 
@@ -264,8 +263,11 @@ def _find_stuck_pods(snapshot: ClusterSnapshot, change: ChangedObject) -> list[s
     """
     if change.kind != "StatefulSet" or not any(path.startswith("template.") for path in change.fields):
         return []
-    unready_pods = (pod for pod in snapshot.of("Pod") if pod.namespace == change.namespace and not pod.is_ready)
-    return [pod.name for pod in unready_pods if pod.name.rpartition("-")[0] == change.name]
+    return [pod.name for pod in _list_workload_pods(snapshot, change) if not pod.is_ready]
+
+
+def _list_workload_pods(snapshot: ClusterSnapshot, change: ChangedObject) -> Sequence[Pod]:
+    return index_pods(snapshot).get(f"{change.kind}/{change.namespace}/{change.name}", ())
 
 
 def find_consuming_pods(snapshot: ClusterSnapshot, change: ChangedObject) -> list[str]:

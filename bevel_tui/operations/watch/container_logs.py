@@ -172,7 +172,7 @@ class RunningLogs:
             lines = await client.logs(*request.place, tail=self.LINES, since=self.SINCE, size=self.BYTES)
             return select_known_lines(lines)
 
-        requests = list_running_containers(*(pod for pod in pods if pod.owner.kind == "StatefulSet"))
+        requests = list_running_containers(*(pod for pod in pods if pod.workload.kind == "StatefulSet"))
         logs = await read_logs(requests[: self.CONTAINERS], read_known_lines)
         last_lines = self.lines
         self.lines = {key: lines for key, lines in logs.items() if lines}

@@ -27,7 +27,7 @@ from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.actions import Action
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, build_rollback, kubectl
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
-from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot, ReleaseState, Snapshot, object_key
 from bevel_tui.text.shell import quoted
 
@@ -111,7 +111,7 @@ class _SelectedObject:
         obj = self.cluster.find(self.kind, self.namespace, self.name)
         if obj is None:
             return
-        if self.kind == "Pod":
+        if isinstance(obj, Pod) and not obj.is_orphaned:
             yield self._make_action(
                 kind="restart-pod",
                 title=f"Restart pod {self._qualify(self.name)}?",

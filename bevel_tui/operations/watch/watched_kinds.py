@@ -88,6 +88,7 @@ API_VERSION = {watched.kind: watched.api_version for watched in KINDS}
 
 _META = (
     "name",
+    "generateName",
     "namespace",
     "uid",
     "resourceVersion",

@@ -97,8 +97,7 @@ def _list_refused_genesis(proposal: PlannedProposal) -> list[Effect]:
     reason = record.genesis_refusal(genesis.data)
     if reason is None:
         return []
-    nodes = map(Workload, running.list(first.cluster, "apps/v1", "StatefulSet", namespace))
-    if any(node.ready_replicas for node in nodes):
+    if any(node.ready_replicas for node in running.namespace(first.cluster, namespace).stateful_sets):
         return []
     use = _describe_use(proposal, first)
     return [replace(use, action="use-genesis", subject=reason, consents=frozenset({GENESIS}), name=GENESIS)]

@@ -17,6 +17,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any, ClassVar, Generic, TypeVar, cast
 
+from bevel_tui.kubernetes_objects.workload_pods import is_pod_of, list_deleted_sets
 from bevel_tui.plan.observed import cluster_identities, stored_records
 from bevel_tui.plan.observed.placement import NetworkPlacement, NetworkSite, Standing, resolve_placement
 from bevel_tui.plan.observed.stored_records import StoredHistory
@@ -24,7 +25,7 @@ from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, KubeObject, Object, Workload
+from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, KubeObject, Object, Pod, Workload
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
@@ -230,6 +231,14 @@ class ObservedState:
             if any(is_claim_of(claim.name, stateful_set.name) for stateful_set in sets)
         )
 
+    def list_orphans(self, cluster: str, workloads: Iterable[ObjectRef]) -> Sequence[Pod]:
+        """Return the pods that are still running although their workload, one of `workloads`, has been deleted."""
+        orphans: list[Pod] = []
+        for ref in select_each(lambda ref: self.find(cluster, ref) is None, workloads):
+            pods = map(Pod, self.namespace(cluster, ref.namespace).pods)
+            orphans += (pod for pod in pods if is_pod_of(ref, pod) and not pod.has_ended)
+        return orphans
+
     def has_data(self, step: Step) -> bool:
         """Return whether a release has volumes or objects created by its Jobs, both of which outlive the release."""
         if not isinstance(step, ReleaseStep):
@@ -345,5 +354,8 @@ class ObservedNamespace:
 
     @property
     def stateful_sets(self) -> tuple[Workload, ...]:
-        """The StatefulSets in the namespace."""
-        return tuple(map(Workload, self.running.list(self.cluster, "apps/v1", "StatefulSet", self.name)))
+        """The StatefulSets in the namespace, including the deleted ones whose pods are still running."""
+        listings = (("apps/v1", "StatefulSet"), ("v1", "Pod"))
+        objects, pods = apply_to_each(lambda each: self.running.list(self.cluster, *each, self.name), listings)
+        existing = tuple(map(Workload, objects))
+        return (*existing, *list_deleted_sets(existing, pods))

@@ -28,7 +28,7 @@ from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME
-from bevel_tui.records.objects import Object, Workload
+from bevel_tui.records.objects import Object
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
@@ -268,8 +268,8 @@ def _list_missing_nodes(founding: Network, organization: Organization, running: 
     installed = running.namespace(organization.cluster, namespace).releases
     absent = [r for r in releases(founding, organization) if r.role in _KNOWN_BY_ALL and r.name not in installed]
     # Argo CD applies releases without creating Helm records
-    sets = running.list(organization.cluster, "apps/v1", "StatefulSet", namespace) if absent else ()
-    workloads = {("StatefulSet", stateful_set.name) for stateful_set in map(Workload, sets)}
+    sets = running.namespace(organization.cluster, namespace).stateful_sets if absent else ()
+    workloads = {("StatefulSet", stateful_set.name) for stateful_set in sets}
     return [
         f"{organization.name}: {release.role} {release.name} is not running in namespace {namespace}"
         for release in absent

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass
+from functools import partial
 
+from bevel_tui.kubernetes_objects.workload_pods import refuse_orphans
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed.observed_state import apply_to_each
 from bevel_tui.plan.observed.organization_certificates import OrganizationCertificates, find_preparing_container
+from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.membership import ADMISSION_UNDONE, CONSENTER_JOINS, CONSENTER_LEAVES
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
@@ -61,15 +64,22 @@ def list_due_renewals(proposal: Proposal, scope: RenewalScope) -> RenewalProposa
 def decide_renewal(proposal: Proposal, scope: RenewalScope) -> RenewalProposal:
     """Return the renewals that are due.
 
-    Unlike `list_due_renewals`, raise BevelError if an affected organization is stopped, or a change of orderers is
-    unfinished. The latter does not apply once a certificate has expired, because the change could then never finish.
+    Unlike `list_due_renewals`, raise BevelError if an affected organization is stopped or has orphaned pods, or a change
+    of orderers is unfinished. The last does not apply once a certificate has expired: the change could then never finish.
     """
     renewal = list_due_renewals(proposal, scope)
     due = [organization for organization in renewal.organizations if organization.due or organization.ca_due]
     if due and not any(report.ends <= proposal.running.time for report in renewal.list_reports()):
         _refuse_during_orderer_change(proposal)
+    names = {report.organization for report in renewal.list_reports() if report.state == "due"}
+    apply_to_each(partial(_refuse_orphaned_nodes, proposal), sorted(names))
     apply_to_each(lambda organization: find_preparing_container(organization, proposal.running), due)
     return renewal
+
+
+def _refuse_orphaned_nodes(proposal: Proposal, organization: str) -> None:
+    for step in filter(proposal.running.is_own, select_releases(proposal.plan.steps, organization)):
+        refuse_orphans(step.cluster, proposal.running.list_orphans(step.cluster, list_rendered(step, "StatefulSet")))
 
 
 def _refuse_during_orderer_change(proposal: Proposal) -> None:

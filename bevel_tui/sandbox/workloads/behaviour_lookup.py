@@ -8,9 +8,6 @@ from dataclasses import dataclass
 from functools import cache
 
 from bevel_tui.charts.pod_behaviour import Behaviour, ChartBehaviour
-from bevel_tui.records.objects import Object
-from bevel_tui.sandbox.workloads.api_writes import get_controller_reference
-from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,16 +37,3 @@ class Catalogue:
             if match := name.fullmatch(workload):
                 return ContainerBehaviourMatch(behaviour, match.groupdict())
         return None
-
-
-def workload_of(view: WatchCache, pod: Object) -> tuple[str, str]:
-    """Return the kind and name of the workload that owns a pod, resolving a ReplicaSet to its Deployment."""
-    owner = get_controller_reference(pod)
-    if owner is None:
-        return "Pod", pod["metadata"]["name"]
-    if owner["kind"] == "ReplicaSet":
-        replica_set = view.get("ReplicaSet", pod["metadata"]["namespace"], owner["name"])
-        deployment = get_controller_reference(replica_set) if replica_set else None
-        if deployment:
-            return deployment["kind"], deployment["name"]
-    return owner["kind"], owner["name"]

@@ -11,11 +11,11 @@ from typing import Protocol
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.reachability.probe_pod.job import ROLE_PROBE
-from bevel_tui.records.objects import ContainerSpec, ContainerStatus, KubeObject, MutableObject, Object
+from bevel_tui.records.objects import ContainerSpec, ContainerStatus, KubeObject, MutableObject, Object, Pod
 from bevel_tui.sandbox.apiserver.admission.mesh_injection import PROXIES
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
-from bevel_tui.sandbox.workloads.behaviour_lookup import ContainerBehaviourMatch, workload_of
+from bevel_tui.sandbox.workloads.behaviour_lookup import ContainerBehaviourMatch
 from bevel_tui.sandbox.workloads.connections import ADDRESS, resolves
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
 from bevel_tui.sandbox.workloads.fake_probe_pod import own_role, simulate
@@ -155,15 +155,15 @@ class ContainerRun:
     # ------------------------------------------------------------ lifecycle
 
     def _find_behaviour(self) -> ContainerBehaviourMatch | None:
-        kind, workload = workload_of(self.site.view, self.pod.pod)
-        return self.world.catalogue.find(kind, workload, self.name)
+        workload = Pod(self.pod.pod).workload
+        return self.world.catalogue.find(workload.kind, workload.name, self.name)
 
     def _is_task(self, part: ContainerBehaviourMatch | None) -> bool:
         """Return whether the container runs to completion, as opposed to running as a server."""
         if self.init or (part and part.behaviour.kind == "Job"):
             return True
-        kind, _ = workload_of(self.site.view, self.pod.pod)
-        return kind == "Job" or (kind == "Pod" and self.pod.policy != "Always")
+        kind = Pod(self.pod.pod).workload.kind
+        return kind == "Job" or (not kind and self.pod.policy != "Always")
 
     async def run(self) -> bool:
         """Run the container, restarting it as its policy requires, and return whether it ultimately succeeded."""
@@ -408,7 +408,7 @@ class ContainerRun:
         secret_names = [part.fill(name) for name in part.behaviour.waits_for]
         view = self.site.view
         namespace = self.pod.namespace
-        kind = "Orderer" if "orderer" in workload_of(view, self.pod.pod)[1] else "Peer"
+        kind = "Orderer" if "orderer" in Pod(self.pod.pod).workload.name else "Peer"
 
         def has_secrets() -> bool:
             return all(view.get("Secret", namespace, name) for name in secret_names)

@@ -8,8 +8,8 @@ import secrets
 from collections.abc import Mapping
 
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.records.objects import MutableObject, Object, Workload
-from bevel_tui.sandbox.workloads.api_writes import build_owner_metadata, get_controller_reference
+from bevel_tui.records.objects import KubeObject, MutableObject, Object, Workload, matches_selector
+from bevel_tui.sandbox.workloads.api_writes import build_owner_metadata, get_controller_reference, retry_request
 from bevel_tui.sandbox.workloads.controller import Controller, Key, object_key
 from bevel_tui.sandbox.workloads.shared_state import Site, World
 from bevel_tui.sandbox.workloads.watch_cache import build_object
@@ -37,6 +37,10 @@ class WorkloadController(Controller):
         owner = get_controller_reference(dependent)
         if owner and owner["kind"] == self.kind:
             self._add((dependent["metadata"]["namespace"], owner["name"]))
+        elif not owner:
+            for workload in self.view.all(self.kind, dependent["metadata"]["namespace"]):
+                if self._can_adopt(workload, dependent):
+                    self._add(object_key(workload))
 
     def _queue_neighbours(self, _change: str, _kind: str, changed_object: MutableObject) -> None:
         """Queue every workload of this kind in the changed object's namespace."""
@@ -45,8 +49,32 @@ class WorkloadController(Controller):
 
     async def reconcile(self, key: Key) -> None:
         owner = self.view.get(self.kind, *key)
-        if owner is not None and not owner["metadata"].get("deletionTimestamp"):
+        if owner is not None and not owner["metadata"].get("deletionTimestamp") and await self._adopt_orphans(owner):
             await self._sync(owner)
+
+    def _can_adopt(self, owner: Object, dependent: Object) -> bool:
+        selector = Workload(owner).spec.part("selector")
+        return bool(selector) and matches_selector(selector, KubeObject(dependent).labels)
+
+    async def _adopt_orphans(self, owner: MutableObject) -> bool:
+        """Adopt the selected dependents that have no controller. Return False if the owner turns out to be deleted.
+
+        The owner is read again first, because the cache can show the orphans before the deletion that made them.
+        [kubernetes: pkg/controller/controller_ref_manager.go, ClaimObject and RecheckDeletionTimestamp]
+        """
+        orphans = []
+        for dependent in self.view.all(self.dependent, owner["metadata"]["namespace"]):
+            is_free = not get_controller_reference(dependent) and not KubeObject(dependent).is_being_deleted
+            if is_free and self._can_adopt(owner, dependent):
+                orphans.append(dependent)
+        if not orphans:
+            return True
+        fresh = KubeObject(await retry_request(lambda: self.writer.client.get(KubeObject(owner).ref)))
+        if fresh.uid != owner["metadata"]["uid"] or fresh.is_being_deleted:
+            return False
+        for orphan in orphans:
+            await self.writer.update(orphan, metadata=build_owner_metadata(owner))
+        return True
 
     async def _sync(self, owner: MutableObject) -> None:
         """Reconcile a workload that is not being deleted, and update its status."""
@@ -79,6 +107,7 @@ class WorkloadController(Controller):
         body.setdefault("restartPolicy", "Always")
         account = body.setdefault("serviceAccountName", body.get("serviceAccount") or "default")
         metadata = {
+            "generateName": f"{owner_name}-",
             "labels": {**template.labels, **labels},
             "annotations": dict(template.annotations),
             **build_owner_metadata(owner),

@@ -6,8 +6,8 @@ import base64
 
 from bevel_tui.charts.pod_behaviour import ServedPort
 from bevel_tui.kubernetes_objects.cluster_dns import COREDNS, DEFAULT_DOMAIN, list_cluster_domains, strip_service_suffix
-from bevel_tui.records.objects import Object
-from bevel_tui.sandbox.workloads.behaviour_lookup import ContainerBehaviourMatch, workload_of
+from bevel_tui.records.objects import Object, Pod
+from bevel_tui.sandbox.workloads.behaviour_lookup import ContainerBehaviourMatch
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.services import target_port
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
@@ -56,10 +56,10 @@ def find_pod_component(world: World, site: Site, pod: Object, port: int) -> Comp
     """Return the component that listens on a pod's port, or None if there is none."""
     if world.only_ports and world.only_ports.get(pod["metadata"]["uid"], port) != port:
         return None
-    kind, workload = workload_of(site.view, pod)
+    workload = Pod(pod).workload
     is_known_chart = False
     for container in pod["spec"].get("containers") or ():
-        part = world.catalogue.find(kind, workload, container["name"])
+        part = world.catalogue.find(workload.kind, workload.name, container["name"])
         is_known_chart = is_known_chart or part is not None
         container_ports = {p.get("containerPort") for p in container.get("ports") or ()}
         for serves in part.behaviour.serves if part else ():

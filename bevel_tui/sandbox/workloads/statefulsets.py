@@ -6,7 +6,6 @@ Pods are created in order unless the pod management policy is Parallel.
 from __future__ import annotations
 
 from bevel_tui.records.objects import MutableObject, Object, Pod, Workload
-from bevel_tui.sandbox.workloads.api_writes import build_owner_metadata
 from bevel_tui.sandbox.workloads.controller import object_key
 from bevel_tui.sandbox.workloads.jobs import is_ready, phase
 from bevel_tui.sandbox.workloads.pod_templates import WorkloadController, template_hash
@@ -38,7 +37,6 @@ class StatefulSets(WorkloadController):
         spec = owner["spec"]
         wanted_replicas = spec.get("replicas", 1)
         update = f"{name}-{template_hash(spec['template'])}"
-        await self._adopt_pods(owner)
         await self._run_pass(owner, wanted_replicas, update)
         pods = self._find_pods(owner)
         current_set = self.view.get("StatefulSet", namespace, name) or owner
@@ -60,13 +58,9 @@ class StatefulSets(WorkloadController):
         }
         await self._write_status(owner, status)
 
-    async def _adopt_pods(self, owner: MutableObject) -> None:
-        """Adopt the orphaned pods of a previous StatefulSet with the same name."""
-        namespace, name = object_key(owner)
-        for number in range(owner["spec"].get("replicas", 1)):
-            pod = self.view.get("Pod", namespace, f"{name}-{number}")
-            if pod is not None and not pod["metadata"].get("ownerReferences"):
-                await self.writer.update(pod, metadata=build_owner_metadata(owner))
+    def _can_adopt(self, owner: Object, dependent: Object) -> bool:
+        is_member = dependent["metadata"]["name"].rpartition("-")[0] == owner["metadata"]["name"]
+        return is_member and super()._can_adopt(owner, dependent)
 
     def _find_pods(self, owner: MutableObject) -> dict[int, MutableObject]:
         pods = {pod["metadata"]["name"].rpartition("-")[2]: pod for pod in self._list_dependents(owner)}

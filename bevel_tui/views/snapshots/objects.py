@@ -22,7 +22,7 @@ class ScreenSubject(NamedTuple):
 
 
 def find_pods(snapshot: Snapshot, subject: ScreenSubject) -> list[Pod]:
-    """Return the subject itself if it is a pod, or else the pods that it owns, directly or through a ReplicaSet."""
+    """Return the subject itself if it is a pod, or else the pods that it owns or that were created for it."""
     cluster = snapshot.cluster(subject.cluster)
     namespace = subject.namespace or None
     if cluster is None:
@@ -30,15 +30,8 @@ def find_pods(snapshot: Snapshot, subject: ScreenSubject) -> list[Pod]:
     pods = [pod for pod in cluster.of("Pod") if pod.namespace == namespace]
     if subject.kind == "Pod":
         return [pod for pod in pods if pod.name == subject.name]
-    owners = {(subject.kind, subject.name)}
-    for replica_set in cluster.of("ReplicaSet"):
-        if replica_set.namespace == namespace and _is_owned(replica_set, owners):
-            owners.add(("ReplicaSet", replica_set.name))
-    return [pod for pod in pods if _is_owned(pod, owners)]
-
-
-def _is_owned(obj: KubeObject, owners: Container[tuple[str, str]]) -> bool:
-    return any((owner.kind, owner.name) in owners for owner in obj.owners)
+    key = (subject.kind, subject.name)
+    return [pod for pod in pods if key in ((pod.owner.kind, pod.owner.name), (pod.workload.kind, pod.workload.name))]
 
 
 def find_containers(snapshot: Snapshot, subject: ScreenSubject) -> tuple[tuple[str, str], ...]:

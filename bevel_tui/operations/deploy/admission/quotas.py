@@ -88,12 +88,8 @@ def select_replaced_pods(releases: Iterable[PlannedRelease], pods: Iterable[Pod]
     """Return the active pods that belong to the long-running workloads of `releases`."""
     refs = (item.ref for release in releases for item in release.step.expects if item.ref.kind != "Job")
     names = {(ref.namespace, ref.name) for ref in refs}
-    selected = []
-    for pod in pods:
-        workload = pod.owner.name.rpartition("-")[0] if pod.owner.kind == "ReplicaSet" else pod.owner.name
-        if (pod.namespace, workload) in names and pod.phase not in ("Succeeded", "Failed"):
-            selected.append(pod)
-    return selected
+    active = (pod for pod in pods if pod.phase not in ("Succeeded", "Failed"))
+    return [pod for pod in active if (pod.namespace, pod.workload.name) in names]
 
 
 def _sum_replaced(releases: Sequence[PlannedRelease], pods: Iterable[Pod], claims: Iterable[KubeObject]) -> Usage:

@@ -16,6 +16,7 @@ from bevel_tui.kubernetes_objects.comparison import (
     list_editors,
     omit_deployed_fields,
 )
+from bevel_tui.kubernetes_objects.workload_pods import is_pod_of
 from bevel_tui.operations.deploy.install.helm_field_manager import migrate_field_manager
 from bevel_tui.plan.decide.steps.manual_changes import KINDS, find_object, is_compared, locate_object
 from bevel_tui.platforms.common.pod_policy import qualify_image
@@ -152,7 +153,7 @@ async def _refuse_downgrade(client: ClusterClient, pair: _ObjectPair, *, is_manu
     for planned in Workload(pair.deployed).pod_spec.all_containers:
         live_image = live_images.get(planned.name, "")
         planned_image = planned.image
-        if not is_newer(live_image, planned_image) or not await _has_run(client, ref, live, live_image):
+        if not is_newer(live_image, planned_image) or not await _has_run(client, ref, live_image):
             continue
         reason = "The newer version may have converted the node's data to a format that the older version cannot read."
         comparison = (
@@ -172,15 +173,13 @@ async def _refuse_downgrade(client: ClusterClient, pair: _ObjectPair, *, is_manu
         )
 
 
-async def _has_run(client: ClusterClient, ref: ObjectRef, live: Workload, image: str) -> bool:
+async def _has_run(client: ClusterClient, ref: ObjectRef, image: str) -> bool:
     """Return whether any of the workload's pods has started a container with `image`.
 
     The kubelet only reports an imageID once the container has started.
     """
     pods = map(Pod, await client.list("v1", "Pod", ref.namespace))
-    statuses = [
-        status for pod in pods if live.match_labels.items() <= pod.labels.items() for status in pod.all_statuses
-    ]
+    statuses = [status for pod in pods if is_pod_of(ref, pod) for status in pod.all_statuses]
     return any(status.flag("imageID") and status.image.endswith(image) for status in statuses)
 
 

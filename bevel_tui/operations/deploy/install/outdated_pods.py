@@ -11,9 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from bevel_tui.diagnosis.relations.rollouts import REVISION
-from bevel_tui.records.objects import KubeObject, Pod, Workload
-
-TEMPLATE = "pod-template-hash"
+from bevel_tui.records.objects import TEMPLATE_HASH_LABEL, KubeObject, Pod, Workload
 
 
 def find_stuck_pods(stateful_set: KubeObject, pods: Iterable[Pod]) -> tuple[Pod, ...]:
@@ -39,12 +37,13 @@ def find_outdated_pods(stateful_sets: Iterable[KubeObject], pods: Sequence[Pod])
     outdated = [pod for stateful_set in stateful_sets for pod in _select_outdated_in_set(stateful_set, pods)]
     by_deployment: dict[str, list[Pod]] = {}
     for pod in pods:
-        if pod.owner.kind == "ReplicaSet" and TEMPLATE in pod.labels:
-            by_deployment.setdefault(pod.owner.name.rpartition("-")[0], []).append(pod)
+        if pod.workload.kind == "Deployment" and TEMPLATE_HASH_LABEL in pod.labels:
+            by_deployment.setdefault(pod.workload.name, []).append(pod)
     for deployment_pods in by_deployment.values():
         # ReplicaSets are not watched, so assume that the newest pod has the latest template.
         newest = max(deployment_pods, key=lambda pod: pod.created_at or 0.0)
-        outdated += [pod for pod in deployment_pods if pod.labels[TEMPLATE] != newest.labels[TEMPLATE]]
+        latest_hash = newest.labels[TEMPLATE_HASH_LABEL]
+        outdated += [pod for pod in deployment_pods if pod.labels[TEMPLATE_HASH_LABEL] != latest_hash]
     return frozenset(pod.uid for pod in outdated)
 
 

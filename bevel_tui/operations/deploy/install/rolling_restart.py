@@ -51,6 +51,9 @@ async def order_node_changes(ctx: RunContext, needs: Needs) -> Needs:
         if any(node in changing for node in lane):
             needs = _order_lane(ctx, needs, lane, down)
     ctx.schedule.in_turn = frozenset(node.id for node in changing if node not in down)
+    # An installation that adopts orphaned pods has milestones, which must not let the next node's turn begin.
+    for step_id in ctx.schedule.in_turn:
+        ctx.schedule.parts.pop(step_id, None)
     blocked_ids = add_dependent_ids(needs, ctx.schedule.in_turn)
     stops.guard_services(_list_guarded_services(ctx, nodes, leaving, gone, blocked_ids))
     ctx.schedule.stops = stops
@@ -96,7 +99,13 @@ def _is_managed(ctx: RunContext, node: LedgerNode) -> bool:
 
 def _is_absent(ctx: RunContext, node: LedgerNode) -> bool:
     """Return whether this run has yet to install the node. Other operators' nodes count as installed."""
-    return _is_managed(ctx, node) and not ctx.decisions[node.id].records
+    return _is_managed(ctx, node) and not _is_present(ctx, node.id)
+
+
+def _is_present(ctx: RunContext, step_id: str) -> bool:
+    """Return whether a node has a release, or pods that have outlived it."""
+    is_restarted = any(node.step == step_id and node.action == "may-restart" for node in ctx.proposal.nodes.changes)
+    return is_restarted or bool(ctx.decisions[step_id].records)
 
 
 def _is_running_and_may_change(ctx: RunContext, node: LedgerNode) -> bool:
@@ -213,7 +222,7 @@ async def wait_for_turn(ctx: RunContext, step: ReleaseStep) -> Result | None:
     Return None on success, or the step's result if the run is stopped, times out or has given up on the missing nodes.
     """
     stops = ctx.schedule.stops
-    if stops is None or not ctx.decisions[step.id].records:
+    if stops is None or not _is_present(ctx, step.id):
         return None
     node = stops.find_node(step.id)
     if node is None:

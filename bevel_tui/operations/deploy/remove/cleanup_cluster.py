@@ -22,6 +22,7 @@ from bevel_tui.clusters.state import inventory, received_bundles, recorded_state
 from bevel_tui.clusters.state.find_networks import FoundNetwork, read_sites
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.clusters.wait_until_gone import wait_for_pods
+from bevel_tui.kubernetes_objects.workload_pods import is_pod_of
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import with_all_managed
 from bevel_tui.operations.connections import explain_api_errors
@@ -44,7 +45,7 @@ from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import AnyEvent, Notice
 from bevel_tui.records.labels import HOME
-from bevel_tui.records.objects import KubeObject, Pod
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ObjectRef, Step
 from bevel_tui.text.enumerations import join_names
@@ -187,8 +188,4 @@ async def wait_for_removed_pods(client: ClusterClient, deployments: Iterable[Obj
         deployment = KubeObject(await client.get(ref))
         if deployment and not deployment.is_being_deleted:  # it is kept for another network
             continue
-        await wait_for_pods(client, str(ref.namespace), partial(_is_pod_of, ref), lambda pods: not pods)
-
-
-def _is_pod_of(deployment: ObjectRef, pod: Pod) -> bool:
-    return pod.owner.kind == "ReplicaSet" and pod.owner.name.rpartition("-")[0] == deployment.name
+        await wait_for_pods(client, str(ref.namespace), partial(is_pod_of, ref), lambda pods: not pods)

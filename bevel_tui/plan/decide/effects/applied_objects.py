@@ -10,6 +10,7 @@ from dataclasses import replace
 from functools import partial
 from operator import call
 
+from bevel_tui.kubernetes_objects.changed_objects import WORKLOADS
 from bevel_tui.kubernetes_objects.prediction import predict_object
 from bevel_tui.plan.chart_manifests import find_behaviour, manifests
 from bevel_tui.plan.decide.decision import Decision, may_change, pair_releases, will_change
@@ -173,6 +174,10 @@ def _compare_object(
     live = change.before
     if wanted is None:
         return change if is_uninstalled(installed) else replace(change, after=live)
+    is_same_template = Workload(installed).template == Workload(wanted).template
+    if live is None and ref.kind in WORKLOADS and running.list_orphans(step.cluster, [ref]):
+        # Manual changes to the deleted workload are unknown, so even an unchanged template may differ from the pods'.
+        return replace(change, after=wanted, adopts_pods=True, is_certain=not is_same_template)
     if live is None:
         return replace(change, after=wanted)
     is_deployed = decision.records[-1].status == "deployed"  # otherwise the manifest was only partly applied
@@ -182,7 +187,7 @@ def _compare_object(
     return replace(
         change,
         after=predict_object(live if is_recreated else installed, wanted, live),
-        has_same_template=is_deployed and Workload(installed).template == Workload(wanted).template,
+        has_same_template=is_deployed and is_same_template,
         deletes_pods=is_reinstalled,
     )
 

@@ -33,6 +33,8 @@ class ObjectChange:
     has_same_template: bool = False
     #: the run deletes this workload's pods even if the template is unchanged
     deletes_pods: bool = False
+    #: the workload is missing but its pods are running. The new one adopts them, and replaces those with another template
+    adopts_pods: bool = False
     #: the object holds keys or data that no deployment can recreate
     is_data: bool = False
     #: the run stops the network, and resuming it will recreate the object as the preset describes it
@@ -76,8 +78,10 @@ def starts_pods(change: ObjectChange) -> bool:
 
 def replaces_pods(change: ObjectChange) -> bool:
     """Return whether the change replaces a workload's running pods."""
-    if change.ref.kind not in WORKLOADS or not _has_pods(change.before) or change.after is None:
+    if change.ref.kind not in WORKLOADS or change.after is None:
         return False
+    if not _has_pods(change.before):
+        return change.adopts_pods
     if change.deletes_pods:
         return True
     before = Workload(change.before).template

@@ -142,9 +142,12 @@ def list_changed_nodes(proposal: DecidedProposal, changes: Sequence[ObjectChange
         step_id = step.id.removeprefix(PREFIX)
         decision = proposal.decisions.get(step.id)
         workloads = _list_node_workloads(step)
+        refs = list_rendered(step, "StatefulSet")
         action: NodeAction
         if decision is None:
             action = "remove"
+        elif not decision.records and own_volumes and proposal.running.list_orphans(step.cluster, refs):
+            action = "may-restart"
         elif not decision.records or step_id in rebuilt_ids:
             action = "resume" if own_volumes else "add"
         else:

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 
+from bevel_tui.kubernetes_objects.workload_pods import DeletedStatefulSet, build_stop_commands
 from bevel_tui.plan.decide.moves.placement_rules import describe_cluster_problem
 from bevel_tui.plan.observed.observed_state import ObservedNamespace, ObservedState, collect_each
 from bevel_tui.plan.observed.placement import NetworkSite
@@ -24,8 +25,6 @@ from bevel_tui.text.shell import quoted
 
 #: the ``--allow-destructive`` value with which the user confirms that the old nodes are down and will stay down
 OLD_NODES = "old-nodes"
-#: a label on the pods of a StatefulSet, which they keep if they are orphaned
-_POD_NAME = "statefulset.kubernetes.io/pod-name"
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,7 +74,7 @@ def list_unstopped_nodes(
     (cluster,) = observed.clusters
     views = [observed.namespace(cluster, name) for name in dict.fromkeys(namespaces)]
     workloads = collect_each(lambda view: view.stateful_sets, views)
-    own = [workload for workload in workloads if workload.ref not in foreign]
+    own = [one for one in workloads if one.ref not in foreign and not isinstance(one, DeletedStatefulSet)]
     return list_scaled_up(cluster, site, own) or _list_remaining_pods(site, views, foreign)
 
 
@@ -94,8 +93,7 @@ def list_scaled_up(cluster: str, site: NetworkSite, workloads: Sequence[Workload
     for namespace in dict.fromkeys(workload.namespace for workload in workloads):
         inside = [workload for workload in workloads if workload.namespace == namespace]
         scaled_up = [workload.name for workload in inside if workload.replicas]
-        if scaled_up:
-            commands.append(kubectl(namespace, f"scale --replicas=0 statefulset {' '.join(scaled_up)}"))
+        commands += build_stop_commands(namespace, inside)
         # the next backup starts the nodes that an interrupted backup has stopped
         paused = [workload.name for workload in inside if STOPPED in workload.labels]
         if paused:
@@ -115,9 +113,9 @@ def _list_remaining_pods(
     remaining = []
     commands = []
     for view in views:
-        names = [pod.name for pod in map(Pod, view.pods) if _POD_NAME in pod.labels]
+        pods = [pod for pod in map(Pod, view.pods) if pod.workload.kind == "StatefulSet"]
         foreign_names = {ref.name for ref in foreign if ref.namespace == view.name}
-        names = [name for name in names if name.rpartition("-")[0] not in foreign_names]
+        names = [pod.name for pod in pods if pod.workload.name not in foreign_names]
         if names:
             remaining += [f"{view.name}/{name}" for name in names]
             commands.append(kubectl(view.name, f"delete pod --ignore-not-found --timeout=2m {' '.join(names)}"))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
+from bevel_tui.kubernetes_objects.workload_pods import build_stop_commands
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.recovery.ledger_copies import PARTNER, VoterStarts, check_voter_starts
@@ -259,8 +260,7 @@ def _format_save_commands(proposal: PlannedProposal, step: ReleaseStep) -> str:
     running = proposal.running
     cluster = running.clusters[step.cluster]
     workloads = running.namespace(step.cluster, step.namespace).stateful_sets
-    names = [one.name for one in workloads if one.replicas and one.ref in list_ledger_sets(step)]
-    stops = [kubectl(step.namespace, f"scale statefulset {name} --replicas=0") for name in names]
+    stops = build_stop_commands(step.namespace, [one for one in workloads if one.ref in list_ledger_sets(step)])
     kubeconfig = f" --kubeconfig {quoted(cluster.kubeconfig)}" if cluster.kubeconfig else ""
     commands = [stop.for_context(cluster.context, cluster.kubeconfig).spell() for stop in stops]
     backup = (

@@ -64,4 +64,5 @@ def _list_unused_claims(running: ObservedState, step: ReleaseStep) -> list[str]:
 
 
 def _has_stateful_set(running: ObservedState, step: ReleaseStep) -> bool:
-    return any(running.get(step.cluster, ref) for ref in list_rendered(step, "StatefulSet"))
+    refs = list_rendered(step, "StatefulSet")
+    return any(workload.ref in refs for workload in running.namespace(step.cluster, step.namespace).stateful_sets)
