@@ -309,6 +309,7 @@ class MemoryCluster:
                 observedGeneration=1,
                 currentRevision="1",
                 updateRevision="1",
+                updatedReplicas=1,
             )
         elif kind == "Service":
             self.status(kind, namespace, name, loadBalancer={"ingress": [{"ip": "192.0.2.1"}]})

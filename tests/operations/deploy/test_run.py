@@ -532,6 +532,7 @@ async def test_a_watch_that_breaks_for_good_is_begun_anew(harness: Any) -> None:
     loop = asyncio.get_running_loop()
     loop.call_later(20, west.break_watches)
     ready = {"replicas": 1, "readyReplicas": 1, "observedGeneration": 1, "currentRevision": "1", "updateRevision": "1"}
+    ready["updatedReplicas"] = 1
     loop.call_later(40, lambda: west.status("StatefulSet", "beta", "member", **ready))
     events = await harness.run()
     assert events[-1].exit_code == 0, events[-1].error
@@ -614,7 +615,7 @@ async def test_what_becomes_ready_later_is_waited_for_later(harness: Any) -> Non
         200,
         lambda: cluster.status(
             "StatefulSet", pod.namespace, pod.name, replicas=1, readyReplicas=1, observedGeneration=1,
-            currentRevision="1", updateRevision="1",
+            currentRevision="1", updateRevision="1", updatedReplicas=1,
         ),
     )  # fmt: skip
     events = await harness.run()

@@ -184,6 +184,7 @@ async def test_bundle_completes_the_steps_of_other_operators(harness: Any) -> No
     harness.clusters["east"].status(
         "StatefulSet", "alpha", "validator-1", replicas=1, readyReplicas=1, observedGeneration=1, currentRevision="1",
         updateRevision="1",
+        updatedReplicas=1,
     )  # fmt: skip
     bundle = await exported(harness)
     assert bundle.done == ("east/alpha/validator-1",)
