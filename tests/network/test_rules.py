@@ -560,6 +560,7 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
     (BESU, [("clusters.0.existing_gateway", {"namespace": "gw", "service": "gw", "address": "127.0.0.1"})], {
         (W, "gateway-address-loopback", "clusters[0].existing_gateway.address")
     }),
+    (BESU, [("clusters.0.gateway_address", "127.0.1.1")], {(W, "gateway-address-loopback", "clusters[0].gateway_address")}),
     (INDY, [("clusters.0.public_ip", "127.0.0.1")], {(W, "gateway-address-loopback", "clusters[0].public_ip")}),
     (BESU, [("clusters.0.gateway_node_ports", {"80": 32080})], {(W, "node-ports-unused", "clusters[0].gateway_node_ports")}),
     (BESU, [("clusters.0.public_ip", "192.0.2.1")], {(W, "public-ip-unused", "clusters[0].public_ip")}),

@@ -580,4 +580,4 @@ def list_route_hosts(route: KubeObject, kind: str) -> list[str]:
 def list_backend_services(route: KubeObject, kind: str) -> Iterable[str]:
     """Return the backend Services of a route object as ``namespace/name``."""
     backends = (each.backend for each in read_routes(kind, [route]))
-    return tuple(dict.fromkeys(f"{backend.namespace}/{backend.service}" for backend in backends if backend))
+    return tuple(dict.fromkeys(backend.service_key for backend in backends if backend))

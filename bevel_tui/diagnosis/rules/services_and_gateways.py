@@ -306,12 +306,8 @@ def _list_rival_routes(snapshot: ClusterSnapshot, kind: str) -> Iterator[tuple[R
     for route in read_routes(kind, objects):
         if route.backend:
             first = first_routes.setdefault((route.gateway, route.port, route.host, route.path), route)
-            if _name_service(first) != _name_service(route):
+            if first.backend and first.backend.service_key != route.backend.service_key:
                 yield first, route
-
-
-def _name_service(route: Route) -> str:
-    return f"{route.backend.namespace}/{route.backend.service}" if route.backend else ""
 
 
 @cluster_rule
@@ -345,7 +341,8 @@ def report_host_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
 def _report_host_conflict(snapshot: ClusterSnapshot, own: KubeObject, route: Route, *, is_older: bool) -> FindingDraft:
     """Create the GW-CONFLICT finding for the network's Ingress `own`. `is_older` says whether `route` came first."""
     rival = KubeObject(route.object)
-    cause = f"{route.words} has a conflicting route from host {route.host} to Service {_name_service(route)}."
+    service = route.backend.service_key if route.backend else ""
+    cause = f"{route.words} has a conflicting route from host {route.host} to Service {service}."
     return locate(snapshot, "Ingress", own).report(
         "GW-CONFLICT",
         f"{cause} The gateway uses that Ingress because it is older." if is_older else cause,

@@ -7,7 +7,6 @@ from collections.abc import Iterator
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.network.rules.gateway import NODE_PORTS
 from bevel_tui.platforms.registry import platform
-from bevel_tui.reachability.gateway_addresses import LOCALHOST
 from bevel_tui.records.network import NODE_PORT_FIREWALL
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
 from bevel_tui.text import address_names
@@ -85,20 +84,4 @@ def _check_address_form(network: Network, cluster: Cluster, path: YamlPath) -> I
         yield error("gateway-address-form", path, text)
 
 
-def check_loopback_addresses(network: Network) -> Iterator[PresetProblem]:
-    """Warn about a gateway address that leads each pod to itself. Split DNS can still make such a network work."""
-    for i, cluster in enumerate(network.clusters):
-        addresses = {
-            ("gateway_address",): cluster.gateway_address,
-            ("existing_gateway", "address"): cluster.existing_gateway.address if cluster.existing_gateway else None,
-            ("public_ip",): cluster.public_ip,
-        }
-        for field, address in addresses.items():
-            if address in LOCALHOST:
-                text = (
-                    f"inside a pod, {address} refers to the pod itself; use an address at which pods reach the gateway"
-                )
-                yield warning("gateway-address-loopback", ("clusters", i, *field), text)
-
-
-RULES = (check_gateway_addresses, check_loopback_addresses)
+RULES = (check_gateway_addresses,)

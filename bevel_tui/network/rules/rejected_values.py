@@ -15,12 +15,13 @@ from bevel_tui.network.rules.pods import list_pod_settings
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.gateway_addresses import is_publishable
 from bevel_tui.records.pods import Toleration
-from bevel_tui.records.preset_problem import REJECTED, PresetProblem, YamlPath, check_value, error
+from bevel_tui.records.preset_problem import REJECTED, PresetProblem, YamlPath, check_value, error, warning
 from bevel_tui.text import address_names, name_syntax
 from bevel_tui.text.name_syntax import is_ip
 
 #: lower-case words that Kubernetes' YAML parser does not read as strings [go-yaml v2: resolve.go]
 _YAML_VALUE = re.compile(r"y|n|yes|no|on|off|true|false|null|[0-9]+(e-?[0-9]{1,2})?|0x[0-9a-f]{1,15}|0b[01]+|0o[0-7]+")
+_LOOPBACK = re.compile(r"127(\.\d+){3}|::1|(.+\.)?localhost\.?")
 
 _find_annotation_problem = partial(name_syntax.find_key_problem, ignores_case=True)
 
@@ -125,7 +126,10 @@ def _find_mount_problem(mount: str) -> str | None:
 
 
 def check_public_addresses(network: Network) -> Iterator[PresetProblem]:
-    """Check the addresses that go into DNS records or into a genesis."""
+    """Check the addresses that go into DNS records or into a genesis.
+
+    A loopback address is only a warning, because split DNS can still make such a network work.
+    """
     for i, cluster in enumerate(network.clusters):
         existing_address = cluster.existing_gateway.address if cluster.existing_gateway else None
         yield from check_value(
@@ -137,9 +141,15 @@ def check_public_addresses(network: Network) -> Iterator[PresetProblem]:
             ("public_ip",): cluster.public_ip if platform(network.platform.type).nodes_by_address else None,
         }
         for field, address in addresses.items():
+            path: YamlPath = ("clusters", i, *field)
+            if address is not None and _LOOPBACK.fullmatch(address):
+                text = (
+                    f"inside a pod, {address} refers to the pod itself; use an address at which pods reach the gateway"
+                )
+                yield warning("gateway-address-loopback", path, text)
             # without records, a name inside the cluster can serve a network that has no other cluster
             if address is not None and (is_ip(address) or network.dns_mode(cluster) != "skip"):
-                yield from check_value(("clusters", i, *field), address, _find_public_address_problem)
+                yield from check_value(path, address, _find_public_address_problem)
 
 
 def _find_public_address_problem(address: str) -> str | None:

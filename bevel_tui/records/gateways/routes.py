@@ -32,6 +32,11 @@ class Backend:
         namespace, _, port = namespace_and_port.partition(":")
         return cls(namespace, name, int(port))
 
+    @property
+    def service_key(self) -> str:
+        """The Service as ``namespace/name``."""
+        return f"{self.namespace}/{self.service}"
+
     def __str__(self) -> str:
         return f"{self.service}.{self.namespace}:{self.port}"
 
