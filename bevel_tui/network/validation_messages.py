@@ -71,7 +71,9 @@ PATTERNS: dict[str, str] = {
     r"^0x[0-9a-fA-F]{40}$": "must be an address in quotes: 0x followed by 40 hexadecimal digits",
     r"^oci://": "must be a URL that starts with oci://",
     r"^sha256:[0-9a-f]{64}$": "must be sha256: followed by 64 hexadecimal digits",
-    r"^[A-Za-z]+=[^,=]+(,[A-Za-z]+=[^,=]+)*$": "must be an X.509 subject such as O=Supplychain,L=London,C=GB, without spaces after the commas",
+    r"^[A-Za-z]+=[^,=]+(,[A-Za-z]+=[^,=]+)*$": (
+        "must be an X.509 subject such as O=Supplychain,L=London,C=GB, separated by commas and without spaces around `,` or `=`"
+    ),
     TAG_PATTERN: "must be an image tag such as 23.10.2",
     r"^((25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])$": (
         "must be an IPv4 address such as 192.0.2.1"

@@ -88,6 +88,7 @@ def list_breaking_kinds(proposal):
         ("besu", "member", "BESU_DATA_PATH", "/data/besu/chain", "warning"),
         ("besu", "member", "BESU_DATA_PATH", "/elsewhere", "risk"),
         ("fabric", "ca", "FABRIC_CA_SERVER_DB_TYPE", "postgres", "risk"),
+        ("fabric", "ca", "FABRIC_CA_SERVER_LDAP_ENABLED", "true", "risk"),
     ],
 )
 def test_a_new_network_may_choose_what_a_running_one_cannot_switch_to(kind, role, name, value, at_creation):

@@ -213,7 +213,8 @@ def check_allowlist(network: Network) -> Iterator[PresetProblem]:
 def check_bootnodes(network: Network) -> Iterator[PresetProblem]:
     """Warn that discovery cannot pass a gateway, because the setting cannot be changed later."""
     clusters = {organization.cluster for organization in network.organizations}
-    if versions.read_settings(network).bootnodes and len(clusters) > 1:
+    besu = versions.read_settings(network)
+    if besu.bootnodes and (len(clusters) > 1 or besu.external_nodes):
         text = (
             "discovery uses UDP, which gateways do not forward, so nodes in other clusters connect only through "
             "their static peers; remove `bootnodes` before the first deployment"
