@@ -184,6 +184,15 @@ def read(text: str) -> Tree:
     return tree
 
 
+def reject_unicode_spaces(text: str) -> None:
+    """Raise YamlSyntaxError for the first Unicode space that `read` tolerates, but that other parsers do not."""
+    for number, line in enumerate(text.split("\n"), 1):
+        for column, (found, wanted) in enumerate(zip(line, _replace_unicode_spaces(line), strict=True), 1):
+            if found != wanted and _HAS_WIDE.match(found):
+                message = f"has a non-breaking or other Unicode space (U+{ord(found):04X}); use a normal space"
+                raise YamlSyntaxError(message, number, column)
+
+
 def _find_line(text: str, position: int) -> int:
     return len(split_lines(text[:position]))
 

@@ -65,7 +65,7 @@ def advise_nat(gateway: AddressStep | None, addresses: Sequence[str], answered: 
     setting = "gateway_address" if gateway.needs else "existing_gateway.address"
     return (
         f"If {answered[0]} forwards to the gateway (NAT or your own load balancer), keep the record, and set "
-        f"clusters[].{setting} to that address in the preset."
+        f"clusters[].{setting} to that address in the preset. Otherwise, change the record to point to the gateway."
     )
 
 

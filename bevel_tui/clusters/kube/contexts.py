@@ -348,6 +348,7 @@ def _parse_yaml(text: str, path: Path) -> object:
         try:  # this parser gives better messages for common mistakes
             if len(text) <= _MAX_EXPLAINED:
                 strict_yaml_parser.read(text)
+                strict_yaml_parser.reject_unicode_spaces(text)
         except strict_yaml_parser.YamlSyntaxError as syntax_error:
             reason = f": it {syntax_error.message}"
             position = f" (line {syntax_error.line}, column {syntax_error.column})" if syntax_error.line else position

@@ -126,6 +126,7 @@ def test_missing_kubeconfig_is_the_reason_for_an_unknown_context(monkeypatch: py
     [
         (None, "does not exist"),
         ("a: [1", "not valid YAML"),
+        ("a:\n  b: 1\n\u00a0 c:\u00a02\n", "non-breaking or other Unicode space"),
         ("- 1", "does not contain a mapping"),
         ("contexts: 3", "contexts is not a list"),
         ("contexts: [{name: [a]}]", "without a name"),
