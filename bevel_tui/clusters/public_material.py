@@ -15,7 +15,7 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.require_members import require_members
 from bevel_tui.network.model import Network
 from bevel_tui.plan.private_material_filter import looks_private
-from bevel_tui.records.errors import BevelError
+from bevel_tui.platforms.common.certificates.enrolment_records import leads_to_root
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_all
@@ -25,14 +25,15 @@ from bevel_tui.tasks import gather_all
 class Place:
     """A data key in an object in a cluster.
 
-    `is_token` marks client tokens, which are allowed to look like keys. An optional key is not reported as missing.
+    `is_token` marks client tokens, which are allowed to look like keys. `is_issuer_roots` marks the roots
+    of the certificate in the same Secret, which may be absent.
     """
 
     cluster: str
     ref: ObjectRef
     key: str
     is_token: bool = False
-    is_optional: bool = False
+    is_issuer_roots: bool = False
 
     def __str__(self) -> str:
         return f"{self.key} of {self.ref.kind} {self.ref.namespace}/{self.ref.name} in cluster {self.cluster}"
@@ -59,37 +60,49 @@ async def read(
     clusters, failures = await connect_some(network, {p.cluster for p in sorted_places}, kubeconfig, open_cluster)
     try:
         await require_members(network, clusters)
-        results = await gather_all(_read_text(clusters.get(place.cluster), place, failures) for place in sorted_places)
+        sources = list(dict.fromkeys((place.cluster, place.ref) for place in sorted_places))
+        objects = await gather_all(_read_data(clusters.get(cluster), ref) for cluster, ref in sources)
     finally:
         await close_connections(clusters.values())
     texts = {}
     missing = []
-    for place, (text, reason) in zip(sorted_places, results, strict=True):
-        if not reason:
-            texts[place] = text
-        elif not place.is_optional:
-            missing.append(reason)
+    for place in sorted_places:
+        data = objects[sources.index((place.cluster, place.ref))]
+        if data is None:
+            error = failures.get(place.cluster)
+            reason = error.message if error else "it is not in the preset"
+            missing.append(f"cluster {place.cluster} cannot be used: {reason}")
+        elif place.is_issuer_roots and (isinstance(data, ApiError) or not data.get(place.key)):
+            continue
+        elif isinstance(data, ApiError):
+            missing.append(f"{place} cannot be read: {data.reason or data.status}")
+        else:
+            try:
+                texts[place] = _decode_text(place, data)
+            except ValueError as problem:
+                missing.append(f"{place} {problem}")
     return Published(texts, tuple(dict.fromkeys(missing)))
 
 
-async def _read_text(
-    access: ConnectedCluster | None, place: Place, failures: Mapping[str, BevelError]
-) -> tuple[str, str]:
-    """Return (text, "") on success, or ("", reason) on failure."""
-    if access is None:
-        error = failures.get(place.cluster)
-        return "", f"cluster {place.cluster} cannot be used: {error.message if error else 'it is not in the preset'}"
+async def _read_data(access: ConnectedCluster | None, ref: ObjectRef) -> Mapping[str, str] | ApiError | None:
     try:
-        value = KubeObject(await access.client.get(place.ref)).data.get(place.key)
+        return None if access is None else KubeObject(await access.client.get(ref)).data
     except ApiError as error:
-        return "", f"{place} cannot be read: {error.reason or error.status}"
+        return error
+
+
+def _decode_text(place: Place, data: Mapping[str, str]) -> str:
+    """Return the value at a place. Raise ValueError, with the rest of a sentence about the place, if it is unusable."""
+    value = data.get(place.key)
     if not value:
-        return "", f"{place} does not exist yet"
+        raise ValueError("does not exist yet")
     try:
         content = base64.b64decode(value, validate=True) if place.ref.kind == "Secret" else value.encode()
     except ValueError:
-        return "", f"{place} is not valid base64"
+        raise ValueError("is not valid base64") from None
     private_kind = looks_private(content)
     if private_kind and not place.is_token:
-        return "", f"{place} looks like {private_kind}, so bevel-tui does not read it"
-    return content.decode(errors="replace"), ""
+        raise ValueError(f"looks like {private_kind}, so bevel-tui does not read it")
+    if place.is_issuer_roots and not leads_to_root(base64.b64decode(data.get("tls.crt", "")) + b"\n" + content):
+        raise ValueError("does not complete the chain from tls.crt to a root, so clients cannot use it")
+    return content.decode(errors="replace")

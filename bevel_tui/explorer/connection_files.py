@@ -22,7 +22,7 @@ def find_places(network: Network, plan: Plan) -> tuple[Place, ...]:
     tokens = {(endpoint.cluster, *endpoint.token) for endpoint in plan.endpoints if endpoint.token is not None}
     roots = set(map(locate_issuer_roots, plan.endpoints))
     wanted = module.wanted(network, plan.endpoints) if module else ()
-    return tuple(Place(*place, is_token=place in tokens, is_optional=place in roots) for place in wanted)
+    return tuple(Place(*place, is_token=place in tokens, is_issuer_roots=place in roots) for place in wanted)
 
 
 def render_files(network: Network, plan: Plan, texts: Mapping[Place, str]) -> dict[str, str]:

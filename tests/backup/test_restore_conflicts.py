@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import json
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
@@ -12,11 +13,16 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding
 
+from bevel_tui.backup.backup_file import Backup
+from bevel_tui.backup.decide.decide_restore import _read_recorded_keys
 from bevel_tui.backup.decide.restore_conflicts import (
     OrganizationIdentity,
     contradicts,
     is_controller_managed,
 )
+from bevel_tui.plan.observed import fingerprints
+from bevel_tui.plan.observed.stored_records import StoredHistory, founding_ref
+from bevel_tui.records.labels import HOME, network_labels
 from bevel_tui.records.objects import KubeObject
 
 #: what identifies the organization: its genesis ConfigMap, and the private key in its Secret node-keys
@@ -98,3 +104,16 @@ def test_object_managed_by_a_controller_is_not_a_conflict(metadata: dict[str, An
     present = make_config_map("istio-ca-root-cert", "new root", **metadata)
     assert is_controller_managed(present)
     assert not contradicts(make_config_map("istio-ca-root-cert", "old root"), present, identity=None)
+
+
+@pytest.mark.parametrize(("recorded", "is_restored"), [("1111", True), ("2222", False)])
+def test_a_replaced_certificate_is_restored_unless_a_later_deployment_has_recorded_another(recorded, is_restored):
+    def make_founding(digest):
+        return {fingerprints.KEY: json.dumps({"org": {"Password/bevel-rpc-tls/tls.key": digest}})}
+
+    saved = {"kind": "ConfigMap", "metadata": {"name": founding_ref("trade").name, "namespace": HOME}}
+    saved["data"] = make_founding("1111")
+    saved["metadata"]["labels"] = network_labels("trade")
+    backup = Backup(network="trade", organization="org", cluster="east", context="east", taken="", objects=(saved,))
+    keys = _read_recorded_keys(backup, StoredHistory(founding=make_founding(recorded)))
+    assert fingerprints.is_replaced(keys, make_secret("bevel-rpc-tls", **{"tls.key": "own"})) != is_restored

@@ -119,11 +119,28 @@ def test_clients_get_a_trust_file_only_if_it_has_a_root(secret_data, saved, is_n
     network = build_network(document, ("exposure", {"rpc": "token"}))
     plan = build(network)
     places = find_places(network, plan)
-    assert {place.key for place in places if place.is_optional} == {"ca.crt"}
+    assert {place.key for place in places if place.is_issuer_roots} == {"ca.crt"}
     files = render_files(network, plan, {place: secret_data[place.key] for place in places if place.key in secret_data})
     node, *_ = json.loads(files["ethereum.json"])["nodes"]
     assert files["supplychain-rpc.pem"] == saved
     assert node.get("caFile") == ("supplychain-rpc.pem" if is_named else None)
+
+
+@pytest.mark.parametrize(
+    ("roots", "is_used", "is_reported"),
+    [(ROOT, True, False), ("", False, False), (GENERATED, False, True), (PEM, False, True), (KEY, False, True)],
+    ids=["root", "absent", "other root", "malformed", "private key"],
+)
+def test_only_absent_issuer_roots_are_skipped_silently(roots, is_used, is_reported):
+    ref = ObjectRef("v1", "Secret", "bevel-rpc-tls", "ns")
+    data = {key: base64.b64encode(text.encode()).decode() for key, text in (("tls.crt", CHAIN), ("ca.crt", roots))}
+    place = Place("east", ref, "ca.crt", is_issuer_roots=True)
+
+    async def open_cluster(context, kubeconfig):
+        return Cluster({ref: {"data": data}})
+
+    found = asyncio.run(read(load("besu-haproxy"), [place], open_cluster=open_cluster))
+    assert (place in found.texts, bool(found.missing)) == (is_used, is_reported)
 
 
 def test_indy_genesis() -> None:

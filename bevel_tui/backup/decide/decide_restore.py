@@ -170,11 +170,14 @@ def _read_identity(backup: Backup) -> OrganizationIdentity | None:
 
 
 def _read_recorded_keys(backup: Backup, history: StoredHistory) -> fingerprints.Fingerprint:
-    """Return the organization's recorded fingerprint, or an empty one if the records were restored from an older
-    backup.
+    """Return the entries of the organization's fingerprint that were recorded after the backup.
+
+    An older entry proves nothing, because the user may have replaced a token or certificate without deploying.
     """
     is_record_older = backup.taken > history.founding_backup != ""
-    return {} if is_record_older else fingerprints.read_recorded(history.founding).get(backup.organization, {})
+    recorded = {} if is_record_older else fingerprints.read_recorded(history.founding).get(backup.organization, {})
+    saved = fingerprints.read_recorded(read_saved_records(backup).founding).get(backup.organization, {})
+    return dict(recorded.items() - saved.items())
 
 
 def _describe_restore(backup: Backup, running: ObservedState) -> Effect:

@@ -106,9 +106,9 @@ def report_missing_certificates(snapshot: ClusterSnapshot, pending: Pending) -> 
 def report_wrong_names(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report TLS-NAMES for each route whose certificate does not cover all of its hosts."""
     for cluster in snapshot.clusters:
-        facts = {
-            (fact.namespace, fact.name): fact for fact in cluster.certificates if fact.key in _SERVER_CERTIFICATE_KEYS
-        }
+        # reversed, so that the server's certificate wins over the issuers that follow it in a chain
+        served = (fact for fact in reversed(cluster.certificates) if fact.key in _SERVER_CERTIFICATE_KEYS)
+        facts = {(fact.namespace, fact.name): fact for fact in served}
         for kind, route, secret, hosts in _list_tls_secrets(cluster) if facts else ():
             fact = facts.get((route.namespace or "", secret))
             if not fact:

@@ -2,19 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-
 from bevel_tui.platforms.common.definition.diagnosis import RenewalAdvice
 from bevel_tui.platforms.ethereum.rpc_interfaces import TLS_SECRET
 
 UNUSED = ()
-NOT_RENEWED: Mapping[str, str] = {}
+NOT_RENEWED = {
+    TLS_SECRET: "clients must trust its replacement, so replace it yourself; see docs/besu.md#restrict-json-rpc"
+}
 _GATEWAY = RenewalAdvice(
     "Run `bevel-tui renew` to sign a new certificate with the key in the Secret. No nodes are restarted."
 )
 _RPC = RenewalAdvice(
-    "Delete the Secret and deploy again, then give the clients the new certificate from `bevel-tui connect`. If the "
-    "certificate is your own, replace it in the Secret. No nodes are restarted.",
+    "If the certificate is your own, replace it in the Secret. Otherwise, delete the Secret and deploy again, then give "
+    "the clients the new certificate from `bevel-tui connect`. No nodes are restarted.",
     is_manual=True,
 )
 _TESSERA = RenewalAdvice(

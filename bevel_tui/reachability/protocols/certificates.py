@@ -92,6 +92,12 @@ def read_pem(pem: str) -> ServerCertificate | None:
         return None
 
 
+def covers_any_host(certificate: ServerCertificate, hosts: tuple[str, ...]) -> bool:
+    """Return whether the certificate is valid for any of the hosts. A wildcard matches exactly one label (RFC 6125)."""
+    names = {name.lower() for name in certificate.names}
+    return any(host in names or f"*.{host.partition('.')[2]}" in names for host in (h.lower() for h in hosts))
+
+
 def days_left(certificate: ServerCertificate) -> float | None:
     """Return the number of days until the certificate expires, which is negative if it has already expired."""
     if certificate.expires is None:

@@ -8,12 +8,12 @@ import ssl
 from collections.abc import AsyncIterator
 from typing import Any
 
+from bevel_tui.reachability.protocols.certificates import covers_any_host
 from bevel_tui.reachability.protocols.http_exchange import Response, exchange
 from bevel_tui.reachability.protocols.streams import ProbeError, Streams, Target, connected, secured
 from bevel_tui.reachability.protocols.tls import (
     Trust,
     context,
-    covers_any_host,
     served_certificate,
     wrong_certificate_error,
 )

@@ -12,7 +12,7 @@ import ssl
 from dataclasses import dataclass, field
 
 from bevel_tui.reachability.protocols import certificates
-from bevel_tui.reachability.protocols.certificates import ServerCertificate
+from bevel_tui.reachability.protocols.certificates import ServerCertificate, covers_any_host
 from bevel_tui.reachability.protocols.streams import FailureKind, ProbeError, ProbeResult, Target, secured
 from bevel_tui.tasks import gather_or_stop
 
@@ -87,12 +87,6 @@ def context(trust: Trust | None, alpn: tuple[str, ...]) -> ssl.SSLContext:
 def served_certificate(writer: asyncio.StreamWriter) -> ServerCertificate | None:
     der = writer.get_extra_info("ssl_object").getpeercert(binary_form=True)
     return certificates.read(der) if der else None
-
-
-def covers_any_host(certificate: ServerCertificate, hosts: tuple[str, ...]) -> bool:
-    """Return whether the certificate is valid for any of the hosts. A wildcard matches exactly one label (RFC 6125)."""
-    names = {name.lower() for name in certificate.names}
-    return any(host in names or f"*.{host.partition('.')[2]}" in names for host in (h.lower() for h in hosts))
 
 
 def _is_default_certificate(served: ServerCertificate, anonymous: ServerCertificate | None, host: str) -> bool:

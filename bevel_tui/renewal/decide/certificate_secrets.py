@@ -20,8 +20,7 @@ from bevel_tui.platforms.common.certificates.enrolment_records import (
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.renewal.self_signed import SelfSignedSecret, certificates_in, load_self_signing
 from bevel_tui.platforms.registry import platform
-from bevel_tui.reachability.protocols.certificates import read_pem
-from bevel_tui.reachability.protocols.tls import covers_any_host
+from bevel_tui.reachability.protocols.certificates import covers_any_host, read_pem
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.renewal import Renewal, State
 from bevel_tui.records.snapshot import CertificateFacts
@@ -113,7 +112,8 @@ def find_due_secrets(
                     due.append(tls)
             fact = _find_first_expiry(secret, certificates.NOT_RENEWED, deadline)
             if fact:
-                unrenewable.append(_report_unrenewable(org, fact, certificates.NOT_RENEWED[fact.key]))
+                reason = certificates.NOT_RENEWED.get(fact.key) or certificates.NOT_RENEWED[fact.name]
+                unrenewable.append(_report_unrenewable(org, fact, reason))
     return due, unrenewable
 
 
@@ -121,7 +121,7 @@ def _find_first_expiry(secret: KubeObject, keys: Collection[str], deadline: floa
     facts = take_certificates(
         {**secret, "data": dict(secret.data)}
     )  # pass a copy, because take_certificates erases the values
-    expiring = [fact for fact in facts if fact.key in keys and fact.not_after < deadline]
+    expiring = [fact for fact in facts if (fact.key in keys or fact.name in keys) and fact.not_after < deadline]
     return min(expiring, key=lambda fact: fact.not_after, default=None)
 
 

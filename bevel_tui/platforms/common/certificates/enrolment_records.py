@@ -151,10 +151,31 @@ def is_self_signed(certificate: Certificate) -> bool:
 
     Comparing subject and issuer is not enough, because Corda's database has the same name as its CA.
     """
+    return _is_issued_by(certificate, certificate)
+
+
+def leads_to_root(pem: bytes) -> bool:
+    """Return whether the PEM text has the whole chain from its first certificate to a self-signed one."""
+    from cryptography import x509
+
+    try:
+        current, *others = x509.load_pem_x509_certificates(pem)
+    except ValueError:
+        return False
+    while not is_self_signed(current):
+        issuers = [other for other in others if _is_issued_by(current, other)]
+        if not issuers:
+            return False
+        current = max(issuers, key=is_self_signed)  # a root may also be cross-signed
+        others.remove(current)
+    return True
+
+
+def _is_issued_by(certificate: Certificate, issuer: Certificate) -> bool:
     from cryptography.exceptions import InvalidSignature
 
     try:
-        certificate.verify_directly_issued_by(certificate)
+        certificate.verify_directly_issued_by(issuer)
     except (InvalidSignature, TypeError, ValueError):
         return False
     return True

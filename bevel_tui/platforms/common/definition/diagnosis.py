@@ -61,7 +61,7 @@ class Certificates(Protocol):
 
     #: Secret entries that contain unused certificates
     UNUSED: Collection[str]
-    #: Secret entries that contain certificates that cannot be renewed -> what happens when they expire
+    #: Secrets or their entries that contain certificates that cannot be renewed -> what happens when they expire
     NOT_RENEWED: Mapping[str, str]
 
     def advise_renewal(self, secret: str, key: str, *, authority: bool, vault: bool) -> RenewalAdvice:

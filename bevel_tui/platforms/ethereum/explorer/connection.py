@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from bevel_tui.locations import expand_home
-from bevel_tui.platforms.common.certificates.enrolment_records import is_self_signed
+from bevel_tui.platforms.common.certificates.enrolment_records import leads_to_root
 from bevel_tui.platforms.common.explorer.module_protocols import PublicText, locate_issuer_roots
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.settings import read_settings
@@ -48,7 +48,7 @@ def _add_credentials(
     token, chain, roots = map(texts.get, places)
     if chain:
         name = f"{endpoint.organization}-rpc.pem"
-        roots = chain if _has_root(chain) else roots
+        roots = chain if leads_to_root(chain.encode()) else roots
         files[name] = roots or chain
         if roots:
             node["caFile"] = name
@@ -56,15 +56,6 @@ def _add_credentials(
         name = f"{endpoint.organization}-rpc.token"
         files[name] = token
         node["tokenFile"] = name
-
-
-def _has_root(chain: str) -> bool:
-    from cryptography import x509
-
-    try:
-        return any(map(is_self_signed, x509.load_pem_x509_certificates(chain.encode())))
-    except ValueError:
-        return False
 
 
 def _build_port_forward(endpoint: Endpoint, cluster: Cluster) -> list[str]:
