@@ -53,6 +53,8 @@ UNAPPLIED = "change-not-applied"
 OWNER_CHANGES = "owner-changes"
 #: `Effect.code`: a rule would refuse the previous preset after this deployment
 PERMANENT_CHANGE = "permanent-change"
+#: `Effect.code`: an existing object takes the place of one that a deployment would generate
+OBJECT_PREPARED = "object-prepared"
 #: effects that describe the current state, so they are shown even if nothing would change
 STANDING_EFFECTS = frozenset(
     {USER_STAYS, PARTNER_DIFFERS, PARTNER_UNCHANGED, ALLOWLIST_DIFFERS, SETTING_DIFFERS, OWNER_CHANGES}
@@ -87,7 +89,7 @@ StateAction = Literal[
 Action = (
     StateAction
     | Literal["set-field", "delete-data", "remove-shared", "reinstall", "replace-release", "roll-back"]
-    | Literal["delete-keys", "import-bundle", "restore", "add-node"]
+    | Literal["delete-keys", "import-bundle", "restore", "add-node", "use-prepared"]
 )
 
 

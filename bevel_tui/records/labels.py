@@ -37,6 +37,8 @@ FOR_CONTRACTS = "bevel-tui.dev/for-contracts"
 REMINDED = "bevel-tui.dev/reminded"
 #: annotation on restored objects: the time of the backup (RFC 3339); records without it are newer
 RESTORED = "bevel-tui.dev/restored"
+#: annotation on a Secret or ConfigMap that the user created in place of a generated one, and that is never deleted
+PREPARED = "bevel-tui.dev/prepared"
 #: annotation on a Fabric peer's claims: ``wrong`` or ``differs``, compared with the state of other peers
 PEER_STATE = "bevel-tui.dev/peer-state"
 #: bevel-tui's own namespace in every cluster, which holds the inventory and the Lease

@@ -16,7 +16,7 @@ from bevel_tui.plan.decide.moves.cluster_rules import list_forgotten_clusters
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.adopted_release_values import list_kept_secrets
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.effects import Effect
+from bevel_tui.records.effects import OBJECT_PREPARED, Effect
 from bevel_tui.records.events import PLACEHOLDER_CHARTS, ChangesPlanned, Notice
 from bevel_tui.records.steps import Step
 
@@ -82,6 +82,7 @@ def announce_effects(run: Run, proposal: Proposal) -> None:
     has_releases = any(step.organization is not None and decision.records for step, decision in decided)
     if proposal.former_state is None and not has_releases:  # a network can be running without any records
         emit_effects(run, platform(proposal.network.platform.type).list_partner_effects(proposal.network, "create"))
+        emit_effects(run, (effect for effect in proposal.effects if effect.code == OBJECT_PREPARED))
         return
     # Without records, the effects also list who has access, which is just noise if nothing changes.
     if proposal.running.has_records or any(map(may_change, proposal.decisions.values())):

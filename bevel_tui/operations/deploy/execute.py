@@ -23,6 +23,7 @@ from bevel_tui.operations.deploy.install.returning_volumes import mark_caught_up
 from bevel_tui.operations.deploy.install.rolling_restart import wait_for_removals
 from bevel_tui.operations.deploy.recording import founding_record, mark_volumes, store_material
 from bevel_tui.operations.deploy.recording.check_marks import record_check_results
+from bevel_tui.operations.deploy.recording.mark_prepared import mark_prepared
 from bevel_tui.operations.deploy.recording.moved_clusters import retire_predecessors
 from bevel_tui.operations.deploy.run.neighbour_runs import refuse_neighbour_runs
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
@@ -104,6 +105,7 @@ async def _change_clusters(
             refuse_neighbour_runs(run.proposal, ctx.clusters[name], _list_changing_steps(ctx)) for name in names
         )
         await retire_predecessors(run)
+        await mark_prepared(run, run.proposal)
         await gather_all(write_records(ctx.clusters[name], records) for name, records in outdated_records.items())
         await store_material.reset_for_new_ledger(run)
         await prepare_returning_volumes(ctx)

@@ -14,6 +14,7 @@ from bevel_tui.clusters.state import inventory
 from bevel_tui.network.save import dump_record
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.execute_plan import create_run_context, execute_plan
+from bevel_tui.operations.deploy.recording.mark_prepared import mark_prepared
 from bevel_tui.operations.deploy.run.neighbour_runs import refuse_neighbour_runs
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.run_context import RunContext
@@ -37,6 +38,7 @@ async def install_gateways(run: Run, proposal: Proposal) -> bool:
     changing_clusters = {step.cluster for step in steps if step.id in decisions and may_change(decisions[step.id])}
     async with hold_leases(run, changing_clusters):
         await gather_all(refuse_neighbour_runs(proposal, ctx.clusters[name], steps) for name in changing_clusters)
+        await mark_prepared(run, proposal)
         await gather_all(_record_network(run, ctx.clusters[name]) for name in sorted(changing_clusters))
         await execute_plan(run, ctx, steps)
     if run.cancel.stopping.is_set():

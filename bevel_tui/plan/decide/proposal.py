@@ -41,7 +41,7 @@ from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.steps import AddressStep, NamespaceStep, Step
+from bevel_tui.records.steps import AddressStep, NamespaceStep, ObjectRef, Step
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -145,6 +145,8 @@ class PlannedProposal(DraftProposal):
     #: the IDs of the moving nodes whose volumes are proven to have everything that they had in the old cluster.
     #: Without that proof, the rules treat a restored volume as outdated
     current_copies: frozenset[str] = frozenset()
+    #: the objects that the user has created in place of generated ones, as (cluster, object) pairs
+    prepared: frozenset[tuple[str, ObjectRef]] = frozenset()
 
     @property
     def former_state(self) -> PermanentFacts | None:

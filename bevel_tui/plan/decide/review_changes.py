@@ -17,6 +17,7 @@ from bevel_tui.plan.decide.final_plan import plan_command
 from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.gateways.gateway_startup import correct_stuck_gateways
 from bevel_tui.plan.decide.gateways.listener_names import name_listeners
+from bevel_tui.plan.decide.keys.prepared_objects import find_prepared, keep_prepared, review_prepared
 from bevel_tui.plan.decide.moves import cluster_rules
 from bevel_tui.plan.decide.neighbours.share_clusters import share_clusters
 from bevel_tui.plan.decide.option_effects import add_option_effects
@@ -35,6 +36,7 @@ from bevel_tui.plan.decide.steps.stopped_peers import check_stopped_peers
 from bevel_tui.plan.decide.volumes.root_owned_volumes import warn_about_root_owned_volumes
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.removal_order import removal_order
+from bevel_tui.platforms.common.step_ids import namespace_id
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.steps import ReleaseStep, Step
 
@@ -48,6 +50,7 @@ def plan_deployment(network: Network, running: ObservedState, command: Command) 
 def review_deployment(proposal: PlannedProposal) -> ReviewedProposal:
     """Collect what a deployment risks and removes, and pass that through the loss gate."""
     proposal = add_option_effects(name_listeners(relax_budgets(proposal)))
+    proposal = review_prepared(proposal)
     proposal = proposal.add_effects(remaining_organizations.warn_about_stopped_services(proposal))
     present = decide_removals.select_present(proposal, proposal.removals.steps, purge=True)
     proposal = proposal.add_effects(list_unverified_removals(proposal, present))
@@ -92,6 +95,8 @@ def decide_destroy(proposal: PlannedProposal) -> Proposal:
     other_ledger = cluster_rules.list_other_ledger(proposal)
     if other_ledger:
         return proposal.evaluate(other_ledger).conclude()
+    prepared = find_prepared(proposal, with_earlier=True) if proposal.command.purge else []
+    proposal = keep_prepared(proposal, prepared)
     effects = (
         *decide_removals.warn_about_unlisted_organizations(proposal, present),
         *remaining_organizations.list_departure_effects(proposal),
@@ -100,12 +105,14 @@ def decide_destroy(proposal: PlannedProposal) -> Proposal:
     gated_effects = [*effects, *decide_removals.list_for_destroy(proposal, present)]
     proposal = replace(proposal, effects=effects).evaluate(gated_effects)
     shared_ids = loss_gate.list_kept_steps(proposal.refusals, ["share"])
-    removed = [step for step in present if step.id not in shared_ids]
+    kept_ids = shared_ids | {namespace_id(cluster, str(ref.namespace)) for cluster, ref in proposal.prepared}
+    removed = [step for step in present if step.id not in kept_ids]
     reviewed = proposal.as_reviewed(_issue_permit(proposal, gated_effects), removed, staying=(), existing_ids=())
     if proposal.command.scope == "plan" or proposal.error is not None:
         return reviewed.conclude()
     releases = describe_staying_releases(proposal, removal_order(proposal.all_steps))
-    staying = (*releases, *loss_gate.describe_kept(proposal.refusals))
+    objects = [f"{each} is kept with its namespace, because bevel-tui did not create it." for each in prepared]
+    staying = (*releases, *objects, *loss_gate.describe_kept(proposal.refusals))
     return add_removal_effects(replace(reviewed, staying=staying)).conclude()
 
 

@@ -9,7 +9,7 @@ releases are uninstalled without their pre-delete hooks, which in Bevel's charts
 other releases. With `purge_data`, the hooks do run, because they also clean up Vault.
 
 `loss_gate` decides what else is retained, such as another network's data and shared components that are still in use.
-`Removal` only does what the gate's permit allows.
+`Removal` only does what the gate's permit allows, and keeps the objects that the user has prepared.
 """
 
 from __future__ import annotations
@@ -43,6 +43,8 @@ from bevel_tui.plan.decide.removals.decide_removals import (
     list_installed_releases,
     records_id,
 )
+from bevel_tui.plan.observed import fingerprints
+from bevel_tui.plan.observed.data_origins import RESTORED_FOR
 from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer
 from bevel_tui.plan.observed.release_records import release_of
 from bevel_tui.plan.removal_order import cluster_of, step_object
@@ -50,14 +52,15 @@ from bevel_tui.plan.step_queries import locate_release, put_needs_first
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
-from bevel_tui.records.labels import FOR_CONTRACTS, HOME, MANAGED_BY, NETWORK, US, is_ours
+from bevel_tui.records.labels import FOR_CONTRACTS, HOME, MANAGED_BY, NETWORK, PREPARED, US, is_ours
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.release_revision import Record
-from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
+from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, Produced, ReleaseStep, Step
 from bevel_tui.tasks import gather_all
 
 _HOOK_TIMEOUT = 120
 _RETRY = "Run the same command again. It skips objects that have already been removed."
+_WITHOUT_MARKS = {"metadata": {"labels": {RESTORED_FOR: None}, "annotations": {fingerprints.ANNOTATION: None}}}
 #: Seconds to wait for the API server to delete a CustomResourceDefinition and its objects.
 CRD_DELETION_TIMEOUT_SECONDS = 120.0
 #: Seconds to wait for a deleted claim to disappear. This is longer than its pod's grace period.
@@ -111,6 +114,7 @@ class Removal:
     runs_hooks: bool = True
     #: The (cluster, namespace) pairs that contain releases managed by other tools.
     _retained_namespaces: set[tuple[str, str]] = field(default_factory=set)
+    _prepared_namespaces: set[tuple[str, str | None]] = field(default_factory=set)
     _deleted_claims: set[tuple[str, ObjectRef]] = field(default_factory=set)
 
     async def remove_steps(self, order: tuple[Step, ...], needs: Mapping[str, tuple[str, ...]]) -> None:
@@ -194,20 +198,23 @@ class Removal:
             self._retained_namespaces.add((step.cluster, str(step.namespace)))
             return retained
         purge = self.permit.allows("delete", step.id)
+        prepared = await self._disown_prepared(step, access) if purge else []
         if records and purge and not self.runs_hooks:
             # The workload is the evidence that its volumes are unchanged since their backup, so it must outlive them
             # in case this run is interrupted.
-            await self._delete_data(step, access)
+            await self._delete_data(step, access, prepared)
         if records:
             await aggregated_roles.remove(access.client, step)
-            failed = await self._uninstall_release(step, access, hooks=purge and self._needs_hooks(step, records))
+            # the hooks would delete a product without `keep`
+            hooks = purge and all(product.keep for product in prepared) and self._needs_hooks(step, records)
+            failed = await self._uninstall_release(step, access, hooks=hooks)
             failed = failed or await self._wait_for_crd_deletion(step, access)
             if failed is not None:
                 return failed
             await _delete_replaced_config_maps(step, access)
         has_changed = await _delete_hooks(step, access) or bool(records)
         if purge:
-            has_changed |= await self._delete_data(step, access)
+            has_changed |= await self._delete_data(step, access, prepared)
         return Result("ok" if has_changed else "unchanged")
 
     async def _find_reason_to_retain(self, step: ReleaseStep, records: tuple[Record, ...]) -> Result | None:
@@ -264,7 +271,18 @@ class Removal:
         )
         return None
 
-    async def _delete_data(self, step: ReleaseStep, access: ConnectedCluster) -> bool:
+    async def _disown_prepared(self, step: ReleaseStep, access: ConnectedCluster) -> list[Produced]:
+        """Return the release's products that the user has prepared, and remove the marks that tie them to the ledger."""
+        prepared = []
+        for product in step.produces:
+            if PREPARED in KubeObject(await access.client.get(product.ref)).annotations:
+                prepared.append(product)
+                self._prepared_namespaces.add((step.cluster, step.namespace))
+                if (step.cluster, product.ref) not in self.kept:
+                    await access.client.patch(product.ref, _WITHOUT_MARKS)
+        return prepared
+
+    async def _delete_data(self, step: ReleaseStep, access: ConnectedCluster, prepared: Sequence[Produced]) -> bool:
         """Delete the claims of the release's StatefulSets and the objects its pods created.
 
         Return whether any existed.
@@ -274,7 +292,7 @@ class Removal:
             has_changed = await access.client.delete(claim) or has_changed
             self._deleted_claims.add((step.cluster, claim))
         for product in step.produces:
-            if (step.cluster, product.ref) not in self.kept:
+            if product not in prepared and (step.cluster, product.ref) not in self.kept:
                 has_changed = await access.client.delete(product.ref) or has_changed
         return has_changed
 
@@ -283,6 +301,8 @@ class Removal:
         if ref is None or not self.permit.allows("delete", step.id):
             return Result("unchanged")  # the retained ledger data needs these keys
         existing_object = await access.client.get(ref)
+        if PREPARED in KubeObject(existing_object).annotations:
+            self._prepared_namespaces.add((access.name, ref.namespace))
         if existing_object is None or not is_ours(existing_object, self.run.plan.network_name):
             return Result("unchanged")
         await access.client.delete(ref, uid=existing_object["metadata"].get("uid"))
@@ -296,7 +316,8 @@ class Removal:
         existing_namespace = await access.client.get(ref) if self.permit.allows("delete", step.id) else None
         if existing_namespace is None:
             return Result("unchanged")
-        if not is_ours(existing_namespace, self.run.plan.network_name):
+        has_prepared = (step.cluster, step.namespace) in self._prepared_namespaces
+        if has_prepared or not is_ours(existing_namespace, self.run.plan.network_name):
             return await self._delete_contract_objects(step, access)
         await access.client.delete(ref, uid=existing_namespace["metadata"].get("uid"))
         # No need to wait for these claims: they go before the namespace does, and permission to read them may go with

@@ -18,6 +18,7 @@ from bevel_tui.operations.deploy.announce import emit_effects
 from bevel_tui.operations.deploy.confirm import confirm_proposal
 from bevel_tui.operations.deploy.propose import list_used_clusters, make_proposal
 from bevel_tui.operations.deploy.recording.founding_record import settle_before_removal
+from bevel_tui.operations.deploy.recording.mark_prepared import mark_prepared
 from bevel_tui.operations.deploy.recording.store_material import refresh_before_stop
 from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
@@ -90,6 +91,7 @@ async def execute(run: Run, proposal: Proposal) -> None:
         if not run.options.purge_data:
             await refresh_before_stop(run)
             await settle_before_removal(run)
+        await mark_prepared(run, run.proposal)
         order = removal_order(steps)
         removal = Removal(
             run, driver, list_installed_releases(proposal.running, order), run.proposal.permit, run.cancel

@@ -1,0 +1,164 @@
+"""Find the Secrets and ConfigMaps that the user has created before a deployment would, and check that they can work.
+
+Bevel's charts and our own steps only create keys, passwords and a genesis if they are missing, so an existing object
+silently takes their place. The charts do not label what they create. An object therefore counts as prepared only
+while nothing shows that its organization has ever started. A run annotates it before its first change, and no removal
+deletes an object with that annotation. This module does no I/O.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+from bevel_tui.network.model import Organization
+from bevel_tui.plan.decide.proposal import PlannedProposal
+from bevel_tui.plan.observed import fingerprints
+from bevel_tui.plan.observed.data_origins import RESTORED_FOR
+from bevel_tui.plan.observed.key_evidence import list_products
+from bevel_tui.plan.observed.observed_state import collect_each, pair_each, select_each
+from bevel_tui.plan.observed.stored_records import find_applied_network
+from bevel_tui.plan.step_queries import list_founder_ids, select_releases
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.commands import kubectl
+from bevel_tui.records.effects import OBJECT_PREPARED, Effect, locate_in_cluster, make_effect
+from bevel_tui.records.labels import PREPARED, is_ours
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.steps import ObjectRef, PasswordsStep, Produced, ReleaseStep, Step
+
+
+class PreparedObject(NamedTuple):
+    """An existing object, and the step that would otherwise create it."""
+
+    organization: Organization
+    step: Step
+    product: Produced
+    found: KubeObject
+
+    def __str__(self) -> str:
+        ref = self.product.ref
+        return f"{ref.kind} {ref.namespace}/{ref.name} in cluster {self.step.cluster}"
+
+
+def find_prepared(proposal: PlannedProposal, *, with_earlier: bool = False) -> list[PreparedObject]:
+    """Return the objects that were prepared for organizations that have not started yet.
+
+    `with_earlier` adds the annotated objects of the other organizations.
+    """
+
+    def list_own(organization: Organization) -> list[PreparedObject]:
+        is_created = proposal.former_state is not None and organization.name in proposal.former_state.created
+        if (is_created and not with_earlier) or proposal.namespace_of(organization).manifest is None:
+            return []
+        steps = [step for step in proposal.plan.steps if step.organization == organization.name]
+        existing = _list_existing(proposal, organization, steps)
+        if is_created or not existing or _has_started(proposal, organization, steps, existing):
+            return [each for each in existing if with_earlier and PREPARED in each.found.annotations]
+        return [each for each in existing if PREPARED in each.found.annotations or _is_foreign(proposal, each)]
+
+    return collect_each(list_own, proposal.own_organizations if proposal.command.plan is None else ())
+
+
+def _list_existing(
+    proposal: PlannedProposal, organization: Organization, steps: Sequence[Step]
+) -> list[PreparedObject]:
+    products = [(step, product) for step in steps for product in list_products(step)]
+    existing: dict[ObjectRef, PreparedObject] = {}
+    for (step, product), found in pair_each(lambda pair: proposal.running.find(pair[0].cluster, pair[1].ref), products):
+        if found is not None:
+            existing.setdefault(product.ref, PreparedObject(organization, step, product, KubeObject(found)))
+    return list(existing.values())
+
+
+def _has_started(
+    proposal: PlannedProposal, organization: Organization, steps: Sequence[Step], existing: Sequence[PreparedObject]
+) -> bool:
+    """Return whether an organization is adopted or restored, or has releases, volumes or keys of a deployed network."""
+    running = proposal.running
+    if organization.state != "new":
+        return True
+    if any(fingerprints.is_marked(each.found) or RESTORED_FOR in each.found.labels for each in existing):
+        return True
+    return bool(select_each(lambda step: running.revisions(step) or running.claims_of(step), select_releases(steps)))
+
+
+def _is_foreign(proposal: PlannedProposal, prepared: PreparedObject) -> bool:
+    """Return whether no earlier run can have created an object of an organization that has no releases or volumes."""
+    if is_ours(prepared.found):
+        return False
+    attempted = find_applied_network(proposal.network.name, proposal.running.records.values())
+    if attempted is None or all(each.name != prepared.organization.name for each in attempted.organizations):
+        return True
+    # Jobs may have run before the network was stopped. A CA, however, only creates its key once it has a volume.
+    return not isinstance(prepared.step, ReleaseStep) or _is_ca_secret(proposal, prepared)
+
+
+def _is_ca_secret(proposal: PlannedProposal, prepared: PreparedObject) -> bool:
+    enrolment = platform(proposal.network.platform.type).enrolment()
+    return enrolment is not None and prepared.product.ref.name == enrolment.CA_SECRET
+
+
+def keep_prepared(proposal: PlannedProposal, objects: Sequence[PreparedObject]) -> PlannedProposal:
+    """Return the proposal with the objects that the run annotates, and must not delete."""
+    return replace(proposal, prepared=frozenset((each.step.cluster, each.product.ref) for each in objects))
+
+
+def review_prepared(proposal: PlannedProposal) -> PlannedProposal:
+    """Add a refusal for each prepared object that cannot work, and a warning for each that a deployment will use."""
+    objects = find_prepared(proposal)
+    effects = collect_each(lambda step: _check_route_certificate(proposal, step), proposal.plan.steps)
+    for prepared in objects:
+        ref = prepared.product.ref
+        text = f"{prepared.organization.name} uses the existing {prepared} instead of a generated one"
+        effect = make_effect(OBJECT_PREPARED, prepared.organization.name, text, "warning")
+        faults = "; ".join(_list_faults(proposal, prepared))
+        if faults:
+            cluster = proposal.running.clusters[prepared.step.cluster]
+            delete = kubectl(ref.namespace, f"delete {ref.kind.lower()} {ref.name}")
+            words = {"command": delete.for_context(cluster.context, cluster.kubeconfig).spell()}
+            effect = replace(effect, action="use-prepared", kind="never", reason=f"{prepared}: {faults}", words=words)
+        effects.append(replace(effect, objects=(locate_in_cluster(prepared.step.cluster, ref),)))
+    return keep_prepared(proposal, objects).add_effects(effects)
+
+
+def _list_faults(proposal: PlannedProposal, prepared: PreparedObject) -> list[str]:
+    network = proposal.network
+    enrolment = platform(network.platform.type).enrolment()
+    if not isinstance(prepared.step, ReleaseStep):
+        return []  # these steps check or complete their own Secrets
+    if enrolment is not None and _is_ca_secret(proposal, prepared):
+        from bevel_tui.plan.decide.keys.prepared_certificates import list_faults
+
+        hosts = () if network.has_undecided_domains else (enrolment.name_ca_host(network, prepared.organization),)
+        return list_faults(prepared.found.data, hosts, proposal.running.time, is_ca=True)
+    if prepared.step.id in list_founder_ids(network, "genesis"):
+        return ["it would not match the new genesis, which is generated from the preset"]
+    if enrolment is not None:
+        return ["it would not match the certificates that the organization's new CA issues"]
+    missing_keys = [key for key in prepared.product.keys if not prepared.found.data.get(key)]
+    return [f"it has no value for {', '.join(missing_keys)}"] if missing_keys else []
+
+
+def _check_route_certificate(proposal: PlannedProposal, step: Step) -> Iterator[Effect]:
+    """Warn if new routes get an existing certificate that cannot serve them. It can be replaced at any time."""
+    if not isinstance(step, PasswordsStep) or step.certificate_for is None or not proposal.running.is_own(step):
+        return
+    ref = ObjectRef("v1", "Secret", step.name, step.namespace)
+    new_hosts = _list_hosts(proposal.plan.steps, step, ref) - _list_hosts(proposal.former_steps, step, ref)
+    if not new_hosts or proposal.network.has_undecided_domains:
+        return
+    secret = proposal.running.view(step.cluster, ref)
+    is_rebuilt = is_ours(secret) and any(each.id.endswith(step.id) for each in proposal.removals.early)
+    if secret and not is_rebuilt:
+        from bevel_tui.plan.decide.keys.prepared_certificates import list_faults
+
+        faults = "; ".join(list_faults(secret.data, sorted(new_hosts), proposal.running.time, is_ca=False))
+        if faults:
+            text = f"clients cannot connect until you replace the certificate in Secret {ref.namespace}/{ref.name}: {faults}"
+            yield make_effect(OBJECT_PREPARED, str(step.organization), text, "warning")
+
+
+def _list_hosts(steps: Sequence[Step], step: Step, secret: ObjectRef) -> set[str]:
+    endpoints = (endpoint for release in select_releases(steps, step.organization) for endpoint in release.endpoints)
+    return {endpoint.host for endpoint in endpoints if endpoint.trust and endpoint.trust[0] == secret}
