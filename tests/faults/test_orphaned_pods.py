@@ -117,3 +117,22 @@ async def test_one_orphaned_orderer_blocks_a_renewal_and_takes_its_turn(deployed
             await anext(api.renew(deployed.network, 1e9, kubeconfig=deployed.options.kubeconfig))
         assert refusal.value.details == ("StatefulSet supplychain-net/fabric-orderernode-orderer2 was deleted",)
         await assert_restarts_in_turn(deployed, client, "fabric-one-cluster", "orderer")
+
+
+@pytest.mark.parametrize(
+    "kinds",
+    [
+        ("StatefulSet", "Deployment"),
+        pytest.param(("StatefulSet", "Deployment", "ReplicaSet"), marks=pytest.mark.repeated),
+    ],
+    ids="-".join,
+)
+@with_deployed_copy("fabric-one-cluster")
+async def test_destroy_stops_orphaned_nodes_and_gateways(deployed, kinds):
+    async with await connect(deployed) as client:
+        await orphan(client, "fabric-", kinds)
+        await orphan(client, "haproxy", kinds)
+        assert await read_uids(client, "fabric-") and await read_uids(client, "haproxy")
+        await run(api.destroy, deployed.network, deployed.options)
+        await asyncio.sleep(5)
+        assert not await read_uids(client, "fabric-") | await read_uids(client, "haproxy")

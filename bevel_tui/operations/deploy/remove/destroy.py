@@ -48,12 +48,12 @@ from bevel_tui.plan.observed.data_origins import RESTORED_FOR
 from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer
 from bevel_tui.plan.observed.release_records import release_of
 from bevel_tui.plan.removal_order import cluster_of, step_object
-from bevel_tui.plan.step_queries import locate_release, put_needs_first
+from bevel_tui.plan.step_queries import list_rendered, locate_release, put_needs_first
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
 from bevel_tui.records.labels import FOR_CONTRACTS, HOME, MANAGED_BY, NETWORK, PREPARED, US, is_ours
-from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.objects import TEMPLATE_HASH_LABEL, KubeObject, Pod
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, Produced, ReleaseStep, Step
 from bevel_tui.tasks import gather_all
@@ -203,6 +203,7 @@ class Removal:
             # The workload is the evidence that its volumes are unchanged since their backup, so it must outlive them
             # in case this run is interrupted.
             await self._delete_data(step, access, prepared)
+        orphans = await self._read_orphans(step) if records or step.origin == "ledger" else ()
         if records:
             await aggregated_roles.remove(access.client, step)
             # the hooks would delete a product without `keep`
@@ -212,10 +213,19 @@ class Removal:
             if failed is not None:
                 return failed
             await _delete_replaced_config_maps(step, access)
-        has_changed = await _delete_hooks(step, access) or bool(records)
+        await _delete_orphans(orphans, access)
+        has_changed = await _delete_hooks(step, access) or bool(records or orphans)
         if purge:
             has_changed |= await self._delete_data(step, access, prepared)
         return Result("ok" if has_changed else "unchanged")
+
+    async def _read_orphans(self, step: ReleaseStep) -> Sequence[Pod]:
+        """Return the release's pods that have outlived their workloads, and so would also outlive the release."""
+        workloads = list_rendered(step, "StatefulSet", "Deployment")
+        try:
+            return await self.run.evaluate(lambda now: now.list_orphans(step.cluster, workloads))
+        except Forbidden:  # the permissions may have gone with the namespace
+            return ()
 
     async def _find_reason_to_retain(self, step: ReleaseStep, records: tuple[Record, ...]) -> Result | None:
         applied = await self.run.evaluate(lambda now: find_managing_tool(now, step, records))
@@ -360,6 +370,15 @@ class Removal:
             f"CustomResourceDefinition {names} is still being deleted after {CRD_DELETION_TIMEOUT_SECONDS:.0f} s.",
             "Check all namespaces for remaining objects of that kind (kubectl get), then run the same command again.",
         )
+
+
+async def _delete_orphans(orphans: Iterable[Pod], access: ConnectedCluster) -> None:
+    """Delete orphaned pods. Those of a Deployment go with their ReplicaSet, which would otherwise replace them."""
+    for pod in orphans:
+        if pod.owner.kind != "ReplicaSet":
+            await access.client.delete(ObjectRef("v1", "Pod", pod.name, pod.namespace), uid=pod.uid)
+        elif TEMPLATE_HASH_LABEL in pod.labels:  # without it, the ReplicaSet only has a similar name
+            await access.client.delete(ObjectRef("apps/v1", "ReplicaSet", pod.owner.name, pod.namespace))
 
 
 async def _delete_hooks(step: ReleaseStep, access: ConnectedCluster) -> bool:
