@@ -180,15 +180,14 @@ class Remedies:
 
         A restart can help because these nodes only resolve the hostnames of their static peers at startup.
         """
-        name = endpoint.service.partition(".")[0]  # the node's StatefulSet has the same name as its Service
-        run = kubectl(endpoint.service.partition(":")[0].partition(".")[2], f"delete pod {name}-0")
+        run = kubectl(endpoint.namespace, f"delete pod {endpoint.pod}")
         advice = "If the other nodes' names resolve and their p2p ports are open, this node may have outdated addresses for them."
         return Remedy((f"{advice} Restart the nodes one at a time: ", run, "."), run)
 
     def command(self, kind: FailureKind, endpoint: Endpoint) -> ShellCommand:
         """Return the kubectl command that shows more details about this kind of failure."""
-        name, _, namespace_and_port = endpoint.service.partition(".")
-        namespace = namespace_and_port.partition(":")[0]
+        name = endpoint.service_name
+        namespace = endpoint.namespace
         match kind:
             case "refused" | "timeout" | "unreachable":
                 return kubectl(None, f"describe {self._service}")

@@ -18,7 +18,6 @@ from bevel_tui.network.fatal_losses import list_critical_clusters
 from bevel_tui.platforms.common.checks import ValidatorRules
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.registry import platform
-from bevel_tui.reachability.protocols.json_rpc import format_request
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, build_json_request, kubectl
 from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.network import Network
@@ -26,6 +25,7 @@ from bevel_tui.records.remedy import Basis, Remedy
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.text import shell
 from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.rpc_requests import format_request
 
 TURNS = "LEDGER-TURNS"
 WAITING = "LEDGER-WAITING"

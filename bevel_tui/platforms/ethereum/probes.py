@@ -24,11 +24,12 @@ from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.ledger_agreement import list_protocol_results
 from bevel_tui.reachability.ledger_facts import HASH_DIGITS, NODE, PEERS, UNNAMED, write_chain_facts
 from bevel_tui.reachability.protocols.http import http, quote_response, raise_for_gateway_error
-from bevel_tui.reachability.protocols.json_rpc import RpcClient, format_request, parse_number
+from bevel_tui.reachability.protocols.json_rpc import RpcClient, parse_number
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.commands import build_json_request
+from bevel_tui.text.rpc_requests import format_request
 
 MESH = "ledger-mesh"
 #: the lowest limit of peers that a node may have (besu-node, p2p.maxPeers); GoQuorum allows 50

@@ -14,12 +14,13 @@ from functools import partial
 
 from bevel_tui.platforms.common.pod_commands import COMMITTED
 from bevel_tui.reachability.ledger_probes import TRANSACTION, NodeInterface
-from bevel_tui.reachability.protocols.json_rpc import RpcClient, format_request
+from bevel_tui.reachability.protocols.json_rpc import RpcClient
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import DIAGNOSE, build_json_request
 from bevel_tui.tasks import gather_or_stop
 from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.rpc_requests import format_request
 
 #: the gas cost of a plain transfer (Ethereum yellow paper, G_transaction)
 GAS = 21000

@@ -17,6 +17,7 @@ from bevel_tui.reachability.protocols.http import http, quote_response, raise_fo
 from bevel_tui.reachability.protocols.http_exchange import RESPONSE_LIMIT, Response, ResponseTooLongError, exchange
 from bevel_tui.reachability.protocols.streams import ProbeError, Streams, Target, connected
 from bevel_tui.reachability.protocols.tls import Trust
+from bevel_tui.text.rpc_requests import build_call, format_request
 
 #: a method and its parameters
 RpcCall = tuple[str, Sequence[object]]
@@ -43,11 +44,6 @@ class RpcReply(NamedTuple):
     def describe_error(self, method: str) -> str:
         """Return the failure of a call to `method` as text."""
         return f"{method}: {self.error} ({self.code})" if self.code else f"{method}: {self.error}"
-
-
-def format_request(method: str, *params: object) -> str:
-    """Return the body of a request with a single call."""
-    return json.dumps(_build_request(1, (method, params)), separators=(",", ":"))
 
 
 class RpcClient:
@@ -102,7 +98,7 @@ class RpcClient:
         if len(batch) == 1:
             reply, _ = await self._send_single(batch[0])
             return [reply]
-        requests = [_build_request(number, call) for number, call in enumerate(batch)]
+        requests = [build_call(number, *call) for number, call in enumerate(batch)]
         try:
             document = self._parse_document(await self._request(json.dumps(requests)))
         except ResponseTooLongError:
@@ -202,11 +198,6 @@ class RpcConnection(RpcClient):
             await self.aclose()
         self._bytes_left -= len(response.body)
         return response
-
-
-def _build_request(number: int, call: RpcCall) -> dict[str, object]:
-    method, params = call
-    return {"jsonrpc": "2.0", "id": number, "method": method, "params": list(params)}
 
 
 def _parse_reply(reply: object) -> RpcReply:

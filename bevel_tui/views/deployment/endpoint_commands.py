@@ -8,6 +8,7 @@ from urllib.parse import urlsplit
 from bevel_tui.records.events import EndpointSummary
 from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas, command, wrap, wrap_fact
+from bevel_tui.text.rpc_requests import format_request
 from bevel_tui.views.deployment.address_access import describe_access
 from bevel_tui.views.deployment.next_steps import NextStep
 from bevel_tui.views.state import RunView
@@ -59,9 +60,7 @@ def call(endpoint: EndpointSummary, platform: str, loopbacks: Mapping[str, str] 
 
 
 def _call_without_token(endpoint: EndpointSummary, platform: str, loopback: str | None) -> str:
-    # imported here because the models and the TLS client are slow to load
-    from bevel_tui.platforms.registry import PLATFORMS
-    from bevel_tui.reachability.protocols.json_rpc import format_request
+    from bevel_tui.platforms.registry import PLATFORMS  # imported here because its models are slow to load
 
     scheme, host, port = _split_address(endpoint.url)
     target = loopback or f"{host}:{port}"

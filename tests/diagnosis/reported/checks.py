@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-from types import SimpleNamespace
 from typing import cast, get_args
 
 from bevel_tui.reachability.protocols.streams import FailureKind
@@ -13,10 +12,7 @@ from bevel_tui.records.commands import CommandAccess
 from bevel_tui.records.steps import Endpoint
 
 _REMEDIES = Remedies("east.example.test", ("192.0.2.4",), 300, "org/gateway", "east")
-_ENDPOINT = cast(
-    "Endpoint",
-    SimpleNamespace(service="node.org:8545", host="node.east.example.test", port=443, release="node", trust=None),
-)
+_ENDPOINT = Endpoint("node", "east", "org", "node", "node.east.example.test", 443, "https", "tls", "node.org:8545")
 
 
 def failed_check(check: str, code: str, summary: str, target: str = "http://node.east.example.test") -> CheckResult:

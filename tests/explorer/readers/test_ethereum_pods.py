@@ -66,7 +66,11 @@ async def read(query, entry=""):
         await site.start()
         port = site._server.sockets[0].getsockname()[1]
         endpoint = SimpleNamespace(
-            cluster="east", organization="supplychain", release="validator-1", service=f"127.0.0.1:{port}", health=None
+            cluster="east",
+            organization="supplychain",
+            release="validator-1",
+            service=f"127.0.0.1:{port}",
+            namespace="net",
         )
         silent = SimpleNamespace(**{**vars(endpoint), "release": "validator-2", "service": "127.0.0.1:1"})
         nodes = [NodeAccess(endpoint, None), NodeAccess(silent, None)]

@@ -62,7 +62,7 @@ class Besu(Shell):
 
     async def nodes(self, probe: str) -> list[NodeAccess]:
         names = {"id": "v1", "cluster": "east", "organization": "supplychain", "release": "validator-1"}
-        endpoint: Any = SimpleNamespace(**names, service=f"127.0.0.1:{self.port}", health=None, over_tls=False)
+        endpoint: Any = SimpleNamespace(**names, service=f"127.0.0.1:{self.port}", namespace="net", over_tls=False)
         target = Target("localhost", self.port, "127.0.0.1", Dialer(), 60.0) if self.has_gateway else None
         return [NodeAccess(endpoint, target)] if probe == "json-rpc" else []
 

@@ -46,7 +46,11 @@ class Access(Shell):
 
     async def nodes(self, probe):
         endpoint = SimpleNamespace(
-            cluster="east", organization="supplychain", release="validator-1", health=f"127.0.0.1:{self.port}"
+            cluster="east",
+            organization="supplychain",
+            release="validator-1",
+            namespace="net",
+            health=f"127.0.0.1:{self.port}",
         )
         return [NodeAccess(endpoint, None)]
 

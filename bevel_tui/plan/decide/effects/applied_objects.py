@@ -273,7 +273,7 @@ def _list_secret_changes(proposal: DecidedProposal, step: Step, ref: ObjectRef) 
         return
     for release in select_releases(proposal.plan.steps):
         for workload in list_rendered(release, "StatefulSet"):
-            if (release.cluster, workload.namespace, f"{workload.name}-0") == (cluster, reader.namespace, reader.name):
+            if (release.cluster, workload.namespace, workload.first_pod) == (cluster, reader.namespace, reader.name):
                 yield _describe_pod_deletion(running, release, workload)
 
 

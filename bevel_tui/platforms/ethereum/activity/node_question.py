@@ -9,7 +9,6 @@ through the API server. It is therefore only asked for its rules while some node
 
 from __future__ import annotations
 
-import asyncio
 import re
 import time
 from collections.abc import Mapping, Sequence
@@ -170,9 +169,10 @@ class _NodeInterview:
         if not self._is_closed:
             return (await self._connection.send([call]))[0]
         try:
-            async with asyncio.timeout(_ADMINISTRATION_TIMEOUTS * self._connection.target.timeout):
-                return (await RpcClient(await self._session.forward_port(ADMINISTRATION_PORT)).send([call]))[0]
-        except (NotAskedError, ProbeError, TimeoutError):
+            target = await self._session.forward_port(ADMINISTRATION_PORT)
+            client = RpcClient(replace(target, timeout=_ADMINISTRATION_TIMEOUTS * target.timeout))
+            return (await client.send([call]))[0]
+        except (NotAskedError, ProbeError):
             return RpcReply(error="no response")
 
     async def _add_listed_validators(self, activity: ChainActivity) -> ChainActivity:

@@ -60,19 +60,17 @@ def _add_credentials(
 
 def _build_port_forward(endpoint: Endpoint, cluster: Cluster) -> list[str]:
     """Return the kubectl command that forwards a free local port to a node."""
-    host, _, port = endpoint.service.rpartition(":")
-    service, _, namespace = host.partition(".")
     return [
         "kubectl",
         *(["--kubeconfig", str(expand_home(cluster.kubeconfig).absolute())] if cluster.kubeconfig else []),
         "--context",
         cluster.context,
         "-n",
-        namespace,
+        endpoint.namespace,
         "port-forward",
         "--address=127.0.0.1",
-        f"service/{service}",
-        f":{port}",
+        f"service/{endpoint.service_name}",
+        f":{endpoint.service_port}",
     ]
 
 

@@ -27,7 +27,7 @@ from bevel_tui.platforms.ethereum.names import name_node
 from bevel_tui.platforms.ethereum.node_clients import create_client, with_block_timeout
 from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.reachability.protocols.http_exchange import ResponseTooLongError
-from bevel_tui.reachability.protocols.json_rpc import BATCH_SIZE, format_request, parse_quantity
+from bevel_tui.reachability.protocols.json_rpc import BATCH_SIZE, parse_quantity
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.reachability.protocols.websocket import receive_messages
@@ -36,6 +36,7 @@ from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import JsonView
 from bevel_tui.records.remedy import advise
+from bevel_tui.text.rpc_requests import format_request
 
 #: seconds between polls of a node without a WebSocket, and how many polls to make before trying to reconnect
 _POLL_SECONDS = 1.0
