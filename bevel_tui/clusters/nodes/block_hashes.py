@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
-from contextlib import asynccontextmanager, nullcontext, suppress
+from contextlib import asynccontextmanager, nullcontext
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
@@ -19,7 +19,6 @@ from bevel_tui.clusters.nodes.node_sessions import (
     SharedResources,
     measure_clock_offsets,
     open_node,
-    read_head,
 )
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.masking.redaction import mask_text
@@ -51,7 +50,7 @@ async def add_block_hashes(
     answers: Sequence[ProcessQueryResult] = (),
     resources: SharedResources | None = None,
 ) -> tuple[LedgerMetrics, ...]:
-    """Return `figures` with the hashes of final blocks. If a platform has no metrics, the heights are read too.
+    """Return `figures` with the hashes of final blocks.
 
     `answers` are this round's, and `resources` has its open connections.
     """
@@ -69,8 +68,6 @@ async def add_block_hashes(
         return tuple(figures)
     known = {(one.organization, one.node): one.activity.hashes for one in answers if one.activity}
     querier = HashQuerier(shape.network, reader, clients, resources, measure_clock_offsets(snapshot), known)
-    if shape.metrics is None:
-        figures = list(filter(None, await gather_all(map(querier.read_height, states))))
     readings = await querier.compare_blocks(states, figures)
     nodes = {(state.node.organization, state.node.release): state.node for state in states}
     hashed = []
@@ -136,16 +133,6 @@ class HashQuerier:
     clock_offsets: Mapping[str, float] = field(default_factory=dict)
     known: Mapping[tuple[str, str], Mapping[int, str]] = field(default_factory=dict)
     _slots: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_MAX_OWN_CONNECTIONS))
-
-    async def read_height(self, state: NodeState) -> LedgerMetrics | None:
-        """Return a node's height, or None if it does not respond."""
-        node = state.node
-        with suppress(TimeoutError):
-            async with self._open_session(state) as session:
-                for head in await read_head(session) or ():
-                    names = (state.cluster, node.organization, node.release)
-                    return LedgerMetrics(*names, head.height, network=self.network.name)
-        return None
 
     async def compare_blocks(
         self, states: Sequence[NodeState | NodePod], figures: Sequence[LedgerMetrics]

@@ -173,8 +173,8 @@ async def query_nodes(
     if querier is None:
         if not relays:
             return earlier
-        asked = await ask_nodes_without_metrics(snapshot, network, clients)
-        return NodeAnswers(asked, await add_block_hashes(snapshot, network, clients, ()))
+        asked, heights = await ask_nodes_without_metrics(snapshot, network, clients)
+        return NodeAnswers(asked, await add_block_hashes(snapshot, network, clients, heights))
     querier.clock_offsets = measure_clock_offsets(snapshot)
     querier.all_states = list_node_states(snapshot, network)
     states = querier.list_states(snapshot)

@@ -12,7 +12,7 @@ from typing import NamedTuple
 from bevel_tui.platforms.common.node_questions import NotAskedError, QuestionSession
 from bevel_tui.platforms.fabric.messages.gateway_messages import ChaincodeProposal, Signer, sign_proposal
 from bevel_tui.platforms.fabric.names import find_msp_id, list_custom_msp_ids
-from bevel_tui.platforms.fabric.node_identity import NODE_IDENTITY
+from bevel_tui.platforms.fabric.node_identity import AUTHORITIES
 from bevel_tui.protobuf import read_bytes, read_number, read_text
 from bevel_tui.reachability.protocols.client_certificate import create_client_context
 from bevel_tui.reachability.protocols.grpc_call import GrpcConnection, open_grpc
@@ -78,11 +78,11 @@ async def _open_connection(session: QuestionSession) -> AsyncIterator[GrpcConnec
 async def _read_roots(session: QuestionSession) -> str:
     """Return the organization's TLS roots, or else those in the node's own Secret."""
     roots = []
-    for name, key in NODE_IDENTITY.authorities:
+    for name, key in AUTHORITIES:
         with suppress(NotAskedError):
             roots.append((await session.read_secret(name)).get(key, b""))
     roots = [root for root in roots if b"BEGIN CERTIFICATE" in root]
     if not roots:
-        own_secret = await session.read_secret(NODE_IDENTITY.secret.format(release=session.node.release))
-        roots = [own_secret.get(NODE_IDENTITY.roots_key, b"")]
+        own_secret = await session.read_secret(f"{session.node.release}-msp")
+        roots = [own_secret.get("tlscacerts", b"")]
     return b"\n".join(dict.fromkeys(roots)).decode(errors="replace")

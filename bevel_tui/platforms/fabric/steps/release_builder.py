@@ -30,7 +30,7 @@ from bevel_tui.platforms.fabric.names import (
     list_partners,
     releases_by_role,
 )
-from bevel_tui.platforms.fabric.node_identity import NODE_IDENTITY
+from bevel_tui.platforms.fabric.node_identity import AUTHORITIES
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import Fabric
 from bevel_tui.platforms.fabric.steps.containers import adapt_containers, has_grpc_web
@@ -381,7 +381,9 @@ class FabricView:
         """Return a node's endpoints: gRPC, gRPC-Web (which uses the node's own certificate) and operations."""
         trust = (ObjectRef("v1", "Secret", f"{release.name}-tls", self.namespace(organization)), "cacrt")
         node = self.endpoint(organization, release, "grpc", grpc, protocol="tls", probe="fabric-grpc", trust=trust)
-        node = replace(node, authorities=NODE_IDENTITY.locate_authorities(self.namespace(organization)))
+        namespace = self.namespace(organization)
+        authorities = tuple((ObjectRef("v1", "Secret", name, namespace), key) for name, key in AUTHORITIES)
+        node = replace(node, authorities=authorities)
         operations = self.operations_endpoint(organization, release)
         if not has_grpc_web(self.network):
             return node, operations
