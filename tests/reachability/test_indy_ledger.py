@@ -128,6 +128,12 @@ def test_other_transactions_of_the_same_number_are_a_fork() -> None:
     assert verdicts(*(told(f"node-{i}") for i in range(3)), told("alone", root="own")) == {"alone": "ledger-fork"}
 
 
+@pytest.mark.parametrize(("agreeing", "is_deleted"), [(3, True), (2, False)])
+def test_forked_node_keeps_its_data_without_a_majority(agreeing: int, is_deleted: bool) -> None:
+    nodes = [told(f"node-{i}", root="same" if i < agreeing else "own") for i in range(4)]
+    assert {"delete its data" in result.remedy for result in compare(nodes, "east")} == {is_deleted}
+
+
 def test_a_pool_that_signs_nothing_has_no_quorum() -> None:
     nodes = [told(f"node-{i}", age=1200) for i in range(2)]
     assert verdicts(*nodes) == {"node-0": "ledger-no-quorum", "node-1": "ledger-no-quorum"}

@@ -10,6 +10,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.objects import JsonView
 
@@ -87,12 +88,15 @@ def compare(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
 def _find_problem(node: _PoolMember, nodes: Sequence[_PoolMember]) -> CheckResult | None:
     majority_root, count = Counter(other.root for other in nodes if other.size == node.size).most_common(1)[0]
     if majority_root != node.root and count > 1:
+        remedy = "No ledger is known to have a majority, so keep all data, and compare the nodes again when all of them respond."
+        if count >= count_majority(len(nodes)):
+            remedy = "Back up this steward node's volume. Then delete its data, but keep its keys, so that it downloads the ledger again."
         return _make_result(
             node,
             "ledger-fork",
             f"its {node.size} transactions differ from those of the other nodes",
             (f"its root: {node.root}", f"most nodes: {majority_root}"),
-            "Delete this steward node's data, but keep its keys. The node then downloads the ledger from the other nodes.",
+            remedy,
         )
     most_advanced = max(
         (other for other in nodes if other.asked + PROPAGATION_SECONDS <= node.asked),

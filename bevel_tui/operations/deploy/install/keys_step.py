@@ -61,8 +61,9 @@ def _check_existing_keys(step: KeysStep, data: Mapping[str, str], context: str) 
     return Result.failed(
         f"Secret {step.namespace}/{step.name} exists but has no value for {', '.join(missing_keys)}. Bevel's hook leaves "
         f"the Secret incomplete when it generates the keys itself.",
-        f"If the node is installed, uninstall it. Then delete the Secret "
-        f"({command.spell()}) and run the same command again.",
+        "If the node has ever run, keep the Secret, which may have the only copy of its key, and add the missing values "
+        "from a backup. Otherwise, uninstall the node if it is installed, delete the Secret "
+        f"({command.spell()}), and run the same command again.",
     )
 
 
