@@ -402,6 +402,8 @@ class LedgerMetrics:
     has_timed_out: bool = False
     #: whether an earlier block, which would have shown where a difference begins, was lost or took too long
     is_search_incomplete: bool = False
+    #: whether a Fabric peer's current process has built the channel's CouchDB state from the first block on
+    has_new_state: bool = False
 
 
 #: the stages at which a node processes a client's transaction

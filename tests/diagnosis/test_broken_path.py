@@ -161,9 +161,11 @@ def test_unavailable_log_is_not_an_empty_one():
 
 def test_corrupt_database_is_only_discarded_if_another_node_has_the_ledger():
     snapshot = read("besu-damaged-database")
-    _, delete_claim, delete_pod = diagnose(snapshot).roots[0].remedy.splitlines()
-    assert delete_claim.endswith("-n beta-bes delete pvc data-besu-node-validator-beta-1-0 --wait=false")
-    assert delete_pod.endswith("-n beta-bes delete pod besu-node-validator-beta-1-0")
+    _, _, stop, save, _, delete_claim, deploy = diagnose(snapshot).roots[0].remedy.splitlines()
+    assert stop.endswith("-n beta-bes scale statefulset besu-node-validator-beta-1 --replicas=0")
+    assert " --release validator-beta-1 --volumes copy " in save
+    assert delete_claim.endswith("-n beta-bes delete pvc data-besu-node-validator-beta-1-0")
+    assert deploy.startswith("  bevel-tui deploy ")
     empty = replace(snapshot, ledgers=tuple(replace(one, height=0) for one in snapshot.ledgers))
     assert diagnose(empty).roots[0].remedy.startswith("Do not delete the volume")
 
@@ -172,8 +174,18 @@ def test_corrupt_peer_is_warned_about_private_data_and_joins_again():
     logs = {"carrier-net/fabric-peernode-peer0-0/peer0": ("panic: Error opening leveldb: leveldb: manifest corrupted",)}
     root = diagnose(change_cluster(read("couchdb-disk-full"), "west", logs=logs)).roots[0]
     assert root.cause.startswith("carrier/peer0: ")
-    assert "Private data" in root.remedy
-    assert root.remedy.endswith("\nbevel-tui deploy fabric-two-clusters")
+    assert "loses the private data" in root.remedy
+    assert root.remedy.endswith("\n  bevel-tui deploy fabric-two-clusters")
+
+
+def test_corrupt_peer_keeps_its_volumes_if_only_other_peers_have_the_blocks():
+    logs = {"carrier-net/fabric-peernode-peer0-0/peer0": ("panic: Error opening leveldb: leveldb: manifest corrupted",)}
+    snapshot = change_cluster(read("couchdb-disk-full"), "west", logs=logs)
+    answers = tuple(replace(one, state="silent") if one.program == "orderer" else one for one in snapshot.answers)
+    peers = tuple(one for one in snapshot.ledgers if one.node.startswith("peer"))
+    findings = diagnose(replace(snapshot, answers=answers, ledgers=peers)).findings
+    (finding,) = (one for one in findings if one.code == "DATA-BROKEN")
+    assert "delete pvc" not in finding.remedy
 
 
 def test_nonce_gap_is_a_note():

@@ -30,6 +30,14 @@ from tests.diagnosis.ledger_snapshots import (
 )
 
 
+def add_claims(snapshot):
+    """Give each pod a volume claim, which a repair can delete."""
+    for pod in (pod for cluster in snapshot.clusters for pod in cluster.objects["Pod"]):
+        claim = {"claimName": f"data-{pod['metadata']['name']}"}
+        pod["spec"]["volumes"] = [{"name": "data", "persistentVolumeClaim": claim}]
+    return snapshot
+
+
 def change(snapshot, prefix, **fields):
     """Change the metrics of the nodes whose ``organization/release`` starts with `prefix`."""
     ledgers = [
@@ -105,7 +113,7 @@ def test_block_is_only_called_the_first_if_the_one_before_it_is_the_same(earlier
 def test_nodes_are_only_named_for_deletion_if_most_orderers_are_known_to_agree(third, stopped):
     snapshot = change(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), "", hashes={8: "aa"})
     snapshot = change(snapshot, ("maker/orderer1", "carrier/peer0"), hashes={8: "bb"})
-    remedy = find_fork(change(snapshot, "maker/orderer3", hashes={8: third})).remedy
+    remedy = find_fork(add_claims(change(snapshot, "maker/orderer3", hashes={8: third}))).remedy
     assert set(re.findall(r"--release (\S+)", remedy)) == stopped
     assert remedy.startswith("No branch is known to have a majority") == (not stopped)
 
@@ -175,7 +183,7 @@ def compare_peers(**carrier):
     """Return a snapshot in which three peers agree on blocks 7 and 8, except for the fields given for carrier's."""
     snapshot = change(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY), "", hashes={7: "77", 8: "88"})
     state = {"commit_hashes": {7: "aa", 8: "bb"}, "validation_codes": {7: (0,), 8: (0, 0)}}
-    return change(change(snapshot, "maker/peer", **state), "carrier/peer", **state | carrier)
+    return add_claims(change(change(snapshot, "maker/peer", **state), "carrier/peer", **state | carrier))
 
 
 OTHER_CODES = {"commit_hashes": {7: "aa", 8: "cc"}, "validation_codes": {7: (0,), 8: (0, 11)}}

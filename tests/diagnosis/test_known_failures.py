@@ -97,6 +97,7 @@ def test_each_log_code_has_an_example_line() -> None:
         "FAB-FORK",
         "FAB-JOIN",
         "FAB-DOCUMENT",
+        "FAB-STATE",
         "VLT-TLS",
         "POD-IMG-ARCH",
         "CERT-UNKNOWN",

@@ -58,6 +58,7 @@ FIRST_CAUSES = {
     "couchdb-disk-full": "PVC-FULL nodes carrier/peer0",
     "drain": "POD-SCHED-CPU nodes supplychain/peer1",
     "fabric-harmless-changes": None,
+    "fabric-lost-database": "FAB-STATE nodes bank/peer0",
     "fabric-two-endorsers.snapshot": "WL-ZERO nodes bank/peer0",
     "fabric-tag-pushed-again": "LEDGER-DISAGREES nodes carrier/cc-assets",
     "fabric-absent-endorser": "LEDGER-REQUESTS nodes supplychain/peer0",

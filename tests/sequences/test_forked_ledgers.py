@@ -10,9 +10,9 @@ import pytest
 
 from bevel_tui.clusters.nodes import compared_blocks
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
-from bevel_tui.sandbox.ledgers.fabric import deliver
+from bevel_tui.sandbox.ledgers.fabric import blocks, deliver
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
-from bevel_tui.sandbox.ledgers.fabric.lost_state import drop_database
+from bevel_tui.sandbox.ledgers.fabric.lost_state import MISSING_DATABASE, drop_database
 from tests.sandbox.older_volumes import find_nodes, restart_from, scale, write_blocks
 from tests.sequences.backup_steps import assert_succeeds, back_up, run_backup_scenario
 from tests.sequences.operator import PRESET
@@ -180,6 +180,18 @@ async def test_peer_with_the_wrong_state_is_marked_in_backups_and_rebuilt(operat
         (file,) = Path(folder).glob("trade.beta.*Z.age")
         restored = await operator.run(f"bevel-tui restore {file} --key {key} --context east --yes")
         assert warning in unwrap(restored.output)
+
+
+@scenario_starting_from(deploy_three_peers, "fabric", 1)
+async def test_peer_that_crashed_without_its_database_is_rebuilt_although_its_blocks_agree(operator):
+    peer = next(iter(blocks.running_nodes(operator.world, blocks.PEER_PORT).values()))
+    peer.crash(operator.world, blocks.PEER_PORT, MISSING_DATABASE)
+    await operator.wait(900)
+
+    finding = await find_fork(operator, "LEDGER-STATE")
+    assert finding["cause"].endswith("has lost a state database, which it found missing before its last restart.")
+    await paste(operator, list_commands(finding["remedy"]))
+    await assert_succeeds(operator.run(f"bevel-tui status {PRESET}"))
 
 
 @scenario_starting_from(deploy_three_peers, "fabric", 1)

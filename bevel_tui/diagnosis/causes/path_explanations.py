@@ -13,10 +13,11 @@ from bevel_tui.diagnosis.causes.machine_links import explain_hairpin, name_machi
 from bevel_tui.diagnosis.causes.node_errors import explain_lost_channel
 from bevel_tui.diagnosis.causes.root_causes import order_findings
 from bevel_tui.diagnosis.health.broken_path import PathPod
+from bevel_tui.diagnosis.health.compared_states import LOST_STATE
 from bevel_tui.diagnosis.knowledge.advice import load_advice
-from bevel_tui.diagnosis.remedies.resync_remedies import advise_on_corrupt_data
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, locate_finding
 from bevel_tui.diagnosis.rules.outages import OUTAGE
+from bevel_tui.diagnosis.rules.resync_repair import advise_on_resync
 from bevel_tui.diagnosis.rules.shortages import find_machine, is_machine_busy, list_limit_shares, list_volumes
 from bevel_tui.records.commands import CHECK
 from bevel_tui.records.findings import Clue, FindingDraft, list_causes
@@ -45,7 +46,7 @@ def explain_paths(
         lost_connections = []
         for root in roots:
             located = _locate_lost_connection(ledger, root)
-            explained = root.add(located) if located else _add_node_facts(ledger, root)
+            explained = root.add(located) if located else _add_node_facts(snapshot, ledger, root)
             explained = explained.add(_explain_lost_channel(ledger, root))
             if root.code == OUTAGE:
                 explained = explained.add(explain_hairpin(explained, ledger.health.faults))
@@ -89,7 +90,7 @@ def _explain_lost_channel(ledger: LedgerCauses, root: FindingDraft) -> Clue | No
     return None
 
 
-def _add_node_facts(ledger: LedgerCauses, root: FindingDraft) -> FindingDraft:
+def _add_node_facts(snapshot: Snapshot, ledger: LedgerCauses, root: FindingDraft) -> FindingDraft:
     """Add the ledger node's name to a finding, along with any advice that depends on the other nodes.
 
     The rules that diagnose pods have neither piece of information.
@@ -97,8 +98,9 @@ def _add_node_facts(ledger: LedgerCauses, root: FindingDraft) -> FindingDraft:
     path_pod = next((one for one in ledger.pods if one.item == locate_finding(root)), None)
     if path_pod is None or path_pod.state is None:
         return root
-    if root.advice.includes(load_advice("corrupt-database")):
-        remedy = advise_on_corrupt_data(ledger.network, ledger.health, path_pod, path_pod.state)
+    is_lost = root.code == LOST_STATE
+    if is_lost or root.advice.includes(load_advice("corrupt-database")):
+        remedy = advise_on_resync(snapshot, ledger.network, ledger.health, [path_pod.state], has_wrong_state=is_lost)
         root = root.add(Clue(remedy=remedy, basis=Basis.RELATED))
     if root.facts.names_node:
         return root

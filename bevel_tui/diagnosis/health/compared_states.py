@@ -1,4 +1,4 @@
-"""Find the peers whose state differs, and name the nodes whose blocks or state could not be compared."""
+"""Find the peers whose state is lost or differs, and name the nodes whose blocks or state could not be compared."""
 
 from __future__ import annotations
 
@@ -6,16 +6,20 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import zip_longest
 
 from bevel_tui.diagnosis.health.model import BrokenLink, join_node_names
-from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
+from bevel_tui.diagnosis.object_fields import read_log
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods, read_shape
 from bevel_tui.network.ledger_forks import VOTER_ROLES, ChannelReadings
 from bevel_tui.network.peer_states import StateDifference, find_state_differences, has_same_state
 from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.platforms.common.quorums import LedgerNode, count_majority
-from bevel_tui.platforms.registry import platform
+from bevel_tui.platforms.registry import log_patterns, platform
+from bevel_tui.records.objects import ContainerStatus
 from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, Snapshot
 
-#: the `BrokenLink.step` of a peer that is only suspected because of its counters
-COUNTED_STEP = "counters"
+#: the code of the log line with which a peer crashes if a state database is gone
+LOST_STATE = "FAB-STATE"
+#: the `BrokenLink.step` of a peer that is suspected, but has no validation codes to compare
+UNCOMPARED_STEP = "uncompared"
 _REPLICA_ROLES = frozenset({"peer", "member", *VOTER_ROLES})
 #: A peer that has run this many proposals is in use, so an idle channel does not explain its lack of transactions.
 _MIN_PROPOSALS = 20
@@ -38,14 +42,20 @@ def collect_readings(
 
 
 def find_state_links(snapshot: Snapshot, network: NetworkFacts, states: Sequence[NodeState]) -> Iterator[BrokenLink]:
-    """Yield a link for each peer and channel whose state differs. It is unconfirmed unless a majority contradicts it."""
+    """Yield a link for each peer and channel whose state differs. It is unconfirmed unless a majority contradicts it.
+
+    A peer that has lost a database comes last, since a comparison tells more. It is no witness against other peers.
+    """
     shape = read_shape(network.document)
     peers = {state.node: state for state in states if state.node.role == "peer" and state.state != "absent"}
     if shape is None or shape.metrics is None:
         return
+    lost = {node: link for node, state in peers.items() for link in _find_lost_state(snapshot, state)}
     for channel, readings in sorted(collect_readings(snapshot, network, list(peers.values())).items()):
         members = [state for node, state in peers.items() if channel in shape.metrics.list_channels(node)]
         for difference in find_state_differences(readings, len(members)):
+            if all(other in lost for other in difference.others):
+                continue
             yield BrokenLink(
                 "state",
                 peers[difference.node],
@@ -55,6 +65,31 @@ def find_state_links(snapshot: Snapshot, network: NetworkFacts, states: Sequence
                 is_unconfirmed=not difference.is_wrong,
             )
         yield from _find_suspects(channel, members)
+    yield from lost.values()
+
+
+def select_lost_state_lines(container: ContainerStatus, log: Sequence[str]) -> list[str]:
+    """Return the lines in which a container's previous run crashed because a state database was gone."""
+    if not container.last_terminated.exit_code:  # the log may be from an earlier pod with the same name
+        return []
+    patterns = [one.pattern for one in log_patterns() if one.problem.code == LOST_STATE]
+    return [line for line in log if any(pattern.search(line) for pattern in patterns)]
+
+
+def _find_lost_state(snapshot: Snapshot, state: NodeState) -> Iterator[BrokenLink]:
+    """Yield a link if a peer has restarted after that crash. It then creates the database again, empty, and looks ready.
+
+    Only a peer that has lost all of a channel's databases fills them from its blocks.
+    """
+    cluster = snapshot.cluster(state.cluster)
+    if cluster is None or (state.figures and all(figures.has_new_state for figures in state.figures)):
+        return
+    for pod in list_node_pods(cluster, state):
+        for container in pod.statuses:
+            for line in select_lost_state_lines(container, read_log(cluster, pod, container.name))[:1]:
+                reason = f"{state.node} has lost a state database, which it found missing before its last restart"
+                step = "" if state.figures else UNCOMPARED_STEP
+                yield BrokenLink("state", state, reason, error=line, is_unconfirmed=not state.figures, step=step)
 
 
 def _describe_evidence(difference: StateDifference, readings: ChannelReadings, metrics: NodeMetrics) -> str:
@@ -88,7 +123,7 @@ def _find_suspects(channel: str, members: Sequence[NodeState]) -> Iterator[Broke
                 f"valid since it started, unlike {join_node_names(others)}"
             )
             error = f"{state.node} is at block {figures.height} like the others, and has run {proposals} proposals"
-            yield BrokenLink("state", state, reason, (channel,), error=error, is_unconfirmed=True, step=COUNTED_STEP)
+            yield BrokenLink("state", state, reason, (channel,), error=error, is_unconfirmed=True, step=UNCOMPARED_STEP)
 
 
 def _count_accepted_since(state: NodeState, start: LedgerMetrics) -> int | None:

@@ -9,20 +9,17 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from bevel_tui.diagnosis.finding import find_access
-from bevel_tui.diagnosis.health.compared_states import COUNTED_STEP
+from bevel_tui.diagnosis.health.compared_states import UNCOMPARED_STEP
 from bevel_tui.diagnosis.health.forks import list_divergences
 from bevel_tui.diagnosis.health.model import BrokenLink, Health
-from bevel_tui.diagnosis.object_fields import list_claim_names
-from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods, read_shape
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
+from bevel_tui.diagnosis.rules.resync_repair import advise_on_resync, list_resync_steps
 from bevel_tui.network.ledger_forks import Divergence
 from bevel_tui.platforms.common.quorums import LedgerNode, count_majority
-from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
-from bevel_tui.records.labels import PEER_STATE
+from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.remedy import Remedy
-from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, Snapshot
+from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.text.shell import quoted
 
 _NO_MAJORITY = (
     "No branch is known to have a majority of the nodes that produce blocks, so you have to choose the one to keep. Stop "
@@ -35,14 +32,10 @@ _NO_STATE_MAJORITY = (
     "anything. Start any stopped peers, or add a peer, which validates all blocks again, and repeat the diagnosis. You can "
     "also ask another operator for that block's validation codes. See docs/recovery.md#a-peer-with-the-wrong-state."
 )
-_NO_SOURCE = (
-    "The peer must be rebuilt, but no orderer is known to have all of its blocks. Keep its volumes, get the orderers "
-    "working, and repeat the diagnosis. See docs/recovery.md#a-peer-with-the-wrong-state."
-)
 _NO_STATE_EVIDENCE = (
-    "This snapshot lacks the peer's commit hashes and validation codes, so only its counters suggest this. Run `bevel-tui "
-    "diagnose` on the running network, with permission for pods/portforward and the peers' Secrets. If the state differs, "
-    "it names the first block and prints the steps to rebuild the peer."
+    "This snapshot is missing the peer's validation codes, so don't rebuild it yet. Run `bevel-tui diagnose` on the running "
+    "network, with permission for pods/portforward and the peers' Secrets. If the state is wrong, it prints the steps to "
+    "rebuild the peer."
 )
 
 
@@ -52,24 +45,9 @@ def advise_on_state(snapshot: Snapshot, network: NetworkFacts, health: Health, b
     A new state database is not enough, because the peer would fill it according to the wrong codes in its own blocks.
     """
     if broken.is_unconfirmed:
-        return Remedy(_NO_STATE_EVIDENCE if broken.step == COUNTED_STEP else _NO_STATE_MAJORITY)
+        return Remedy(_NO_STATE_EVIDENCE if broken.step == UNCOMPARED_STEP else _NO_STATE_MAJORITY)
     states = [link.state for link in health.list_similar_links(broken)]
-    if not all(_has_source(health, figures) for state in states for figures in state.figures):
-        return Remedy(_NO_SOURCE)
-    remedy = Remedy(
-        f"Rebuild {_join_nodes(states)} from the orderers' blocks. A restart or a new state database is not enough. A "
-        "rebuilt peer loses the private data that no other peer has, except for the copy that you save."
-    )
-    return remedy + _list_steps(snapshot, network, states, has_wrong_state=True)
-
-
-def _has_source(health: Health, own: LedgerMetrics) -> bool:
-    """Return whether the orderers can give a peer its blocks again. Their heights may have been read a moment earlier."""
-    consensus = health.verdict.find_consensus(own.channel)
-    if consensus is not None and consensus.answer == "yes":
-        return True
-    orderers = (state.find_figures(own.channel) for state in health.nodes if state.node.role == "orderer")
-    return any(figures and (figures.height or 0) >= (own.height or 0) for figures in orderers)
+    return advise_on_resync(snapshot, network, health, states, has_wrong_state=True)
 
 
 def advise_on_fork(snapshot: Snapshot, network: NetworkFacts, health: Health) -> Remedy:
@@ -85,16 +63,12 @@ def advise_on_fork(snapshot: Snapshot, network: NetworkFacts, health: Health) ->
         f"Most of the nodes that produce blocks agree, so keep their branch, and let {_join_nodes(states)} download it. "
         "Transactions that are only on the other branch must be sent again."
     )
-    if any(state.node.role == "peer" for state in states):
-        remedy += " A peer also loses the private data that no other peer has, except for the copy that you save."
-    elif _has_private_state(network):
-        remedy += " A node also loses its private state, except for the copy that you save."
     if any(_is_longer(health, channel, minority) for channel in by_channel):
         remedy += " The other branch has more blocks, so check whether it is the one that you need."
     down = [state for state in health.nodes if state.state == "down" and state.node not in minority]
     if down:
         remedy += f" Run `bevel-tui diagnose` again afterwards, because {_join_nodes(down)} could not be compared."
-    return remedy + _list_steps(snapshot, network, states)
+    return remedy + list_resync_steps(snapshot, network, states)
 
 
 def _has_majority(
@@ -109,11 +83,6 @@ def _has_majority(
     return len(agreeing) >= count_majority(max(len(voters), reported))
 
 
-def _has_private_state(network: NetworkFacts) -> bool:
-    shape = read_shape(network.document)
-    return shape is not None and getattr(shape.network.platform, "transaction_manager", "none") != "none"
-
-
 def _is_longer(health: Health, channel: str, minority: set[LedgerNode]) -> bool:
     heights = {True: 0, False: 0}
     for state in health.nodes:
@@ -121,40 +90,6 @@ def _is_longer(health: Health, channel: str, minority: set[LedgerNode]) -> bool:
         if figures is not None:
             heights[state.node in minority] = max(heights[state.node in minority], figures.height or 0)
     return heights[True] > heights[False]
-
-
-def _list_steps(
-    snapshot: Snapshot, network: NetworkFacts, states: Sequence[NodeState], *, has_wrong_state: bool = False
-) -> Remedy:
-    """Return the commands in two groups, so that pasting the first one deletes nothing if a backup fails."""
-    stops: list[ShellCommand] = []
-    backups = []
-    deletions = []
-    for state in states:
-        access = find_access(snapshot, state.cluster, None)
-        cluster = snapshot.cluster(state.cluster)
-        node = state.node
-        sets = [key.rpartition("/")[2] for key in state.workloads]
-        pods = list_node_pods(cluster, state) if cluster else []
-        claims = [name for pod in pods for name in list_claim_names(pod)]
-        stops.append(kubectl(node.namespace, f"scale statefulset {' '.join(sets)} --replicas=0").bind(access))
-        if has_wrong_state:
-            mark = f"annotate pvc {' '.join(claims)} {PEER_STATE}=wrong --overwrite"
-            stops.append(kubectl(node.namespace, mark).bind(access))
-        selection = f"--context {quoted(access.context)} --as {node.organization} --release {node.release}"
-        selection += f" --kubeconfig {quoted(access.kubeconfig)}" if access.kubeconfig else ""
-        # A key is never overwritten, so the pod's ID keeps a later repair from using the same name.
-        key_file = f"{node.organization}-{node.release}-{state.start.partition('/')[0][:8]}.key"
-        backup = f"backup {selection} --volumes copy --folder saved --new-key {key_file}"
-        backups.append(bevel_tui_command(network.name, backup))
-        deletions.append(kubectl(node.namespace, f"delete pvc {' '.join(claims)}").bind(access))
-    remedy = Remedy("\nStop the nodes and save their volumes (see docs/recovery.md):")
-    for command in (*stops, *backups):
-        remedy = remedy + "\n  " + command
-    remedy += "\nOnly when you have verified the copies, delete the claims and deploy:"
-    for command in (*deletions, bevel_tui_command(network.name)):
-        remedy = remedy + "\n  " + command
-    return remedy
 
 
 def _join_nodes(states: Sequence[NodeState]) -> str:

@@ -21,6 +21,7 @@ from bevel_tui.clusters.kube.logins import time_limit
 from bevel_tui.clusters.measure_pods import measure_pods
 from bevel_tui.clusters.stop_pause_retry import limit_time
 from bevel_tui.diagnosis.health.broken_path import PathPod
+from bevel_tui.diagnosis.health.compared_states import select_lost_state_lines
 from bevel_tui.diagnosis.relations.awaited_controllers import PROGRAMS, has_stopped_serving
 from bevel_tui.diagnosis.relations.ledger_nodes import is_on_dead_machine
 from bevel_tui.diagnosis.rules.dependencies import ROUTES
@@ -174,14 +175,20 @@ class ClusterFeed:
         )
 
     def _log_lines(self) -> dict[str, tuple[str, ...]]:
-        """Return the last log lines by container, for running components and for failed containers that are not ready."""
+        """Return the last log lines by container, for running components and for failed containers that are not ready.
+
+        A container that is ready again only keeps the lines about damage that a restart does not repair.
+        """
         pods = self._objects.get("Pod", {})
         lines_by_container = dict(self._running.lines)
         for key, lines in self._logs.lines.items():
             namespace, pod_name, container = key.split("/")
             statuses = Pod(pods.get((namespace, pod_name))).all_statuses
-            if not any(status.name == container and status.is_ready for status in statuses):
+            ready = next((status for status in statuses if status.name == container and status.is_ready), None)
+            if ready is None:
                 lines_by_container[key] = lines
+            elif lasting_lines := select_lost_state_lines(ready, lines):
+                lines_by_container[key] = (lasting_lines[0], *lines_by_container.get(key, ()))
         return lines_by_container
 
     def keep(self, namespaces: frozenset[str] | None) -> None:

@@ -271,6 +271,7 @@ class ContainerRun:
             self.world.ready_since[self.pod.pod["metadata"]["uid"]] = self.world.clock.now()
             await self.pod.publish()
             code = await self._run_server()
+            await self._flush()  # A crash belongs in the log of the run that it ends.
         self.ready = False
         self._state = {
             "terminated": {

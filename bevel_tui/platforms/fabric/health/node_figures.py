@@ -23,6 +23,9 @@ _LENGTH = "ledger_blockchain_height"
 _PEERS = "gossip_membership_total_peers_known"
 #: Only peers have this counter, and only after their first commit since they started [core/ledger/kvledger/metrics.go]
 _TRANSACTIONS = "ledger_transaction_count"
+#: A peer only creates a channel's metadata database if it has no state of that channel, and then commits all its blocks
+#: again [core/ledger/kvledger/txmgmt/statedb/statecouchdb/couchdb.go, statecouchdb.go]
+_COUCHDB_CALLS = "couchdb_processing_time_count"
 _RAFT = tuple(f"consensus_etcdraft_{name}" for name in ("is_leader", "active_nodes", "cluster_size"))
 #: an orderer that has become a follower still reports its last Raft metrics [orderer/common/multichannel/metrics.go]
 _RELATION = "participation_consensus_relation"
@@ -56,12 +59,17 @@ def read_page(page: str, node: LedgerMetrics = UNNAMED) -> list[LedgerMetrics]:
         if sample.has_labels(validation_code="VALID"):
             channel = sample.labels.get("channel", "")
             committed[channel] = committed.get(channel, 0) + sample.value
+    creations = (
+        one for one in read_samples(page, _COUCHDB_CALLS) if one.has_labels(function_name="CreateDatabaseIfNotExist")
+    )
+    new_databases = {sample.labels.get("database") for sample in creations}
     all_figures = []
     for channel, numbers in sorted(by_channel.items()):
         raft = [numbers[name] for name in _RAFT if name in numbers and numbers.get(_RELATION) != _FOLLOWER]
         if _LENGTH in numbers or raft:
             figures = build_channel_metrics(node, channel, numbers.get(_LENGTH), numbers.get(_PEERS), raft)
-            all_figures.append(replace(figures, committed=committed.get(channel)))
+            has_new_state = f"{channel.replace('.', '$')}_" in new_databases
+            all_figures.append(replace(figures, committed=committed.get(channel), has_new_state=has_new_state))
     return all_figures
 
 

@@ -16,8 +16,8 @@ from bevel_tui.sandbox.ledgers.fabric.written_blocks import add_block, describe_
 from bevel_tui.sandbox.workloads.shared_state import World
 
 _READ_CONFLICT = 11
-_PANIC = (
-    "panic: error during commit to txmgr: error handling CouchDB request. Error:not_found,  Status Code:404,  "
+MISSING_DATABASE = (
+    "panic: Cannot commit block to the ledger due to error handling CouchDB request. Error:not_found,  Status Code:404,  "
     "Reason:Database does not exist."
 )
 
@@ -62,4 +62,4 @@ def drop_database(world: World, channel: SimulatedChannel) -> None:
     chaincode = next(iter(channel.committed), "assets")
     for _ in range(3):
         add_block(world, channel, describe_call(make_creator(members[0], b""), chaincode, "1", ["Update"], []))
-    running[peer].crash(world, blocks.PEER_PORT, _PANIC)
+    running[peer].crash(world, blocks.PEER_PORT, MISSING_DATABASE)
