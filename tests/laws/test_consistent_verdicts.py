@@ -17,7 +17,7 @@ from click.testing import CliRunner
 from bevel_tui import api
 from bevel_tui.cli import diagnose, status
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.nodes import node_states
+from bevel_tui.clusters.nodes import health_evidence, node_states
 from bevel_tui.clusters.nodes.ledger_voters import VoterReader
 from bevel_tui.clusters.nodes.node_queries import NodeAnswers
 from bevel_tui.clusters.nodes.node_stops import NodeStops
@@ -60,8 +60,8 @@ def connect_clusters(snapshot, monkeypatch):
 
     responses = AsyncMock(return_value=NodeAnswers(snapshot.answers, snapshot.ledgers))
     monkeypatch.setattr(time, "time", lambda: NOW)
-    monkeypatch.setattr(ledger_health, "query_nodes", responses)
-    monkeypatch.setattr(ledger_health, "recount_requests", responses)
+    monkeypatch.setattr(health_evidence, "query_nodes", responses)
+    monkeypatch.setattr(health_evidence, "recount_requests", responses)
     monkeypatch.setattr(ledger_health, "query_contracts", AsyncMock(return_value=()))
     monkeypatch.setattr(ledger_health, "measure_pods", AsyncMock(return_value=Measurements()))
     monkeypatch.setattr(node_states, "sample_nodes", sample_nodes)

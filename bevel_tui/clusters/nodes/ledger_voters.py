@@ -1,12 +1,13 @@
-"""Read the ledger's own voter lists while a command stops nodes."""
+"""Read the ledger's own voter lists, for the health verdict and for a command that stops nodes."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
+from typing import TypeVar
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
@@ -16,16 +17,44 @@ from bevel_tui.network.ledger_quorum import VoterList
 from bevel_tui.network.membership import list_absent_members, list_memberships
 from bevel_tui.network.model import Network
 from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.network_facts import list_voters
 from bevel_tui.plan.observed.ledger_members import LedgerMembers, find_ledger_lists
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.recorded_state_loader import load_recorded_state
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.snapshot import ListedVoters
 from bevel_tui.records.steps import Step
 
 #: seconds for which the lists are reused, because reading them also reads every organization's Secrets
 _MAX_AGE_SECONDS = 15.0
+T = TypeVar("T")
+
+
+async def _ask_ledger(
+    rule: Callable[[ObservedState], T], network: Network, clusters: Mapping[str, ConnectedCluster]
+) -> T:
+    """Evaluate a rule that needs the ledger's member lists. Raises BevelError."""
+    from bevel_tui.clusters.cluster_ledger import read_ledger_members
+
+    readers: Readers = {LedgerMembers: partial(read_ledger_members, clusters)}
+    return await evaluate(rule, start_observation(network, clusters), clusters, readers)
+
+
+async def read_listed_voters(
+    network: Network, plan: Plan, recorded_state: PermanentFacts | None, clusters: Mapping[str, ConnectedCluster]
+) -> tuple[ListedVoters, ...]:
+    """Return the voters for `NetworkFacts.voters`, or nothing if the ledger does not report them in time."""
+    if recorded_state is None:
+        return ()
+    with suppress(BevelError, TimeoutError):
+        async with asyncio.timeout(network.probe.timeout):
+            find_lists = partial(find_ledger_lists, recorded_state=recorded_state, former_plan=plan)
+            listed = await _ask_ledger(find_lists, network, clusters)
+        return list_voters(network, replace(recorded_state, listed=listed))
+    return ()
 
 
 class VoterReader:
@@ -47,15 +76,11 @@ class VoterReader:
 
     async def read_lists(self) -> dict[str, VoterList]:
         """Return the voter lists by channel. A list that cannot be read keeps its last value, or is omitted."""
-        from bevel_tui.clusters.cluster_ledger import read_ledger_members
-
         loop = asyncio.get_running_loop()
-        readers: Readers = {LedgerMembers: partial(read_ledger_members, self._clusters)}
         async with self._lock:
             if loop.time() >= self._expires_at:
-                running = start_observation(self._network, self._clusters)
                 with suppress(BevelError):
-                    self._lists |= await evaluate(self._find_lists, running, self._clusters, readers)
+                    self._lists |= await _ask_ledger(self._find_lists, self._network, self._clusters)
                 self._expires_at = loop.time() + _MAX_AGE_SECONDS
         return {channel: await self._add_connections(voters) for channel, voters in list(self._lists.items())}
 

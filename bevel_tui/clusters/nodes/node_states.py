@@ -14,6 +14,7 @@ from functools import cached_property
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.nodes.health_evidence import read_cluster
 from bevel_tui.clusters.nodes.node_control import read_pods
 from bevel_tui.clusters.nodes.node_pods import NodePods, has_started
 from bevel_tui.clusters.nodes.node_queries import NO_ANSWERS, read_figures, sample_nodes
@@ -35,7 +36,6 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.channel_health import LATENESS
 from bevel_tui.reachability.ledger_facts import read_facts
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.objects import Object
 from bevel_tui.records.snapshot import ClusterSnapshot, LedgerMetrics, ListedVoters, NetworkFacts, Snapshot
 from bevel_tui.records.steps import Endpoint, ObjectRef, ReleaseStep, Step
 from bevel_tui.tasks import gather_all
@@ -129,8 +129,8 @@ class NodeReader:
     async def _judge_once(
         self, shape: LedgerShape, facts: NetworkFacts, nodes: Collection[LedgerNode], previous: Verdict | None
     ) -> Health:
-        clusters = await gather_all(self._read_cluster(name, nodes) for name in self.clusters)
-        snapshot = Snapshot(time.time(), tuple(filter(None, clusters)), (facts,))
+        clusters = await self._read_pods(nodes)
+        snapshot = Snapshot(time.time(), clusters, (facts,))
         states = [state for state in list_node_states(snapshot, facts, shape) if state.node in nodes]
         gone = [state.node for state in states if self.is_gone(state.node)]
         unseen = [state.node for state in states if state.state == "unseen" and state.node not in gone]
@@ -160,24 +160,12 @@ class NodeReader:
         other_ids = self.steps.keys() - {peer.id for peer in peers}
         return await read_peer_states(self.clusters, self.network, self._plan.steps, other_ids)
 
-    async def _read_cluster(self, name: str, nodes: Collection[LedgerNode]) -> ClusterSnapshot | None:
-        """Return the pods in the nodes' namespaces, or None if none of them can be read."""
-        access = self.clusters[name]
-
-        async def list_pods(namespace: str) -> Sequence[Object] | None:
-            try:
-                return await access.client.list("v1", "Pod", namespace)
-            except ApiError:
-                return None  # the endpoints may still respond
-
-        namespaces = sorted({node.namespace for node in nodes if node.cluster == name})
-        listed = zip(namespaces, await gather_all(map(list_pods, namespaces)), strict=True)
-        readable = {namespace: pods for namespace, pods in listed if pods is not None}
-        if not readable:
-            return None
-        objects = {"Pod": tuple(pod for pods in readable.values() for pod in pods)}
-        is_simulated = access.simulation is not None
-        return ClusterSnapshot(name, time.time(), objects, simulated=is_simulated, namespaces=tuple(readable))
+    async def _read_pods(self, nodes: Collection[LedgerNode]) -> tuple[ClusterSnapshot, ...]:
+        """Return the pods in the nodes' namespaces, without the clusters in which none can be read."""
+        reads = []
+        for name, access in self.clusters.items():
+            reads.append(read_cluster(access, sorted({node.namespace for node in nodes if node.cluster == name})))
+        return tuple(cluster for cluster in await gather_all(reads) if cluster.namespaces and cluster.knows("Pod"))
 
     async def _is_starting(self, snapshot: Snapshot, state: NodeState) -> bool:
         """Return whether a ready node has yet to log its start. A voter's metrics say more, once it has settled."""

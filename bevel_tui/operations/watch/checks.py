@@ -11,7 +11,7 @@ import contextlib
 import time
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
-from functools import cached_property
+from functools import cached_property, partial
 from itertools import count, starmap
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
@@ -20,14 +20,14 @@ from bevel_tui.clusters.connect_clusters import read_simulation
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.endpoint_addresses import find_gateway_step, locate_endpoints
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
-from bevel_tui.clusters.nodes.node_queries import NO_ANSWERS, NodeAnswers, query_nodes, recount_requests
+from bevel_tui.clusters.nodes.health_evidence import query_ledger
+from bevel_tui.clusters.nodes.node_queries import NO_ANSWERS, NodeAnswers, recount_requests
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.health.broken_path import list_all_path_pods
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import VOTER_ROLES, Health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters, read_listed_voters
 from bevel_tui.operations.deploy.probe.reachability import LiveReachability
 from bevel_tui.operations.deploy.run.check_results import CheckResults
 from bevel_tui.operations.deploy.run.check_round import CheckRound
@@ -143,24 +143,21 @@ def _list_clients(watching: CheckedClusters, network: str) -> dict[str, KubeClie
 
 async def query_nodes_once(watching: CheckedClusters, network: str, *, relays: bool = True) -> Health:
     """Query a network's nodes, store their responses, and return the network's health."""
-    snapshot = watching.now()
-    facts = watching.describe(network)
+    recorded = watching.describe(network)
+    clients = _list_clients(watching, network)
+    read_voters = partial(_read_voters, watching, network)
     earlier = watching.nodes.get(network, NO_ANSWERS)
-    nodes = await query_nodes(snapshot, facts, _list_clients(watching, network), earlier, relays=relays)
-    snapshot = replace(snapshot, checks=(), answers=nodes.answers, ledgers=nodes.figures)
-    needs_voters = needs_listed_voters(evaluate_health(snapshot, facts))
-    voters = await _read_voters(watching, network) if needs_voters else ()
-    if voters:
-        watching.voters[network] = voters
-        facts = replace(facts, voters=voters)
-        snapshot = replace(snapshot)  # copy the snapshot to drop its cached verdict
-    else:
+    snapshot, facts = await query_ledger(watching.now(), recorded, clients, read_voters, earlier, relays=relays)
+    if facts.voters == recorded.voters:
         watching.voters.pop(network, None)
-    watching.nodes[network] = nodes
+    else:
+        watching.voters[network] = facts.voters
+    watching.nodes[network] = NodeAnswers(snapshot.answers, snapshot.ledgers)
     watching.touch()
     if await _measure_broken_paths(watching, network):
         snapshot = replace(snapshot, clusters=watching.now().clusters)
-    return evaluate_health(snapshot, facts)
+    # callers ask what the responses alone show, and a copy would have to be evaluated again
+    return evaluate_health(replace(snapshot, checks=()) if snapshot.checks else snapshot, facts)
 
 
 async def _measure_broken_paths(watching: CheckedClusters, network: str) -> bool:
@@ -186,13 +183,13 @@ async def _recount_requests(watching: CheckedClusters, network: str, health: Hea
 
 
 async def _read_voters(watching: CheckedClusters, name: str) -> tuple[ListedVoters, ...]:
+    from bevel_tui.clusters.nodes.ledger_voters import read_listed_voters  # a healthy network never needs it
+
     network = next((one for one in watching.running_networks() if one.name == name), None)
     if network is None:
         return ()
-    recorded_state = read_recorded_state(network, watching.founding(name))
-    if recorded_state is None:
-        return ()
     try:
+        recorded_state = read_recorded_state(network, watching.founding(name))
         plan = watching.planner(network, recorded_state)
         clusters = await open_own_clusters(watching, network)
     except (ApiError, BevelError):

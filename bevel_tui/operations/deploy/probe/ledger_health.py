@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 
@@ -17,7 +17,9 @@ from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.server_clock import measure_skew
 from bevel_tui.clusters.measure_pods import measure_pods
-from bevel_tui.clusters.nodes.node_queries import query_contracts, query_nodes, recount_requests
+from bevel_tui.clusters.nodes.health_evidence import list_objects, query_ledger, read_cluster
+from bevel_tui.clusters.nodes.ledger_voters import read_listed_voters
+from bevel_tui.clusters.nodes.node_queries import query_contracts
 from bevel_tui.clusters.shared_connections import end_observation
 from bevel_tui.diagnosis.health.broken_path import list_all_path_pods
 from bevel_tui.diagnosis.health.client_trials import PLAN_STEP
@@ -29,7 +31,6 @@ from bevel_tui.diagnosis.health.peer_counts import is_discovering
 from bevel_tui.diagnosis.relations.clocks import read_cluster_time
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
 from bevel_tui.network.save import dump
-from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters, read_listed_voters
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.stall_diagnosis import UNRELATED_CODES
 from bevel_tui.plan.decide.proposal import Proposal
@@ -44,7 +45,7 @@ from bevel_tui.records.snapshot import Access, ClusterSnapshot, NetworkFacts, Pr
 from bevel_tui.tasks import gather_all, gather_or_stop
 from bevel_tui.text.enumerations import join_names, sort_names
 
-_API_VERSIONS = {"Pod": "v1", "StatefulSet": "apps/v1", "Deployment": "apps/v1", "Job": "batch/v1"}
+_KINDS = ("Pod", "StatefulSet", "Deployment", "Job")
 #: Seconds between attempts.
 _RETRY_INTERVAL_SECONDS = 5.0
 #: How long the cluster's DNS may remember that a name does not exist. This is CoreDNS's default, plus a margin.
@@ -217,12 +218,9 @@ async def _read_snapshot(
     if not holds_lease and any(one.node.managed and one.state != "ready" for one in list_node_states(snapshot, facts)):
         reads = (_add_installations(facts, cluster, clients[cluster.cluster]) for cluster in snapshot.clusters)
         snapshot = replace(snapshot, clusters=await gather_or_stop(*reads))
-    answers, figures = await recount_requests(snapshot, facts, clients, await query_nodes(snapshot, facts, clients))
-    snapshot = await _add_measurements(replace(snapshot, answers=answers, ledgers=figures), clients)
-    if recorded_state is None or not needs_listed_voters(evaluate_health(snapshot, facts)):
-        return snapshot
-    voters = await read_listed_voters(network, plan, recorded_state, clusters)
-    return replace(snapshot, networks=(replace(facts, voters=voters),))
+    read_voters = partial(read_listed_voters, network, plan, recorded_state, clusters)
+    snapshot, _ = await query_ledger(snapshot, facts, clients, read_voters, recounts=True)
+    return await _add_measurements(snapshot, clients)
 
 
 async def _add_measurements(snapshot: Snapshot, clients: Mapping[str, ClusterClient]) -> Snapshot:
@@ -236,17 +234,14 @@ async def _add_measurements(snapshot: Snapshot, clients: Mapping[str, ClusterCli
 
 
 async def _read_cluster(network: NetworkFacts, access: ConnectedCluster, *, holds_lease: bool) -> ClusterSnapshot:
-    namespaces = _list_node_namespaces(network, access.name)
-    requests = {kind: (version, namespaces) for kind, version in _API_VERSIONS.items()}
-    requests["Node"] = ("v1", [""])
-    if not holds_lease:
-        requests["Lease"] = ("coordination.k8s.io/v1", [HOME])
-    lists = await gather_or_stop(*(_list_objects(access.client, kind, *request) for kind, request in requests.items()))
-    objects = {kind: listed for kind, listed in zip(requests, lists, strict=True) if listed is not None}
-    is_simulated = access.simulation is not None
-    cluster = ClusterSnapshot(
-        access.name, time.time(), objects, context=access.context, simulated=is_simulated, namespaces=tuple(namespaces)
+    steps = (step for step in network.steps if step.cluster == access.name and step.managed)
+    namespaces = sorted({str(step.namespace) for step in steps if step.organization and step.release})
+    others = {"Node": None} if holds_lease else {"Node": None, "Lease": HOME}
+    cluster, lists = await gather_or_stop(
+        read_cluster(access, namespaces, _KINDS),
+        gather_all(list_objects(access.client, kind, [namespace]) for kind, namespace in others.items()),
     )
+    cluster = _add_objects(cluster, dict(zip(others, lists, strict=True)))
     # the ages of blocks and pods, and the times in signed requests, use the cluster's clock
     if isinstance(access.client, KubeClient):
         cluster = replace(cluster, access=Access(skew=await measure_skew(access.client)))
@@ -256,9 +251,9 @@ async def _read_cluster(network: NetworkFacts, access: ConnectedCluster, *, hold
 async def _add_installations(network: NetworkFacts, cluster: ClusterSnapshot, client: ClusterClient) -> ClusterSnapshot:
     """Add what tells a lost node from one that has never joined. A deployment has just installed all of them."""
     claims, inventories, records = await gather_or_stop(
-        _list_objects(client, "PersistentVolumeClaim", "v1", cluster.namespaces),
-        _list_objects(client, "ConfigMap", "v1", [HOME], fields=f"metadata.name={inventory_name(network.name)}"),
-        _list_objects(client, "Secret", "v1", cluster.namespaces, labels="owner=helm,status!=superseded"),
+        list_objects(client, "PersistentVolumeClaim", cluster.namespaces),
+        list_objects(client, "ConfigMap", [HOME], fields=f"metadata.name={inventory_name(network.name)}"),
+        list_objects(client, "Secret", cluster.namespaces, labels="owner=helm,status!=superseded"),
     )
     releases = []
     for record in map(KubeObject, records or ()):
@@ -266,21 +261,10 @@ async def _add_installations(network: NetworkFacts, cluster: ClusterSnapshot, cl
         releases.append(ReleaseState(str(record.namespace), name, 0, record.labels.get("status", "unknown")))
     # The records hold the releases' values, so the snapshot only notes that they could be read.
     lists = {"PersistentVolumeClaim": claims, "ConfigMap": inventories, "Secret": None if records is None else ()}
+    return replace(_add_objects(cluster, lists), releases=tuple(releases))
+
+
+def _add_objects(cluster: ClusterSnapshot, lists: Mapping[str, tuple[Object, ...] | None]) -> ClusterSnapshot:
+    """Add the kinds that could be listed."""
     objects = {kind: listed for kind, listed in lists.items() if listed is not None}
-    return replace(cluster, objects={**cluster.objects, **objects}, releases=tuple(releases))
-
-
-def _list_node_namespaces(network: NetworkFacts, cluster: str) -> list[str]:
-    steps = (step for step in network.steps if step.cluster == cluster and step.managed)
-    return sorted({str(step.namespace) for step in steps if step.organization and step.release})
-
-
-async def _list_objects(
-    client: ClusterClient, kind: str, api_version: str, namespaces: Iterable[str], **selectors: str
-) -> tuple[Object, ...] | None:
-    """List the objects of a kind across `namespaces`, or return None if they cannot be read."""
-    try:
-        lists = await gather_all(client.list(api_version, kind, name or None, **selectors) for name in namespaces)
-        return tuple(obj for listed in lists for obj in listed)
-    except ApiError:
-        return None
+    return replace(cluster, objects={**cluster.objects, **objects})
