@@ -8,6 +8,7 @@ for those that are running: one that has failed or never starts holds up nothing
 from __future__ import annotations
 
 import asyncio
+import math
 from abc import ABC, abstractmethod
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
@@ -32,10 +33,8 @@ class CheckRound(ABC):
         self.results = results
         #: What each cluster's latest share has reported.
         self.reported: dict[str, list[CheckResult]] = {}
-        #: The number of stages that each running share has finished, by cluster.
-        self._stages: dict[str, int] = {}
-        #: The clusters whose latest share is running or has reached the end.
-        self._members: set[str] = set()
+        #: The number of stages that each cluster's share has finished. An interrupted share has no entry.
+        self._stages: dict[str, float] = {}
         self._moved = asyncio.Event()
 
     async def run_share(self, step: CheckStep) -> list[CheckResult]:
@@ -43,15 +42,14 @@ class CheckRound(ABC):
         self.reported[step.cluster] = []
         self.results.others[step.cluster] = []
         self._stages[step.cluster] = 0
-        self._members.add(step.cluster)
         try:
             await asyncio.sleep(0)  # the steps that were started with this one must join before it begins
             await self._run_stages(step)
+            self._stages[step.cluster] = math.inf
         except BaseException:
-            self._members.discard(step.cluster)
+            del self._stages[step.cluster]
             raise
         finally:
-            del self._stages[step.cluster]
             self._moved.set()
         return self.reported[step.cluster]
 
@@ -88,7 +86,7 @@ class CheckRound(ABC):
 
     def is_first(self, step: CheckStep) -> bool:
         """Return whether a step does the network-wide work. The next one takes over if it is interrupted."""
-        return step.cluster == min(self._members)
+        return step.cluster == min(self._stages)
 
     def add_results(self, step: CheckStep, results: Iterable[CheckResult]) -> None:
         """Record and report results that are not from this machine's checks of the endpoints."""
