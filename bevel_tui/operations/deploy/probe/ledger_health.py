@@ -79,10 +79,9 @@ async def check_ledger_health(
     worst_other = max((_SEVERITY.get(result.status, 0) for result in results), default=0)
     while True:
         began_in_time = loop.time() < deadline
-        snapshot = await _read_snapshot(proposal, clusters, results, holds_lease=holds_lease)
+        snapshot, health = await read_health(proposal, clusters, results, holds_lease=holds_lease)
         (line,) = list_ledger_lines(snapshot)
         attempts += 1
-        health = evaluate_health(snapshot, snapshot.networks[0])
         awaits_others = holds_lease and (_has_missing_operator(proposal, health) or _is_waiting_for_partner(health))
         is_lasting = is_unchanged and all(state.settled <= snapshot.taken for state in health.nodes)
         is_worse = _SEVERITY.get(line.status, 0) > worst_other
@@ -174,8 +173,8 @@ async def list_ledger_faults(ctx: RunContext, results: Sequence[CheckResult]) ->
     """Return the causes that `diagnose` would report for `results`, or none if the ledger is not impaired."""
     if ctx.diagnose is None:
         return []
-    snapshot = await _read_snapshot(ctx.proposal, ctx.clusters, results, holds_lease=True)
-    if not evaluate_health(snapshot, snapshot.networks[0]).is_impaired:
+    snapshot, health = await read_health(ctx.proposal, ctx.clusters, results, holds_lease=True)
+    if not health.is_impaired:
         return []
     try:
         explanation = await ctx.diagnose(ctx.network, ctx.options.kubeconfig, snapshot)
@@ -184,19 +183,12 @@ async def list_ledger_faults(ctx: RunContext, results: Sequence[CheckResult]) ->
     return [root for fault in explanation.faults for root in fault.roots if root.code not in UNRELATED_CODES]
 
 
-async def read_health(proposal: Proposal, clusters: Mapping[str, ConnectedCluster]) -> Health:
-    """Return the health of the network's nodes. The caller must be the run that holds the Lease."""
-    snapshot = await _read_snapshot(proposal, clusters, (), holds_lease=True)
-    return evaluate_health(snapshot, snapshot.networks[0])
-
-
 async def list_failed_nodes(
     proposal: Proposal, clusters: Mapping[str, ConnectedCluster], results: Sequence[CheckResult]
 ) -> FailedNodes:
     """Return the nodes that are known not to take part or to be behind, given the `results` of the checks."""
-    snapshot = await _read_snapshot(proposal, clusters, results, holds_lease=False)
+    _, health = await read_health(proposal, clusters, results, holds_lease=False)
     end_observation()
-    health = evaluate_health(snapshot, snapshot.networks[0])
     failed = set()
     for node in health.verdict.nodes:
         participation = health.verdict.find(node)
@@ -205,9 +197,10 @@ async def list_failed_nodes(
     return failed
 
 
-async def _read_snapshot(
+async def read_health(
     proposal: Proposal, clusters: Mapping[str, ConnectedCluster], results: Sequence[CheckResult], *, holds_lease: bool
-) -> Snapshot:
+) -> tuple[Snapshot, Health]:
+    """Collect the evidence, including the checks' `results`, and judge it. Set `holds_lease` in a deployment."""
     clients = _list_clients(clusters)
     network = proposal.reachable_network
     plan = proposal.plan
@@ -219,8 +212,9 @@ async def _read_snapshot(
         reads = (_add_installations(facts, cluster, clients[cluster.cluster]) for cluster in snapshot.clusters)
         snapshot = replace(snapshot, clusters=await gather_or_stop(*reads))
     read_voters = partial(read_listed_voters, network, plan, recorded_state, clusters)
-    snapshot, _ = await query_ledger(snapshot, facts, clients, read_voters, recounts=True)
-    return await _add_measurements(snapshot, clients)
+    snapshot, facts = await query_ledger(snapshot, facts, clients, read_voters, recounts=True)
+    snapshot = await _add_measurements(snapshot, clients)
+    return snapshot, evaluate_health(snapshot, facts)
 
 
 async def _add_measurements(snapshot: Snapshot, clients: Mapping[str, ClusterClient]) -> Snapshot:

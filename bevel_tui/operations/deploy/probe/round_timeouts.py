@@ -46,11 +46,12 @@ async def reset_grown_round_timeouts(ctx: RunContext, step: Step) -> None:
 
     async def is_decided() -> bool:
         nonlocal health
-        health = await read_health(ctx.proposal, ctx.clusters)
+        _, health = await read_health(ctx.proposal, ctx.clusters, (), holds_lease=True)
         return not _may_still_change(health)
 
     async def has_blocks() -> bool:
-        return (await read_health(ctx.proposal, ctx.clusters)).answer == "yes"
+        _, current = await read_health(ctx.proposal, ctx.clusters, (), holds_lease=True)
+        return current.answer == "yes"
 
     await wait_until(ctx, is_decided, _TIMEOUT_SECONDS)
     if health.has_grown_rounds:
