@@ -15,12 +15,12 @@ from bevel_tui.clusters.interfaces import ChartProvider
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.backend_interface import Diagnoser, MemberSource
-from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.observed.ledger_members import LedgerMembers
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.helm.driver import HelmDriver
     from bevel_tui.clusters.helm.release_charts import ReleaseCharts
+    from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 
 
 def choose_charts(network: Network, options: RunOptions, clusters: Mapping[str, ConnectedCluster]) -> ReleaseCharts:

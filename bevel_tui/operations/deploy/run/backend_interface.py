@@ -13,12 +13,12 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.interfaces import ChartProvider
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.observed.ledger_members import LedgerMembers
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.helm.driver import HelmDriver
     from bevel_tui.diagnosis.explanation.model import CauseList
+    from bevel_tui.operations.deploy.run.reachability_interface import Reachability
     from bevel_tui.records.snapshot import Snapshot
 
 MemberSource = Callable[[Mapping[str, ConnectedCluster], LedgerMembers], Awaitable[Mapping[str, Mapping[str, str]]]]
