@@ -12,8 +12,8 @@ from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.plan.observed.rbac import find_probe_namespace
 from bevel_tui.plan.pod_settings import apply_to_job
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.job import ROLE_PROBE, START, job, longest_duration
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.reachability.probe_pod.script import Probe, read
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import network_labels

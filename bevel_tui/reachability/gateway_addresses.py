@@ -68,7 +68,7 @@ def choose_addresses(addresses: Sequence[str]) -> tuple[str, ...]:
     tuple if no address is publishable.
     """
     usable = [address for address in dict.fromkeys(addresses) if is_publishable(address)]
-    usable = [address for address in usable if not _is_loopback(address)] or usable
+    usable = [address for address in usable if not is_loopback(address)] or usable
     usable = _prefer_public(usable)
     name = next((address for address in usable if not is_ip(address)), None)
     return tuple(usable) if name is None else (name,)
@@ -124,5 +124,6 @@ def find_address_problem(
     return Problem(cause, advise_usable_address(gateway, has_other_clusters=has_other_clusters), code=UNUSABLE_ADDRESS)
 
 
-def _is_loopback(address: str) -> bool:
+def is_loopback(address: str) -> bool:
+    """Return whether an address is one of the sender's own."""
     return is_ip(address) and ipaddress.ip_address(address).is_loopback

@@ -10,9 +10,13 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.explanation.explained_check import get_cause
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.snapshot_file import load
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport, evaluate, results_by_cluster
-from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostProbe, ProbeLog
+from bevel_tui.reachability.links.path_checks import evaluate_paths
+from bevel_tui.reachability.links.path_targets import describe_gateways
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
+from bevel_tui.reachability.probe_pod.script import PortReading, ProbeLog
+from bevel_tui.records.checks import split_target
 from bevel_tui.records.measurements import Measurements
+from bevel_tui.records.steps import Endpoint
 from bevel_tui.views.hosts.link_details import summarize_grid
 from bevel_tui.views.hosts.link_grid import build_link_grid
 from bevel_tui.views.local_findings import explain_results
@@ -24,17 +28,20 @@ CAUSE = "The links that connect north to east and west seem to drop large packet
 
 def probe_paths(snapshot, hanging):
     """Return the results of probe pods whose handshakes time out in the `hanging` directions."""
-    here = results_by_cluster(snapshot.checks)
-    targets = {cluster: min(local.certificates) for cluster, local in here.items()}
-    logs = {cluster: ProbeLog() for cluster in here}
-    for source, target in product(here, repeat=2):
-        host, port = targets[target]
-        (address,) = logs[source].names[host] = here[target].addresses[host]
-        logs[source].tcp[host, port, address] = "open"
-        certificate = here[target].certificates[host, port]
-        logs[source].tls[host, port, address] = TIMED_OUT if (source, target) in hanging else certificate
-    asked = {cluster: [HostProbe(host, (("tcp", port), ("tls", port)))] for cluster, (host, port) in targets.items()}
-    return evaluate([PodReport(cluster, log) for cluster, log in logs.items()], asked, here)
+    handshakes = {one.cluster: one.target for one in snapshot.checks if "certificate" in one.facts}
+    endpoints = {
+        cluster: [Endpoint(target, cluster, "", "", *split_target(target), "tls", "tls", "")]
+        for cluster, target in handshakes.items()
+    }
+    gateways = describe_gateways(endpoints, snapshot.checks, "stream")
+    logs = {cluster: ProbeLog() for cluster in endpoints}
+    for source, gateway in product(endpoints, gateways):
+        logs[source].names.update(gateway.local.names)
+        for key, readings in gateway.local.links.items():
+            is_hanging = (source, gateway.target.cluster) in hanging
+            logs[source].links[key] = dict.fromkeys(readings, PortReading("silent")) if is_hanging else readings
+    reports = [PodReport(cluster, log) for cluster, log in logs.items()]
+    return [result for report in reports for result in evaluate_paths(report, gateways, reports)]
 
 
 def test_diagnose_names_the_mtu_without_a_probe_pod():

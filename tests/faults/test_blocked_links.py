@@ -20,6 +20,7 @@ from tests.virtual_clock import run_in_virtual_time
 pytestmark = pytest.mark.sandbox
 
 EAST_GATEWAY = "127.101.1.*"
+LEADS_TO_WEST = f"{EAST_GATEWAY}:443 127.101.2.1:443"
 #: a hold lasts as long as a release may
 SHORT_HOLD = {"release": 45.0}
 JOINING_VALIDATOR = {"name": "beta", "cluster": "west", "besu": {"validators": 1, "members": 0}}
@@ -46,6 +47,9 @@ def list_links(events):
         repeated("two-clusters", {"paths": f"{EAST_GATEWAY}:150* timeout"}, "east", "link-blocked"),
         repeated("two-clusters", {"names": "*.east.example.test 127.0.0.1"}, "east", "link-dns"),
         repeated("fabric", {"paths": f"{EAST_GATEWAY}:* silent"}, "east", "link-large-packets"),
+        repeated("two-clusters", {"paths": f"{EAST_GATEWAY}:150* 127.101.1.1:80"}, "east", "link-balancer"),
+        repeated("two-clusters", {"names": "*.east.example.test 127.101.2.1"}, "east", "link-dns"),
+        repeated("fabric", {"paths": LEADS_TO_WEST}, "east", "link-blocked"),
         repeated("fabric", {"resolver": "no-resolver"}, "east", "link-dns"),
     ],
 )
@@ -324,3 +328,26 @@ def test_edit_holds_a_new_organization_but_no_resumption(tmp_path, network):
     for events in (unchanged, resumed):
         assert select(events, "step-started", kind="links") == []
     assert list_ledger_charts(resumed)
+
+
+def test_links_to_another_operator_are_tested_but_hold_nothing(tmp_path):
+    async def deploy_both():
+        async with start_clusters(tmp_path, "two-clusters") as user:
+            first = await user.deploy("--yes --as alpha")
+            await set_pod_faults(user, "west", paths=f"{EAST_GATEWAY}:* timeout")
+            second = await user.deploy("--yes --as beta --timeout 25s")
+            await set_pod_faults(user, "east", paths="127.101.2.*:* timeout")
+            return first, second, await user.run("check --as alpha -o json")
+
+    first, second, check = run_in_virtual_time(deploy_both())
+    statuses = {one.target: one.status for one in RunView.of(first.events).checks if one.id == "cluster-path"}
+    assert (first.code, statuses) == (ExitCode.OK, {"east -> east": "ok", "east -> west": "skipped"})
+    assert select(first.events, "finding-raised", step="east/links") == []
+
+    assert list_links(second.events)["west", "east"] == ("failed", "link-blocked")
+    (warning,) = (one.finding for one in select(second.events, "finding-raised", step="west/links"))
+    assert (warning.severity, warning.name) == ("warning", "west -> east")
+    assert select(second.events, "step-stalled", is_holding=True) == []
+
+    paths = {one["target"]: one["code"] for one in json.loads(check.output)["results"] if one["id"] == "cluster-path"}
+    assert (check.code, paths) == (ExitCode.UNREACHABLE, {"east -> east": None, "east -> west": "path-inside"})

@@ -6,7 +6,7 @@ import contextlib
 import pytest
 
 from bevel_tui.reachability.protocols.dialer import Dialer
-from bevel_tui.reachability.protocols.rlpx import probe_rlpx
+from bevel_tui.reachability.protocols.peer_ports import probe_rlpx
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from tests.virtual_clock import run_in_virtual_time
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui.platforms.ethereum.tessera import tessera_peers_check
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.reachability.probe_pod.script import MARK, read
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.problem import Problem

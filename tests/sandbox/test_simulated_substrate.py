@@ -10,7 +10,7 @@ import pytest
 
 from bevel_tui.platforms.common import base58
 from bevel_tui.platforms.substrate import probes as health
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.reachability.probe_pod.script import read
 from bevel_tui.sandbox.ledgers.substrate.chain import PERIOD
 from bevel_tui.sandbox.ledgers.substrate.programs import decode_ss58, is_peer_id, peer_id, ss58

@@ -38,7 +38,14 @@ _CHECK_SIZES = {
 #: the words of a probe pod's `HOST_FACT`, for DNS, TCP and TLS
 _PROBE_OUTCOMES: tuple[dict[str, HopOutcome], ...] = (
     {"missing": "no-record", "timeout": "no-resolver"},
-    {"ok": "ok", "refused": "refused", "timeout": "timeout", "unreachable": "unreachable", "closed": "closed"},
+    {
+        "ok": "ok",
+        "refused": "refused",
+        "timeout": "timeout",
+        "unreachable": "unreachable",
+        "closed": "closed",
+        "answer": "answer",
+    },
     {"ok": "ok", "timeout": "silent", "closed": "closed", "other": "certificate"},
 )
 _MAX_LOG_AGE_SECONDS = 60.0

@@ -12,6 +12,7 @@ from bevel_tui.clusters.connect_clusters import connect_some
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.diagnosis.refused_deployments import warn_about_refusals
 from bevel_tui.operations.connections import explain_api_errors
+from bevel_tui.operations.deploy.links.link_plan import list_foreign_endpoints
 from bevel_tui.operations.deploy.links.link_tester import LinkTester
 from bevel_tui.operations.deploy.links.unfinished_network import check_unfinished, find_unfinished
 from bevel_tui.operations.deploy.probe.check_step import STOPPED, check_endpoints, summarize_results
@@ -82,9 +83,8 @@ class _RequestedRound(CheckRound):
     """The round of `bevel-tui check`. `refusals` are the problems that would block a deployment."""
 
     def __init__(self, run: Run, reach: Reachability, refusals: list[CheckResult], *, probes_from_pods: bool) -> None:
-        super().__init__(
-            run.plan.network_name, reach, CheckResults(platform(run.network.platform.type).checks().common)
-        )
+        common = platform(run.network.platform.type).checks().common
+        super().__init__(run.plan.network_name, reach, CheckResults(common, list_foreign_endpoints(run.proposal)))
         self.reports_local = run.options.vantage != "clusters"
         self._run = run
         self._refusals = refusals

@@ -11,7 +11,7 @@ from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.platforms.common.node_questions import NodeQuestion
 from bevel_tui.platforms.common.pod_commands import FailedNodes, PodRunner
 from bevel_tui.reachability.ledger_probes import Ask, NodeInterface, NodeQueries, ProtocolProbe
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.reachability.probe_pod.script import HostProbe
 from bevel_tui.reachability.probe_pod.service_checks import PodProbes
 from bevel_tui.reachability.protocols.streams import Target
@@ -244,6 +244,8 @@ class Checks:
     """The reason why no transaction can be sent, for platforms with neither `transaction` nor `pod_transaction`."""
     link_needs: LinkNeeds = lambda network, organization, endpoints: ()
     """What an organization's nodes must reach in order to join the ledger. Other blocked links never hold a run."""
+    peer_protocol: str = "stream"
+    """How a link test recognizes a node on a raw TCP port; one of `PEER_PROTOCOLS`."""
     exposure_probes: Mapping[str, Ask] = field(default_factory=dict)
     """Read-only admin requests, keyed by `Endpoint.probe`.
 

@@ -42,11 +42,11 @@ from bevel_tui.reachability.ledger_agreement import compare_ledgers
 from bevel_tui.reachability.ledger_comparison import compare_nodes, describe_blocks
 from bevel_tui.reachability.ledger_facts import UNNAMED
 from bevel_tui.reachability.ledger_probes import Ask, NodeInterface, NodeQueries, ProtocolProbe
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.reachability.probe_pod.service_checks import PodProbe, PodProbes, ResponseResult, unhealthy_component
 from bevel_tui.reachability.protocols.http import http, quote_response, raise_for_gateway_error
 from bevel_tui.reachability.protocols.json_rpc import RpcClient, parse_quantity
-from bevel_tui.reachability.protocols.rlpx import probe_rlpx
+from bevel_tui.reachability.protocols.peer_ports import probe_rlpx
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
@@ -237,6 +237,7 @@ def _list_link_needs(
 
 CHECKS = Checks(
     link_needs=_list_link_needs,
+    peer_protocol="rlpx",
     start=START,
     head_reader=HeadReader(("validator", "member"), HTTP_PORT, _read_head),
     recovery=LedgerRecovery(RPC, _list_partners),

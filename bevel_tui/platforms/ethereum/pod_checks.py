@@ -16,7 +16,7 @@ from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, CON
 from bevel_tui.platforms.ethereum.tessera import tessera_peers_check
 from bevel_tui.platforms.ethereum.tessera.tessera_peers_check import evaluate
 from bevel_tui.reachability.ledger_facts import NODE, PEERS
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.reachability.probe_pod.script import HostProbe
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import kubectl

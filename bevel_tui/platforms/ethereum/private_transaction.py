@@ -23,7 +23,7 @@ from bevel_tui.platforms.ethereum.signing import Account, Item, encode
 from bevel_tui.platforms.ethereum.tessera.tessera_peers_check import managers
 from bevel_tui.platforms.ethereum.transaction import PAUSE, call_node, wait_for_inclusion
 from bevel_tui.reachability.ledger_probes import PRIVATE_TRANSACTION, NodeInterface
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network

@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from bevel_tui.platforms.common.checks import health_address, with_health
 from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.reachability.probe_pod.script import NO_ANSWER, NO_TOOL, HostProbe
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.commands import ShellCommand, kubectl

@@ -5,6 +5,6 @@ behind the gateway, because that would need routes, exposure and cleanup. The pr
 *idle*: a gateway refuses it just like a firewall, and some load balancers drop it. A link is therefore passed, blocked
 or unproven, and only a blocked link may hold a deployment.
 
-`link_target` describes a gateway, `evaluate_link` judges the readings, and `link_results` puts the verdict into words.
-Only `local_probe` does I/O.
+`link_target` describes a gateway, `evaluate_link` is the only judge of the readings, and `link_results` puts its verdict
+into words. `path_checks` applies them to a network whose nodes are installed. Only `local_probe` does I/O.
 """

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from bevel_tui.reachability.gateway_addresses import choose_addresses
+from bevel_tui.reachability.gateway_addresses import choose_addresses, is_loopback, is_private
 from bevel_tui.reachability.links.evaluate_link import Link
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
+from bevel_tui.reachability.protocols.address_families import name_family
 from bevel_tui.reachability.trace.elimination import HERE
 from bevel_tui.reachability.trace.explain import advise_on_firewall, advise_on_load_balancer, explain_trace
 from bevel_tui.reachability.trace.hops import evaluate_hop
@@ -16,7 +17,7 @@ from bevel_tui.records.commands import CommandAccess
 from bevel_tui.records.findings import LINK_FINDING, Finding, Severity
 from bevel_tui.records.gateways.node_ports import format_ports
 from bevel_tui.records.remedy import Remedy
-from bevel_tui.records.trace import UNCONNECTED, HopAttempt, HopOutcome, PathTrace, Sender
+from bevel_tui.records.trace import OUTCOME_WORDS, UNCONNECTED, HopAttempt, HopOutcome, PathTrace, Sender
 from bevel_tui.text.enumerations import join_names
 
 _STATUSES: dict[str, CheckStatus] = {"passed": "ok", "blocked": "failed"}
@@ -26,6 +27,8 @@ _REASONS: dict[HopOutcome, str] = {
     "unreachable": "no route to host",
     "closed": "connection closed",
     "silent": "connection hangs",
+    "answer": "wrong protocol",
+    "route": "HTTP 404",
     "not-tls": "TLS handshake fails",
     "bad-request": "HTTP 400",
     "certificate": "wrong certificate",
@@ -37,8 +40,12 @@ _REASONS: dict[HopOutcome, str] = {
 _NEW_BALANCER = "A new load balancer can take several minutes to become active. If that is not the reason:"
 
 
-def make_link_result(link: Link, report: PodReport) -> CheckResult:
-    """Return the ``cluster-link`` result. `report` is the one that the link's origin has produced."""
+def make_link_result(link: Link, report: PodReport, working: Sequence[PodReport] = ()) -> CheckResult:
+    """Return the ``cluster-link`` result. `report` is the one that the link's origin has produced.
+
+    The pods in `working` got the right address, so their DNS search domains are not suspected.
+    """
+    code = link.fault if link.state == "blocked" else None
     result = CheckResult(
         id=LINK_CHECK,
         category="clusters",
@@ -46,31 +53,33 @@ def make_link_result(link: Link, report: PodReport) -> CheckResult:
         target=f"{link.origin} -> {link.target.cluster}",
         status=_STATUSES.get(link.state, "skipped"),
         summary=_describe_fault([link]) if link.fault else _describe_open_link(link, report),
-        code="link-starting" if link.state == "starting" else link.fault,
+        code="link-starting" if link.state == "starting" else code,
+        evidence=tuple(_list_evidence(link)),
         vantage=link.origin,
         checked_at=report.finished_at,
     )
     if link.state == "starting":
         return result.model_copy(update={"facts": {"reason": "gateway is starting"}})
-    if link.state != "blocked":
-        return result.model_copy(update={"facts": {"reason": "no nodes yet"}}) if link.ports else result
-    details = {"facts": {"reason": _describe_outcome(link)}, "trace": _build_trace(link, report)}
-    return result.model_copy(update=details).with_advice(_advise([link], report))
+    if link.fault is None:
+        reason = "certificate not compared" if link.is_uncompared else "no nodes yet"
+        return result.model_copy(update={"facts": {"reason": reason}}) if link.ports else result
+    details = {"facts": {"reason": _describe_outcome(link)}, "trace": _build_trace(link, report, working)}
+    return result.model_copy(update=details).with_advice(_advise([link], report, working))
 
 
 def list_link_findings(links: Iterable[Link], report: PodReport, severity: Severity) -> list[Finding]:
-    """Return a finding for each cause of one origin's faulty links. A new load balancer is only a warning."""
+    """Return a finding for each cause of one origin's faulty links. A fault that is not proven is only a warning."""
     groups: dict[tuple[str | None, ...], list[Link]] = {}
     for link in links:
         balancer = link.target.cluster if link.fault == "link-balancer" else ""
-        groups.setdefault((link.fault, link.outcome, balancer), []).append(link)
+        groups.setdefault((link.state, link.fault, link.outcome, balancer), []).append(link)
     findings = []
     for group in groups.values():
         first = group[0]
         cause = _describe_fault(group)
         finding = Finding(
             code=LINK_FINDING,
-            severity="warning" if first.state == "starting" else severity,
+            severity=severity if first.state == "blocked" else "warning",
             cluster=first.origin,
             kind="Path",
             name=f"{first.origin} -> {', '.join(link.target.cluster for link in group)}",
@@ -80,6 +89,13 @@ def list_link_findings(links: Iterable[Link], report: PodReport, severity: Sever
         )
         findings.append(finding.with_advice(_advise(group, report)))
     return findings
+
+
+def _list_evidence(link: Link) -> Iterator[str]:
+    if link.fault == "link-dns":
+        yield from (f"{host} {OUTCOME_WORDS[link.outcome]}" for host in sorted(link.hosts | {link.host}))
+    for failure in link.failures:
+        yield f"{failure.host}:{failure.port} at {failure.address} {OUTCOME_WORDS[failure.outcome]}"
 
 
 def _describe_outcome(link: Link) -> str:
@@ -97,11 +113,21 @@ def _describe_open_link(link: Link, report: PodReport) -> str:
     if link.state == "starting":
         return f"not checked: the gateway in {cluster} is not ready"
     if link.state == "passed":
-        return f"{_name_origin(link)} can reach the gateway in {cluster} on TCP {format_ports(link.target.ports)}"
-    passed = set(link.target.ports).difference(link.ports)
+        summary = f"{_name_origin(link)} can reach the gateway in {cluster} on TCP {format_ports(link.target.ports)}"
+        untested = sorted(report.probe_log.untested.intersection(link.addresses))
+        return (
+            f"{summary}; without {name_family(untested[0])}, {', '.join(untested)} could not be tested"
+            if untested
+            else summary
+        )
+    if link.target.is_foreign and not link.target.addresses:
+        return f"not checked: {link.target.host} does not resolve, so its operator may not have deployed {cluster} yet"
     if not link.ports:
         return f"not checked: {link.target.host} was not looked up"
-    unproven = f"TCP {format_ports(link.ports)} cannot be proven until the nodes have started"
+    passed = set(link.target.ports).difference(link.ports)
+    unproven = f"TCP {format_ports(link.ports)} cannot be proven until a node responds there"
+    if link.is_uncompared:
+        unproven = f"a server responds on TCP {format_ports(link.ports)}, but its certificate could not be compared"
     return f"{_name_origin(link)} can reach {cluster} on TCP {format_ports(passed)}; {unproven}" if passed else unproven
 
 
@@ -118,10 +144,14 @@ def _describe_fault(links: Sequence[Link]) -> str:
     if first.fault == "link-hairpin":
         return f"{origin} cannot reach their own gateway at {first.addresses[0]} (no hairpin): {reason} on TCP {ports}"
     if first.fault == "link-large-packets":
-        return f"{origin} cannot reach {targets}: connections to TCP {ports} open, but large packets are lost"
+        return f"{origin} cannot reach {targets}: connections to TCP {ports} open, but then hang"
+    private = ", ".join(_list_private_addresses(links))
     if first.fault == "link-blocked":
-        return f"{origin} cannot reach {targets}: {reason} on TCP {ports}"
-    address = f"the public address of {targets} ({first.addresses[0]})"
+        place = f" at the private address {private}" if private else ""
+        return f"{origin} cannot reach {targets}{place}: {reason} on TCP {ports}"
+    address = f"the {'private' if private else 'public'} address of {targets} ({first.addresses[0]})"
+    if first.outcome == "answer":
+        return f"{address} leads TCP {ports} to a server that speaks another protocol"
     if first.outcome == "bad-request":
         return f"{address} sends a PROXY header, which the gateway rejects with HTTP 400"
     if first.outcome == "certificate":
@@ -129,9 +159,15 @@ def _describe_fault(links: Sequence[Link]) -> str:
     return f"the gateway cannot be reached at {address}: {reason} on TCP {ports}"
 
 
-def _build_trace(link: Link, report: PodReport) -> PathTrace:
+def _list_private_addresses(links: Sequence[Link]) -> list[str]:
+    """Return the private addresses that cannot be connected to from outside. Simulated clusters use loopback."""
+    outside = [link for link in links if link.outcome in UNCONNECTED and link.origin != link.target.cluster]
+    return [one for link in outside for one in link.addresses if is_private(one) and not is_loopback(one)]
+
+
+def _build_trace(link: Link, report: PodReport, working: Sequence[PodReport] = ()) -> PathTrace:
     is_lookup = link.fault == "link-dns"
-    port = min(link.ports or link.target.ports, key=link.target.is_idle)
+    port = link.failures[0].port if link.failures else link.target.ports[0]
     address = f"{link.addresses[0]}:{port}" if link.addresses else "address"
     sender: Sender = "here" if link.origin == HERE else "pod"
     resolver = "DNS" if link.origin == HERE else f"DNS in {link.origin}"
@@ -150,7 +186,7 @@ def _build_trace(link: Link, report: PodReport) -> PathTrace:
         probe_namespace=report.namespace,
         probe_machine=report.probe_log.machine if report.probe_log else "",
         resolver_machines=report.resolver_machines,
-        search_domains=report.list_own_search_domains(),
+        search_domains=report.list_own_search_domains(working),
         is_hairpin=link.fault == "link-hairpin",
         blocked_addresses=link.addresses,
         blocked_ports=link.ports,
@@ -160,12 +196,12 @@ def _build_trace(link: Link, report: PodReport) -> PathTrace:
     return PathTrace(link.host, link.target.cluster, link.outcome, hops, facts, link.origin, stop.kind)
 
 
-def _advise(links: Sequence[Link], report: PodReport) -> Remedy:
+def _advise(links: Sequence[Link], report: PodReport, working: Sequence[PodReport] = ()) -> Remedy:
     first = links[0]
-    trace, *others = (_build_trace(link, report) for link in links)
-    if first.fault == "link-balancer":
-        return Remedy(_advise_on_balancer(first, trace))
-    if first.origin != HERE:
+    trace, *others = (_build_trace(link, report, working) for link in links)
+    if first.fault == "link-balancer" and not first.target.is_foreign:
+        remedy = Remedy(_advise_on_balancer(first, trace))
+    elif first.origin != HERE:
         remedy = explain_trace(trace, others).remedy
     elif first.fault == "link-dns":
         remedy = Remedy("Check this machine's resolver. If the zone is private, only clients outside it are affected.")
@@ -174,7 +210,25 @@ def _advise(links: Sequence[Link], report: PodReport) -> Remedy:
     for link in links if first.outcome in ("no-record", "wrong-record") else ():
         addresses = ", ".join(choose_addresses(link.target.addresses))
         remedy += f"\n{link.host} must resolve to {addresses}" if addresses else ""
-    return remedy.bind(CommandAccess(report.context or ""))
+    return (_advise_on_ownership(links) + remedy).bind(CommandAccess(report.context or ""))
+
+
+def _advise_on_ownership(links: Sequence[Link]) -> str:
+    """Return what comes before any setting: a route between the two networks, and whom to ask."""
+    sentences = []
+    private = join_names(_list_private_addresses(links), most=3)
+    if private:
+        sentences.append(f"Only a VPN or peering leads to the private address {private}.")
+        sentences.append("Connect the two networks, or give the gateway a public address. If they are connected:")
+    foreign = join_names((link.target.cluster for link in links if link.target.is_foreign), most=3)
+    if foreign and links[0].state == "unproven":
+        sentences.insert(
+            0,
+            f"The operator of {foreign} may not have deployed the gateway yet. Otherwise, ask them to check their side.",
+        )
+    elif foreign and links[0].fault != "link-dns":
+        sentences.insert(0, f"Ask the operator of {foreign} to check their side too.")
+    return "".join(f"{sentence} " for sentence in sentences)
 
 
 def _advise_on_balancer(link: Link, trace: PathTrace) -> str:

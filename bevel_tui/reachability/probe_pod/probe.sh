@@ -82,6 +82,7 @@ send() { # protocol, host, address, port, seconds; sets `word`, and `said` to cu
   case "$code,$1,$status" in
     *,50[234]) word=backend ;;
     *,[1-5]??) word=ok ;;
+    1,http,*|8,http,*) word=answer ;; # the response is not HTTP
     7,*) case "$said" in *refused*) word=refused ;; *) word=unreachable ;; esac ;;
     28,*) case "$1,$connected" in tcp,*[1-9]*) word=ok ;; *[1-9]*) word=silent ;; *) word=timeout ;; esac ;;
     # a server that demands a client certificate sends its own first
@@ -89,19 +90,9 @@ send() { # protocol, host, address, port, seconds; sets `word`, and `said` to cu
     0,tcp,*|52,*|55,*|56,*) word=closed ;;
   esac
 }
-hop() { send "$@"; say hop "$1" "$2" "$3" "$4" "$word"; }
 fingerprint() { # of the first certificate in the output of `send`
   printf '%s\n' "$said" | sed '1,/BEGIN CERTIFICATE/d; /END CERTIFICATE/,$d' | grep '^[A-Za-z0-9+/=]*$' \
     | base64 -d | sha256sum | cut -d ' ' -f 1
-}
-certificate_from_curl() {
-  send tls "$3" "$2" "$1" "$t"
-  case "$word,$said" in
-    ok,*'BEGIN CERTIFICATE'*) say tls "$3" "$1" "$2" served "$(fingerprint)" ;;
-    ok,*|unknown,*) say tls "$3" "$1" "$2" unknown - ;;
-    silent,*|timeout,*) say tls "$3" "$1" "$2" timeout - ;;
-    *) say tls "$3" "$1" "$2" closed - ;;
-  esac
 }
 shake_hands() { # port, address, host; sets `found` to the certificate's fingerprint, and `code`
   shown=$(timeout "$((t + 1))" openssl s_client -connect "$(whole "$2" "$1")" -servername "$3" </dev/null 2>/dev/null)
@@ -109,12 +100,38 @@ shake_hands() { # port, address, host; sets `found` to the certificate's fingerp
   found=$(printf '%s\n' "$shown" | openssl x509 -noout -fingerprint -sha256 2>/dev/null \
     | sed 's/.*=//; s/://g' | tr A-F a-f)
 }
+read_certificate() { # port, address, host; sets `found`, and `word` to ok, silent, closed or unknown
+  found=
+  if have openssl; then
+    shake_hands "$@"
+    # GNU timeout ends with 124, busybox with the signal's 143
+    case "$found,$code" in ,124|,137|,143) word=silent ;; ,*) word=closed ;; *) word=ok ;; esac
+    return
+  fi
+  send tls "$3" "$2" "$1" "$t"
+  case "$word,$said" in
+    ok,*'BEGIN CERTIFICATE'*) found=$(fingerprint) ;;
+    ok,*|unknown,*) word=unknown ;;
+    silent,*|timeout,*) word=silent ;;
+    *) word=closed ;;
+  esac
+}
 certificate() {
-  if ! have openssl; then certificate_from_curl "$@"; return; fi
-  shake_hands "$@"
-  if [ -n "$found" ]; then say tls "$3" "$1" "$2" served "$found"; return; fi
-  # GNU timeout ends with 124, busybox with the signal's 143
-  case "$code" in 124|137|143) say tls "$3" "$1" "$2" timeout - ;; *) say tls "$3" "$1" "$2" closed - ;; esac
+  read_certificate "$@"
+  case "$word" in ok) word=served ;; silent) word=timeout ;; esac
+  say tls "$3" "$1" "$2" "$word" "${found:--}"
+}
+greet() { # protocol, address, port, seconds; the test of protocols/peer_ports.py; sets `word`
+  reply=$({ printf '\026\003\001\026\000\001\000\025\374\003\003%05626d' 0 \
+    | curl -s -N -g --noproxy '*' -m "$4" "telnet://$(whole "$2" "$3")"; echo "|$?"; } 2>/dev/null \
+    | head -c 16 | LC_ALL=C tr -c 'A-Z0-9|' .)
+  case "$1,$reply" in
+    *',|1.'|'stream,|28.') ;; # curl cannot send it, or the node need not react
+    *',|28.') word=silent ;;
+    *',|'*) send tcp "$2" "$2" "$3" 0.5; [ "$word" = ok ] || word=closed ;;
+    rlpx,*|*,HTTP*) word=answer ;;
+    *) word=ok ;;
+  esac
 }
 get() { curl -sS -g -m "$t" "$@" 2>/dev/null; }
 post() { get -H 'Content-Type: application/json' -d "$1" "$2/"; }
@@ -169,8 +186,6 @@ look() {
       case "$one" in
         tcp:*) connect "${one#tcp:}" "$address" "$host" ;;
         tls:*) certificate "${one#tls:}" "$address" "$host" ;;
-        stream:*) hop tcp "$host" "$address" "${one#*:}" 0.5 ;;
-        page:*) hop http "$host" "$address" "${one#*:}" "$t" ;;
         *) ask "${one#*:}" "$address" "$host" "${one%%:*}" ;;
       esac
     done
@@ -184,20 +199,27 @@ trace() {
   say hop "$@" "$word"
 }
 request() { # protocol:port, name, address, seconds; sets `word`
-  said=
-  if [ "${1%:*}" = tcp ] || ! have curl; then
-    word=$(t="$4"; connect "${1#*:}" "$3" "$2" | cut -d ' ' -f 6)
-    [ "$word" != open ] || word=connected
-    return
-  fi
-  send "${1%:*}" "$2" "$3" "${1#*:}" "$4"
-  case "$word,$status" in ok,400) word=bad-request ;; backend,*) word=ok ;; esac
+  case "$1" in rpc:*) scheme=http ;; *) scheme="${1%:*}" ;; esac
+  send "$scheme" "$2" "$3" "${1#*:}" "$4"
+  case "$word,$status,$1" in ok,400,*) word=bad-request ;; ok,404,rpc:*) word=route ;; backend,*) word=ok ;; esac
   case "$code" in 35) [ "$word" = ok ] || word=not-tls ;; esac
+  case "$word,$secured" in closed,*[1-9]*|unknown,*[1-9]*) word=ok ;; esac # a node need not speak HTTP
+}
+open_port() { # protocol, port, address, seconds; sets `word` and `found`
+  word=$(t="$4"; connect "$2" "$3" "$host" | cut -d ' ' -f 6)
+  [ "$word" = open ] || return
+  word=connected
+  case "$1" in
+    tls) read_certificate "$2" "$3" "$host" ;;
+    rlpx|stream) ! have curl || greet "$1" "$3" "$2" "$4" ;;
+  esac
 }
 knock() { # protocol:port, address, seconds; sets `word` and `name`
-  name="$host"
+  name="$host"; said=; found=
+  case "$1,$(command -v curl)" in http*,?*|rpc:*,?*) ;; *) open_port "${1%:*}" "${1#*:}" "$2" "$3"; return ;; esac
   request "$1" "$name" "$2" "$3"
   # The host's route may lead to a node that is not ready, whereas the gateway itself answers for any other name.
+  case "$1" in rpc:*) return ;; esac
   case "$word" in closed|silent|not-tls|bad-request) name="UNROUTED.${host#*.}"; request "$1" "$name" "$2" "$3" ;; esac
 }
 await_gateway() { # protocol:port, seconds
@@ -211,9 +233,8 @@ await_gateway() { # protocol:port, seconds
 }
 test_port() { # protocol:port, address
   knock "$1" "$2" "$t"
-  found=
   case "$word,${1%:*},$said" in
-    ok,*'BEGIN CERTIFICATE'*) found=$(fingerprint) ;;
+    ok,https,*'BEGIN CERTIFICATE'*) found=$(fingerprint) ;;
     ok,https,*) ! have openssl || shake_hands "${1#*:}" "$2" "$name" ;; # curl prints certificates from version 7.88
   esac
   say link "$host" "${1#*:}" "$2" "$word" "$name" "${found:--}"

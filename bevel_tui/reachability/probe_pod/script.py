@@ -1,13 +1,16 @@
 """The shell script that a probe pod runs, and the parser for its log.
 
-The image `ghcr.io/hyperledger/bevel-alpine` is Alpine with curl, jq and openssl (Dockerfile: Bevel v1.3.0,
-platforms/shared/images); busybox provides nc, and musl provides getent. A custom image needs a POSIX shell, getent or
-nslookup, and nc or curl. Certificates are read with openssl, or else with curl 7.88 or later. Traces need curl.
+An image needs a POSIX shell, getent or nslookup, and nc or curl. Certificates are read with openssl, or else with curl
+7.88 or later. Without curl, a pod can neither trace a request nor prove a link. The default images differ:
+
+- Bevel's ``bevel-alpine``: BusyBox, musl, curl and openssl [Bevel v1.3.0: platforms/shared/images]
+- ``helm-kubectl``: BusyBox, musl and curl, but no openssl
+- ``fabric-tools``: dash, glibc, curl 7.81 and openssl, but neither nc nor nslookup
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Literal, NamedTuple, get_args
 
@@ -30,8 +33,8 @@ Word = Literal["open", "refused", "timeout", "unreachable"]
 #: The tests that the script can run on a port: a connection, a certificate, or a request whose response is logged. The
 #: requests fetch Substrate's `system_health` and latest finalized block, an Ethereum node's height and peers, the
 #: Fabric and Tessera health pages, the HTTP status of any page, a Tessera node's own and known public keys, and the IDs
-#: of an Ethereum node and its peers. `stream` and `page` test whether a TCP or HTTP route carries traffic.
-Try = Literal["tcp", "tls", "health", "eth", "healthz", "upcheck", "http", "managers", "peers", "stream", "page"]
+#: of an Ethereum node and its peers.
+Try = Literal["tcp", "tls", "health", "eth", "healthz", "upcheck", "http", "managers", "peers"]
 #: logged in place of a response if the image has no suitable tool, or if there was no response
 NO_TOOL = "unknown"
 NO_ANSWER = "-"
@@ -104,8 +107,9 @@ class HopProbe:
 class LinkProbe:
     """A test of a gateway's ports, at the addresses of `host`.
 
-    Each of `ports` has a protocol: tcp only connects, whereas http and https send a request that fills a whole packet.
-    The test first waits up to `wait_seconds` for the first port to respond.
+    Each of `ports` has a protocol: tcp only connects, tls reads the certificate, http and https send a request that
+    fills a whole packet, and rlpx and stream test a peer port (see `protocols.peer_ports`). rpc is like http, but fails
+    on status 404, which only a gateway without the route returns. The test first waits up to `wait_seconds` for the first port to respond.
     """
 
     host: str
@@ -137,13 +141,19 @@ Probe = HostProbe | HopProbe | LinkProbe
 class PortReading(NamedTuple):
     """The result of a `LinkProbe` for one port at one address.
 
-    ``connected`` means that the connection was accepted, and nothing was sent. `certificate` is the SHA-256 of the
+    ``connected`` means that the connection was accepted, but nothing has answered. `certificate` is the SHA-256 of the
     certificate that was served for `name`, if it could be read.
     """
 
-    outcome: HopOutcome | Literal["connected"]
+    outcome: HopOutcome | Literal["connected", "uncompared"]
     name: str = ""
     certificate: str = ""
+
+    def compare_certificate(self, is_expected: bool | None) -> PortReading:
+        """Return the reading after its certificate was compared. `is_expected` is None if that was not possible."""
+        if self.outcome != "ok" or is_expected:
+            return self
+        return self._replace(outcome="certificate" if is_expected is False and self.certificate else "uncompared")
 
 
 @dataclass(frozen=True, slots=True)
@@ -157,7 +167,7 @@ class ProbeLog:
     - `complete` is true if the script ran to completion.
     - `resolver_failures` holds the hosts whose lookup failed for another reason than a missing record.
     - `machine` is the Kubernetes node that ran the pod.
-    - `untested` holds the addresses of dual-stack hosts whose family the pod cannot use. They have no results.
+    - `untested` holds the addresses of dual-stack hosts whose family the pod cannot use. They are not judged.
     - `links` holds the results of the `LinkProbe`s by (host, port), and then by address.
     - `search_list` holds the pod's DNS search domains.
     """
@@ -177,6 +187,15 @@ class ProbeLog:
     def answers(self, host: str, port: int) -> list[str]:
         """Return the responses in `health` from all addresses of a host on the given port."""
         return [answer for (of, on, _), answer in self.health.items() if (of, on) == (host, port)]
+
+
+def merge_logs(logs: Sequence[ProbeLog]) -> ProbeLog:
+    """Combine the link tests of several gateways."""
+    return ProbeLog(
+        names={host: addresses for log in logs for host, addresses in log.names.items()},
+        links={key: readings for log in logs for key, readings in log.links.items()},
+        untested=frozenset(address for log in logs for address in log.untested),
+    )
 
 
 def read(lines: Iterable[str]) -> ProbeLog:
@@ -233,6 +252,8 @@ def read(lines: Iterable[str]) -> ProbeLog:
 def _omit_family(log: ProbeLog, family: str) -> ProbeLog:
     """Remove the failures that only show that the pod cannot use `family`, if the host has the other family too."""
     unreachable = {address for (_, _, address), word in log.tcp.items() if word == "unreachable"}
+    for readings in log.links.values():
+        unreachable.update(address for address, reading in readings.items() if reading.outcome == "unreachable")
     unusable = {address for address in unreachable if name_family(address) == family}
     omitted: set[tuple[str, str]] = set()
     for host, addresses in log.names.items():
@@ -247,6 +268,5 @@ def _omit_family(log: ProbeLog, family: str) -> ProbeLog:
         tcp={key: word for key, word in log.tcp.items() if is_tested(*key)},
         tls={key: served for key, served in log.tls.items() if is_tested(*key)},
         health={key: response for key, response in log.health.items() if is_tested(*key)},
-        hops={hop: outcome for hop, outcome in log.hops.items() if is_tested(hop.host, hop.port, hop.address)},
         untested=frozenset(address for _, address in omitted),
     )

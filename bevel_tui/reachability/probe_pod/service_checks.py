@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple
 
 from bevel_tui.kubernetes_objects.cluster_dns import DEFAULT_DOMAIN
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.reachability.probe_pod.script import NO_ANSWER, NO_TOOL, TIMED_OUT, HostProbe, Try
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.commands import kubectl
@@ -91,11 +91,10 @@ def _evaluate_endpoint(report: PodReport, endpoint: Endpoint, probes: PodProbes)
         remedy = f"Check that the Service exists, and that CoreDNS serves the cluster domain {DEFAULT_DOMAIN}, which this network needs."
     elif verdict.status == "failed":
         remedy = "Check whether the pods behind the Service are ready, and read their logs."
-    namespace_name = endpoint.service.partition(":")[0].partition(".")[2]
     return CheckResult(
         id="protocol", category="ledger", cluster=endpoint.cluster, target=f"{endpoint.url} ({endpoint.service})",
         status=verdict.status, summary=verdict.summary, code=verdict.code, evidence=verdict.evidence, vantage=report.cluster,
-    ).with_advice(remedy, kubectl(namespace_name, "get pods,endpointslices").for_context(report.context) if remedy else None)  # fmt: skip
+    ).with_advice(remedy, kubectl(endpoint.namespace, "get pods,endpointslices").for_context(report.context) if remedy else None)  # fmt: skip
 
 
 def _is_full_name_unresolved(report: PodReport, endpoint: Endpoint) -> bool:
@@ -107,7 +106,7 @@ def _read_answers(report: PodReport, endpoint: Endpoint, probes: PodProbes) -> R
     host = endpoint.host
     port = endpoint.port
     probe_log = report.probe_log
-    place = f"{endpoint.service.partition('.')[0]}:{port}"
+    place = f"{endpoint.service_name}:{port}"
     if probe_log is None:
         return ResponseResult("skipped", f"not checked: {report.skipped}")
     if not probe_log.names.get(host):

@@ -24,6 +24,7 @@ from bevel_tui.text.enumerations import join_names
 _SENDERS = {"here": "from this machine", "forward": "through a port forward", "pod": "from a pod"}
 _NO_PROXY_HEADER = "Turn off the PROXY protocol there, because the gateway does not expect it."
 _PLAIN_TCP = "Connections must be passed through as plain TCP, without TLS termination or a PROXY header."
+_SAME_PORT = "Each port must lead to its own listener on the gateway, as plain TCP."
 _CHECK_MTU = "If only large packets are lost, compare the MTUs along the path."
 #: HAProxy Ingress does not reload if only a Service's targetPort changes
 _STALE_TARGET_PORT = (
@@ -35,6 +36,7 @@ _FRONT_ADVICE: dict[HopOutcome, str] = {
     "timeout": "Check that it is running, and that firewalls and security groups allow the connection.",
     "unreachable": "Check that the address is assigned and routed, and that no firewall rejects the connection.",
     "closed": "Check that it can reach that target, accepts this client, and sends no PROXY header.",
+    "answer": f"Another server responds there, so check its port mappings. {_SAME_PORT}",
     "silent": f"Check that it is not stalled, that it sends no PROXY header, and that no firewall drops its packets to that target. {_CHECK_MTU}",
 }
 
@@ -459,8 +461,10 @@ def _explain_pod_connection(trace: PathTrace, alike: Sequence[PathTrace] = ()) -
             f"Connections open but then hang, so compare the MTUs between {source} and {target}, and allow ICMP. "
             "If the Kubernetes nodes are only busy, increase probe.timeout in the preset."
         )
-    elif trace.outcome == "certificate":
-        remedy = f"A proxy or a service mesh egress gateway between {source} and {target} is responding instead of the gateway."
+    elif trace.outcome in ("certificate", "route"):
+        remedy = f"Another server responds instead of the gateway. Look for a proxy, a service mesh or a wrong NAT rule between {source} and {target}."
+    elif trace.outcome == "answer":
+        remedy = f"Check the port mappings of {target}'s load balancer, and of any NAT rule or proxy between {source} and {target}. {_SAME_PORT}"
     elif trace.outcome == "closed":
         remedy = f"Allow the addresses of {source} in the access rules of {target}'s load balancer and gateway, and of any proxy in between."
     else:

@@ -22,7 +22,7 @@ from bevel_tui.sandbox.gateway import routes
 from bevel_tui.sandbox.gateway.broken_hops import BAD_REQUEST, find_disruption, is_cut_off, is_port_closed
 from bevel_tui.sandbox.gateway.protocol_handlers import (
     Grpc,
-    RlpxServer,
+    PeerServer,
     SilentServer,
     is_tls,
     peek,
@@ -50,8 +50,8 @@ def _create_context(certificate: bytes, key: bytes, protocol: str = "http/1.1") 
 
 
 @cache
-def default_key_pair(name: str) -> tuple[bytes, bytes]:
-    """Return the default certificate and key that a gateway uses for unknown hostnames."""
+def default_key_pair(name: str, cluster: str) -> tuple[bytes, bytes]:
+    """Return the default certificate and key that a gateway uses for unknown hostnames. Each cluster has its own."""
     return self_signed(name)
 
 
@@ -182,7 +182,7 @@ class Gateways:
             await self._forward_connection(site, open_port, target, connection)
         else:
             pair = routes.find_served_key_pair(site.view, open_port, name)
-            await _serve_http(connection, handler, _choose_context(pair, open_port))
+            await _serve_http(connection, handler, _choose_context(pair, site, open_port))
 
     async def _route_request(self, site: Site, open_port: OpenPort, request: web.BaseRequest) -> web.StreamResponse:
         host = request.host.partition(":")[0]
@@ -212,7 +212,7 @@ class Gateways:
             await _serve_http(connection, partial(self._route_ambassador_request, site, open_port, False))
             return
         name = server_name(first_bytes) or ""
-        context = _choose_context(routes.host_certificate(site.view, name), open_port)
+        context = _choose_context(routes.host_certificate(site.view, name), site, open_port)
         await _serve_http(connection, partial(self._route_ambassador_request, site, open_port, True), context)
 
     async def _route_ambassador_request(
@@ -275,8 +275,6 @@ class Gateways:
             context = _create_context(component.certificate, component.key, "h2" if protocol == "grpc" else "http/1.1")
         if protocol == "http" or protocol in self.world.services.http:
             await _serve_http(connection, partial(serve_component_request, self.world, component), context)
-        elif protocol == "rlpx":
-            await _accept(connection, RlpxServer)
         elif (answer := self.world.services.raw.get(protocol)) is not None:
             reader, writer = await asyncio.open_connection(sock=connection)
             try:
@@ -285,7 +283,7 @@ class Gateways:
                 writer.transport.abort()
         else:
             await _accept(
-                connection, partial(Grpc, self.world, component) if protocol == "grpc" else SilentServer, context
+                connection, partial(Grpc, self.world, component) if protocol == "grpc" else PeerServer, context
             )
 
     def connect_pod(self, cluster: str, namespace: str, name: str, port: int) -> socket.socket | None:
@@ -344,7 +342,8 @@ class Gateways:
                 return None
             if accepts is None and routes.insecure_action(routes.best_host(view, host)) != "Route":
                 return None
-            if accepts is not None and not accepts(_choose_key_pair(routes.host_certificate(view, host), open_port)[0]):
+            pair = routes.host_certificate(view, host)
+            if accepts is not None and not accepts(_choose_key_pair(pair, self.world.sites[name], open_port)[0]):
                 return None
             with contextlib.suppress(Unreachable):
                 component = self._find_component(self.world.sites[name], open_port, target)
@@ -364,13 +363,13 @@ async def _serve_http(connection: socket.socket, handler: Handler, context: ssl.
         await _accept(connection, web.Server(handler, access_log=None), context)
 
 
-def _choose_context(pair: tuple[bytes, bytes] | None, open_port: OpenPort) -> ssl.SSLContext:
+def _choose_context(pair: tuple[bytes, bytes] | None, site: Site, open_port: OpenPort) -> ssl.SSLContext:
     try:
-        return _create_context(*_choose_key_pair(pair, open_port))
+        return _create_context(*_choose_key_pair(pair, site, open_port))
     except (ssl.SSLError, ValueError):
-        return _create_context(*_choose_key_pair(None, open_port))
+        return _create_context(*_choose_key_pair(None, site, open_port))
 
 
-def _choose_key_pair(pair: tuple[bytes, bytes] | None, open_port: OpenPort) -> tuple[bytes, bytes]:
+def _choose_key_pair(pair: tuple[bytes, bytes] | None, site: Site, open_port: OpenPort) -> tuple[bytes, bytes]:
     """Return the host's certificate and key if it has them, and otherwise the gateway's default pair."""
-    return pair or default_key_pair(_DEFAULT_NAMES[open_port.kind])
+    return pair or default_key_pair(_DEFAULT_NAMES[open_port.kind], site.name)

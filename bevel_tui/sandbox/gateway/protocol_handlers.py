@@ -152,13 +152,13 @@ class Grpc(asyncio.Protocol):
 
 
 class SilentServer(asyncio.Protocol):
-    """Accepts connections but never sends anything, like devp2p or a database proxy waiting for the client's handshake."""
+    """Accepts connections but never sends anything, like a process that hangs."""
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         asyncio.get_running_loop().call_later(_IDLE_SECONDS, transport.close)
 
 
-class RlpxServer(SilentServer):
+class PeerServer(SilentServer):
     """Closes the connection after a handshake, which is always invalid because simulated nodes never send one."""
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:

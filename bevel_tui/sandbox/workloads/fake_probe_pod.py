@@ -8,7 +8,8 @@ injected with kubectl. These keys use glob patterns:
 
 - ``names`` has lines of the form ``PATTERN ADDRESS...``. With no address, the hostname does not resolve.
 - ``paths`` has lines of the form ``PATTERN refused|timeout|closed|unreachable|silent``, matched against
-  ``address:port``. ``silent`` is a connection that opens and then loses its large packets.
+  ``address:port``. ``silent`` is a connection that opens and then loses its large packets. In a link test, a line
+  ``PATTERN ADDRESS:PORT`` sends the connection there instead.
 
 The key ``resolver`` (``no-resolver`` or ``no-upstream``) makes lookups fail. `faults/path_faults` adds more keys.
 Pods report that they have no IPv6, unless the key ``dual-stack`` exists.
@@ -24,7 +25,6 @@ import socket
 import ssl
 from collections.abc import Callable, Iterator
 from itertools import starmap
-from typing import cast
 
 from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.links.local_probe import read_port
@@ -34,7 +34,7 @@ from bevel_tui.reachability.protocols.certificates import unverified_context
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.objects import KubeObject, Object, Pod
-from bevel_tui.records.trace import UNCONNECTED, HopOutcome
+from bevel_tui.records.trace import OUTCOME_WORDS, UNCONNECTED
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, endpoint_pods, is_service_name, resolve_in_cluster
 from bevel_tui.sandbox.workloads.services import target_port
 from bevel_tui.sandbox.workloads.shared_state import Site, World
@@ -65,7 +65,8 @@ async def simulate(world: World, site: Site, spec: Object, log: Callable[[str], 
         if not argument.startswith("@"):
             return await _probe_host(world, site, HostProbe.parse(argument), timeout)
         probe = HopProbe.parse(argument)
-        return [_describe_hop(probe, await _probe_hop(world, site, machine, probe, timeout))]
+        outcome = await _probe_hop(world, site, machine, probe, timeout)
+        return [f"hop {probe.protocol} {probe.host} {probe.address} {probe.port} {outcome}"]
 
     for lines in await gather_or_stop(*map(run, questions)):
         for line in lines:
@@ -89,10 +90,6 @@ async def _probe_host(world: World, site: Site, question: HostProbe, timeout_sec
     for kind, port in question.tries:
         for address in addresses:
             failure = faults.path(f"{address}:{port}")
-            if kind in ("stream", "page"):  # only sent to routes that work from outside the cluster
-                probe = HopProbe("tcp" if kind == "stream" else "http", host, address, port)
-                lines.append(_describe_hop(probe, failure or "ok"))
-                continue
             if kind == "tcp" and failure in ("closed", "silent"):
                 failure = None
             if kind == "health" or is_service_name(site, host):
@@ -115,12 +112,15 @@ async def _probe_link(world: World, site: Site, probe: LinkProbe, timeout_second
         addresses = [host] if is_ip(host) else _resolve_host(world, site, host)
 
     async def knock(protocol: str, port: int, address: str) -> PortReading:
-        failure = faults.path(f"{address}:{port}")
-        if failure in UNCONNECTED or f"{address}:{port}" not in world.dial:
-            return PortReading(cast("HopOutcome", failure or "refused"))
-        if protocol == "tcp" or failure:
-            return PortReading("connected" if protocol == "tcp" else cast("HopOutcome", failure))
-        target = Target(host, port, address, Dialer(world.dial), timeout_seconds)
+        destination = f"{address}:{port}"
+        route = faults.path(destination) or destination
+        if route in UNCONNECTED or (route in OUTCOME_WORDS and protocol != "tcp"):
+            return PortReading(route)
+        if route not in world.dial and route not in OUTCOME_WORDS:
+            return PortReading("refused")
+        if protocol == "tcp":
+            return PortReading("connected")
+        target = Target(host, port, address, Dialer({destination: world.dial[route]}), timeout_seconds)
         return await read_port(probe, protocol, target)
 
     for _ in range(probe.wait_seconds if addresses else 0):
@@ -137,10 +137,6 @@ async def _probe_link(world: World, site: Site, probe: LinkProbe, timeout_second
             f"link {host} {port} {address} {reading.outcome} {reading.name or host} {reading.certificate or '-'}"
         )
     return lines
-
-
-def _describe_hop(probe: HopProbe, outcome: str) -> str:
-    return f"hop {probe.protocol} {probe.host} {probe.address} {probe.port} {outcome}"
 
 
 async def _probe_hop(world: World, site: Site, machine: str, probe: HopProbe, seconds: float) -> str:

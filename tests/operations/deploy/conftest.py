@@ -36,7 +36,7 @@ from bevel_tui.operations.deploy.run.reachability_interface import PodVerdict
 from bevel_tui.reachability.checks import Ready
 from bevel_tui.reachability.dns.updates import UpdateError, UpdateResult
 from bevel_tui.reachability.dns.wait import GateState
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.reachability.probe_pod.script import ProbeLog
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import AnyEvent, DnsRecord

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from itertools import product
 
 import pytest
 
 from bevel_tui.reachability.links.evaluate_link import evaluate_link
 from bevel_tui.reachability.links.link_results import list_link_findings, make_link_result
 from bevel_tui.reachability.links.link_target import LinkTarget
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.reachability.probe_pod.script import PortReading, ProbeLog
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.records.trace import PathFacts
@@ -43,7 +44,15 @@ def evaluate(target, outcomes, origin="north", **witnesses):
     ("target", "outcomes", "witnesses", "expected"),
     [
         (FABRIC, "ok ok", {}, ("passed", None, ())),
-        (RUNNING, "ok connected", {}, ("passed", None, ())),
+        (RUNNING, "ok ok", {}, ("passed", None, ())),
+        # An open connection is not an answer, and a wrong answer counts even on an idle port.
+        (RUNNING, "ok connected", {}, ("unproven", None, (15010,))),
+        (FABRIC, "ok uncompared", {}, ("unproven", None, (443,))),
+        (BESU, "ok answer", {"here": "ok refused"}, ("blocked", "link-balancer", (15010,))),
+        (RUNNING, "ok answer", {"here": "ok ok"}, ("blocked", "link-blocked", (15010,))),
+        # A node that is down closes everyone's connections.
+        (RUNNING, "ok closed", {"here": "ok closed"}, ("unproven", None, (15010,))),
+        (RUNNING, "ok closed", {"here": "ok ok"}, ("blocked", "link-blocked", (15010,))),
         # An idle port proves nothing, whether it is refused, accepted by a forwarder, or dropped as on Azure.
         (BESU, "ok refused", {"west": "ok connected"}, ("unproven", None, (15010,))),
         (BESU, "ok connected", {}, ("unproven", None, (15010,))),
@@ -84,6 +93,7 @@ def test_verdict(target, outcomes, witnesses, expected):
 def test_own_gateway_that_only_others_reach_is_a_missing_hairpin():
     assert evaluate(FABRIC, "timeout timeout", "east", here="ok ok").fault == "link-hairpin"
     assert evaluate(FABRIC, "timeout timeout", "east", here="timeout timeout").fault == "link-balancer"
+    assert evaluate(FABRIC, "timeout timeout", "east", here="ok ok", west="timeout timeout").fault == "link-blocked"
 
 
 @pytest.mark.parametrize(
@@ -92,6 +102,12 @@ def test_own_gateway_that_only_others_reach_is_a_missing_hairpin():
         (BESU, (), "", ("blocked", "no-record")),
         (EXISTING, ("127.0.0.1",), "refused refused", ("blocked", "wrong-record")),
         (FABRIC, ("192.0.2.99",), "timeout timeout", ("blocked", "wrong-record")),
+        (
+            replace(BESU, gateway_addresses=frozenset({"192.0.2.99"})),
+            ("192.0.2.99",),
+            "ok refused",
+            ("blocked", "wrong-record"),
+        ),
         (FABRIC, ("10.96.0.7",), "ok ok", ("passed", "ok")),  # split DNS
     ],
 )
@@ -102,12 +118,68 @@ def test_name(target, addresses, outcomes, expected):
 
 
 @pytest.mark.parametrize(
-    ("second", "outcome", "state"), [("2001:db8::1", "unreachable", "passed"), ("203.0.113.11", "timeout", "unproven")]
+    ("target", "second", "outcome", "state"),
+    [
+        (FABRIC, "2001:db8::1", "unreachable", "passed"),
+        (FABRIC, "203.0.113.11", "timeout", "blocked"),
+        (NEW_BALANCER, "203.0.113.11", "timeout", "unproven"),
+    ],
 )
-def test_one_working_address_is_enough_not_to_block(second, outcome, state):
+def test_one_working_address_is_enough_not_to_hold(target, second, outcome, state):
     readings = {ADDRESS: PortReading("ok"), second: PortReading(outcome)}
     log = ProbeLog({CA.host: tuple(readings)}, links={(CA.host, 80): readings, (CA.host, 443): readings})
-    assert evaluate_link("north", FABRIC, {"north": log}).state == state
+    link = evaluate_link("north", target, {"north": replace(log, untested=frozenset({"2001:db8::1"}))})
+    assert (link.state, link.is_cutting_off(CA)) == (state, False)
+
+
+@pytest.mark.parametrize(
+    ("target", "here", "outcomes", "expected"),
+    [
+        (FABRIC, "ok ok", "ok ok", ("passed", None)),
+        (FABRIC, "ok ok", "timeout timeout", ("blocked", "link-blocked")),
+        (BESU, "ok refused", "timeout timeout", ("blocked", "link-blocked")),
+        (BESU, "ok ok", "ok timeout", ("blocked", "link-blocked")),
+        # Its operator admits nobody to the port for clients.
+        (BESU, "timeout ok", "timeout ok", ("passed", None)),
+        # It is not deployed yet, or a firewall keeps everyone out.
+        (FABRIC, "refused refused", "refused refused", ("unproven", None)),
+        (FABRIC, "refused refused", "timeout timeout", ("unproven", None)),
+        (FABRIC, "timeout timeout", "timeout timeout", ("unproven", "link-balancer")),
+    ],
+)
+def test_another_operators_gateway_must_answer_as_it_did_to_this_machine(target, here, outcomes, expected):
+    logs = {"here": read(target, here), "north": read(target, outcomes)}
+    foreign = LinkTarget(cluster="east", endpoints=target.endpoints, is_foreign=True).add_local_answers(logs["here"])
+    link = evaluate_link("north", foreign, logs)
+    assert (link.state, link.fault) == expected
+    result = make_link_result(link, PodReport("north", logs["north"]))
+    assert ("operator of east" in (result.remedy or "")) == (link.fault is not None)
+
+
+OUTCOMES = ("ok", "uncompared", "connected", "refused", "timeout", "closed", "silent", "answer", "certificate")
+
+
+@pytest.mark.parametrize("target", [RUNNING, OWN_BALANCER, replace(BESU, answered_ports=frozenset())])
+@pytest.mark.parametrize("origin", ["east", "north"])
+def test_verdict_has_evidence_in_all_small_logs(target, origin):
+    for web, peer, here, west in product(
+        ("ok", "refused", "timeout"), OUTCOMES, OUTCOMES, ("ok", "refused", "timeout")
+    ):
+        link = evaluate(target, f"{web} {peer}", origin, here=f"ok {here}", west=f"ok {west}")
+        assert (link.state == "passed") == (web == peer == "ok")
+        assert (link.state == "blocked") == bool(link.failures) == (link.fault is not None)
+        assert not {one.outcome for one in link.failures} & {"ok", "uncompared", "connected"}
+        assert link.state == "blocked" or peer not in ("answer", "certificate")
+
+
+def test_private_address_is_named():
+    target = replace(FABRIC, addresses=("10.0.0.5",))
+    logs = {"north": read(target, "timeout timeout", target.addresses), "here": read(target, "ok ok", target.addresses)}
+    result = make_link_result(evaluate_link("north", target, logs), PodReport("north", logs["north"]))
+    assert (
+        result.summary == "pods in north cannot reach east at the private address 10.0.0.5: no response on TCP 80, 443"
+    )
+    assert result.remedy.startswith("Only a VPN or peering leads to the private address 10.0.0.5. ")
 
 
 def test_pod_without_a_result_proves_nothing():

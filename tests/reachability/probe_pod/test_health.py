@@ -8,7 +8,7 @@ import pytest
 
 from bevel_tui.platforms.substrate import probes as health
 from bevel_tui.reachability.catalogue import BY_ID
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.reachability.probe_pod.script import HostProbe, ProbeLog
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint

@@ -8,9 +8,11 @@ import pytest
 
 from bevel_tui.reachability.catalogue import BY_ID
 from bevel_tui.reachability.ledger_agreement import compare_ledgers
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport, evaluate, questions, results_by_cluster
+from bevel_tui.reachability.links.path_checks import evaluate_paths, should_retry
+from bevel_tui.reachability.links.path_targets import describe_gateways
 from bevel_tui.reachability.probe_pod.job import job, longest_duration
-from bevel_tui.reachability.probe_pod.script import MARK, TIMED_OUT, HostProbe, ProbeLog, read
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
+from bevel_tui.reachability.probe_pod.script import MARK, HostProbe, LinkProbe, PortReading, ProbeLog, read
 from bevel_tui.reachability.trace.resolvers import advise_on_search_domain
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.problem import Problem
@@ -45,63 +47,64 @@ def here(cluster: str, *, dead: bool = False) -> list[CheckResult]:
 def well() -> ProbeLog:
     return ProbeLog(
         {host(c): (ADDRESS[c],) for c in ADDRESS},
-        {(host(c), 443, ADDRESS[c]): "open" for c in ADDRESS},
-        {(host(c), 443, ADDRESS[c]): PRINT[c] for c in ADDRESS},
-        True,
+        links={(host(c), 443): {ADDRESS[c]: PortReading("ok", host(c), PRINT[c])} for c in ADDRESS},
     )
+
+
+def describe(results):
+    return describe_gateways({c: [endpoint(c)] for c in ADDRESS}, results, "stream")
 
 
 def matrix(east: ProbeLog, west: ProbeLog, *, dead: str = "", **fields: object) -> dict[str, CheckResult]:
-    known = results_by_cluster([r for c in ADDRESS for r in here(c, dead=c == dead)])
-    asked = {c: questions([endpoint(c)], known[c]) for c in ADDRESS}
+    gateways = describe([r for c in ADDRESS for r in here(c, dead=c == dead)])
     reports = [PodReport("east", east, context="kind-east", namespace="n", **fields), PodReport("west", west)]  # type: ignore[arg-type]
-    return {r.target: r for r in evaluate(reports, asked, known) if r.id == "cluster-path"}
+    return {r.target: r for one in reports for r in evaluate_paths(one, gateways, reports) if r.id == "cluster-path"}
 
 
-def with_tcp(word: str, *clusters: str) -> ProbeLog:
-    probe_log = well()
-    return replace(
-        probe_log,
-        tcp={**probe_log.tcp, **{(host(c), 443, ADDRESS[c]): word for c in clusters}},
-        tls={k: v for k, v in probe_log.tls.items() if k[2] not in {ADDRESS[c] for c in clusters}},
-    )
+def with_names(cluster: str, *addresses: str, word: str = "ok", certificate: str | None = None) -> ProbeLog:
+    reading = PortReading(word, host(cluster), PRINT[cluster] if certificate is None else certificate)
+    links = {**well().links, (host(cluster), 443): dict.fromkeys(addresses, reading)}
+    return ProbeLog({**well().names, host(cluster): addresses}, links=links)
 
 
-def with_names(cluster: str, *addresses: str, word: str = "open") -> ProbeLog:
-    probe_log = well()
-    key = (host(cluster), 443)
-    return replace(
-        probe_log,
-        names={**probe_log.names, host(cluster): addresses},
-        tcp={**{k: v for k, v in probe_log.tcp.items() if k[:2] != key}, **{(*key, a): word for a in addresses}},
-        tls={**{k: v for k, v in probe_log.tls.items() if k[:2] != key}, **{(*key, a): PRINT[cluster] for a in addresses if word == "open"}},
-    )  # fmt: skip
-
-
-def with_certificate(cluster: str, shown: str | None) -> ProbeLog:
-    probe_log = well()
-    return replace(probe_log, tls={**probe_log.tls, (host(cluster), 443, ADDRESS[cluster]): shown})
+def with_outcome(word: str, cluster: str) -> ProbeLog:
+    return with_names(cluster, ADDRESS[cluster], word=word)
 
 
 #: what is broken -> the cells that fail (or warn), with their codes, and words of one of them
 CASES = {
     "nothing": (well(), well(), {}, ""),
     "east's egress is closed": (
-        with_tcp("timeout", "west"),
+        with_outcome("timeout", "west"),
         well(),
         {"east -> west": "path-inside"},
-        "pods in east cannot reach west, but this machine can",
+        "pods in east cannot reach west: no response on TCP 443",
     ),
-    "west's egress is closed": (well(), with_tcp("refused", "east"), {"west -> east": "path-inside"}, "is refused"),
-    "east has no hairpin": (with_tcp("timeout", "east"), well(), {"east -> east": "path-hairpin"}, "their own gateway"),
-    "west has no hairpin": (well(), with_tcp("unreachable", "west"), {"west -> west": "path-hairpin"}, "no route"),
+    "west's egress is closed": (
+        well(),
+        with_outcome("refused", "east"),
+        {"west -> east": "path-inside"},
+        "connection refused",
+    ),
+    "east has no hairpin": (
+        with_outcome("timeout", "east"),
+        well(),
+        {"east -> east": "path-hairpin"},
+        "their own gateway",
+    ),
+    "west has no hairpin": (well(), with_outcome("unreachable", "west"), {"west -> west": "path-hairpin"}, "no route"),
     "west's firewall takes this machine only": (
-        with_tcp("timeout", "west"),
-        with_tcp("timeout", "west"),
+        with_outcome("timeout", "west"),
+        with_outcome("timeout", "west"),
         {"east -> west": "path-inside", "west -> west": "path-inside"},
-        "also fails from ",
+        "pods in west cannot reach west: no response on TCP 443",
     ),
-    "east's resolver knows no west": (with_names("west"), well(), {"east -> west": "path-inside"}, "no address found"),
+    "east's resolver knows no west": (
+        with_names("west"),
+        well(),
+        {"east -> west": "path-inside"},
+        "does not resolve there",
+    ),
     "east's resolver leads to nowhere": (
         with_names("west", "10.9.9.9", word="timeout"),
         well(),
@@ -115,24 +118,35 @@ CASES = {
         "at different addresses",
     ),
     "a proxy answers for west": (
-        with_certificate("west", "ff" * 32),
+        with_names("west", ADDRESS["west"], certificate="ff" * 32),
         well(),
         {"east -> west": "path-inside"},
-        "a different certificate is served (ffffffffffffffff",
+        "wrong certificate on TCP 443",
     ),
     "something cuts TLS to west": (
-        with_certificate("west", None),
+        with_outcome("closed", "west"),
         well(),
         {"east -> west": "path-inside"},
-        "no certificate is served",
+        "connection closed on TCP 443",
     ),
     "a slow handshake with west": (
-        with_certificate("west", TIMED_OUT),
+        with_outcome("silent", "west"),
         well(),
         {"east -> west": "path-inside"},
-        "timed out during the TLS handshake",
+        "connections to TCP 443 open, but then hang",
     ),
-    "own resolver leads elsewhere": (with_names("east"), well(), {"east -> east": "path-inside"}, "no address found"),
+    "east's resolver leads to its own gateway": (
+        with_names("west", ADDRESS["east"]),
+        well(),
+        {"east -> west": "path-inside"},
+        "resolves to 192.0.2.1 there",
+    ),
+    "own resolver leads elsewhere": (
+        with_names("east"),
+        well(),
+        {"east -> east": "path-inside"},
+        "does not resolve there",
+    ),
 }
 
 
@@ -150,7 +164,7 @@ def test_each_break_is_that_cell(case):
 
 
 def test_what_is_dead_from_here_too_is_wrong_from_everywhere():
-    cells = matrix(with_tcp("timeout", "west"), with_tcp("timeout", "west"), dead="west")
+    cells = matrix(with_outcome("timeout", "west"), with_outcome("timeout", "west"), dead="west")
     assert {t: r.code for t, r in cells.items() if r.status == "failed"} == {
         "east -> west": "path-everywhere",
         "west -> west": "path-everywhere",
@@ -159,7 +173,7 @@ def test_what_is_dead_from_here_too_is_wrong_from_everywhere():
 
 
 def test_network_policies_are_named_as_the_likely_cause():
-    cells = matrix(with_tcp("timeout", "west"), well(), policies=("deny-all",))
+    cells = matrix(with_outcome("timeout", "west"), well(), policies=("deny-all",))
     assert "NetworkPolicy deny-all" in (cells["east -> west"].remedy or "")
     assert cells["east -> west"].command == "kubectl --context kind-east -n n describe networkpolicy deny-all"
 
@@ -174,9 +188,7 @@ def test_a_search_domain_is_a_suspect_unless_a_working_pod_has_it(working, suspe
 
 
 def test_closed_port_is_reported_once():
-    closed = with_tcp("refused", "west")
-    key = (host("west"), 443, ADDRESS["west"])
-    cells = matrix(replace(closed, tls={**closed.tls, key: None, ("peer1.west.test", *key[1:]): None}), well())
+    cells = matrix(with_outcome("refused", "west"), well())
     assert len(cells["east -> west"].evidence) == 1
     assert cells["east -> west"].command == "kubectl --context kind-east -n n get networkpolicy"
     cells = matrix(with_names("west"), well())
@@ -184,13 +196,8 @@ def test_closed_port_is_reported_once():
 
 
 def test_without_a_pod_its_row_is_skipped_and_says_why():
-    known = results_by_cluster([r for c in ADDRESS for r in here(c)])
-    asked = {c: questions([endpoint(c)], known[c]) for c in ADDRESS}
-    reports = [
-        PodReport("east", None, problem=Problem("pods are not allowed: exceeded quota")),
-        PodReport("west", well()),
-    ]
-    results = evaluate(reports, asked, known)
+    report = PodReport("east", None, problem=Problem("pods are not allowed: exceeded quota"))
+    results = evaluate_paths(report, describe([r for c in ADDRESS for r in here(c)]), [PodReport("west", well())])
     skipped = [r for r in results if r.status == "skipped"]
     assert {(r.id, r.target) for r in skipped} == {
         ("cluster-pod", "a pod"),
@@ -204,23 +211,16 @@ def test_pods_do_not_resolve_missing_names():
     broken = CheckResult(
         id="dns-resolves", cluster="west", target=host("west"), status="failed", summary="no such name"
     )
-    known = results_by_cluster([*here("east"), broken])
-    asked = {c: questions([endpoint(c)], known[c]) for c in ADDRESS}
-    assert asked["west"] == ()
-    cells = {r.target: r for r in evaluate([PodReport("east", well())], asked, known)}
-    assert cells["east -> west"].status == "skipped"
-    assert known["west"].problems[0].summary in cells["east -> west"].summary
+    gateways = describe([*here("east"), broken])
+    assert gateways[1].probes == []
+    cells = {r.target: r for r in evaluate_paths(PodReport("east", well()), gateways)}
+    assert (cells["east -> west"].status, cells["east -> west"].summary) == ("skipped", "not checked: no such name")
 
 
-def test_pod_tries_each_port_and_certificate_once():
-    known = results_by_cluster(here("east"))["east"]
-    known.addresses["peer1.east.test"] = known.addresses[host("east")]
-    known.certificates["peer1.east.test", 443] = "aa"
-    asked = questions([endpoint("east"), endpoint("east", "peer1"), endpoint("east", port=15010)], known)
-    assert asked == (
-        HostProbe(host("east"), (("tcp", 443), ("tls", 443), ("tcp", 15010))),
-        HostProbe("peer1.east.test", (("tls", 443),)),
-    )
+def test_pod_tests_each_port_in_its_protocol():
+    endpoints = [endpoint("east"), endpoint("east", port=15010), replace(endpoint("east", port=80), protocol="ws")]
+    (gateway,) = describe_gateways({"east": endpoints}, here("east"), "rlpx")
+    assert gateway.probes == [LinkProbe(host("east"), (("tls", 443), ("rlpx", 15010), ("http", 80)))]
 
 
 def test_probe_job_meets_pod_security_restricted():
@@ -269,29 +269,50 @@ def test_the_odd_ledger_is_named(answers, wanted):
 @pytest.mark.parametrize(
     ("missing", "over_ipv4", "over_ipv6", "blamed"),
     [
-        ("IPv6", "open", "unreachable", []),
-        ("IPv4", "unreachable", "open", []),
-        ("", "open", "unreachable", ["2001:db8::2:443"]),
-        ("IPv6", "timeout", "unreachable", ["192.0.2.2:443"]),
-        ("IPv6", None, "unreachable", ["2001:db8::2:443"]),
+        ("IPv6", "ok", "unreachable", []),
+        ("IPv4", "unreachable", "ok", []),
+        ("", "ok", "unreachable", ["2001:db8::2"]),
+        ("IPv6", "timeout", "unreachable", ["192.0.2.2"]),
+        ("IPv6", None, "unreachable", ["2001:db8::2"]),
     ],
 )
 def test_a_family_that_pods_cannot_use_is_untested_if_the_host_has_another(missing, over_ipv4, over_ipv6, blamed):
     states = {address: word for address, word in ((ADDRESS["west"], over_ipv4), ("2001:db8::2", over_ipv6)) if word}
     lines = [f"missing {missing}", f"name {host('west')} {','.join(states)}"]
-    for address, word in states.items():
-        certificate = f"served {PRINT['west']}" if word == "open" else "closed -"
-        lines += [f"tcp {host('west')} 443 {address} {word} -", f"tls {host('west')} 443 {address} {certificate}"]
-    known = results_by_cluster(here("west"))
-    known["west"].addresses[host("west")] = tuple(states)
-    report = PodReport("east", read(f"{MARK} {line}" for line in lines))
-    _, path = evaluate([report], {"west": questions([endpoint("west")], known["west"])}, known)
+    lines += [
+        f"link {host('west')} 443 {address} {word} {host('west')} {PRINT['west']}" for address, word in states.items()
+    ]
+    results = here("west")
+    results[0] = results[0].model_copy(update={"facts": {"addresses": " ".join(states)}})
+    gateways = describe_gateways({"west": [endpoint("west")]}, results, "stream")
+    _, path = evaluate_paths(PodReport("east", read(f"{MARK} {line}" for line in lines)), gateways)
     assert path.status == ("failed" if blamed else "ok")
-    assert [address for address in ("192.0.2.2:443", "2001:db8::2:443") if address in str(path.evidence)] == blamed
+    assert [address for address in states if address in str(path.evidence)] == blamed
 
 
-def test_pods_test_tls_even_if_this_machine_is_shut_out() -> None:
-    known = results_by_cluster(here("west", dead=True))["west"]
-    assert questions([endpoint("west")], known) == (HostProbe(host("west"), (("tcp", 443), ("tls", 443))),)
-    assert matrix(well(), well(), dead="west")["east -> west"].facts[f"host {host('west')}"].split()[2] == "ok"
-    assert matrix(with_certificate("west", None), well(), dead="west")["east -> west"].status == "failed"
+def test_certificate_that_cannot_be_compared_is_unproven():
+    unread = matrix(with_names("west", ADDRESS["west"], certificate=""), well())["east -> west"]
+    without_reference = matrix(well(), well(), dead="west")["east -> west"]
+    for result in (unread, without_reference):
+        assert (result.status, result.facts["reason"]) == ("skipped", "certificate not compared")
+        assert result.facts[f"host {host('west')}"] == "ok ok -"
+
+
+def test_closed_handshake_is_the_links_fault_only_if_someone_else_gets_an_answer():
+    closed = with_outcome("closed", "west")
+    assert matrix(closed, well(), dead="west")["east -> west"].status == "failed"
+    assert matrix(closed, closed, dead="west")["east -> west"].status == "skipped"
+
+
+def test_pod_is_repeated_only_for_a_failure_that_this_machine_does_not_have():
+    report = PodReport("east", with_outcome("timeout", "west"))
+    assert should_retry(report, describe([*here("east"), *here("west")]))
+    assert not should_retry(report, describe([*here("east"), *here("west", dead=True)]))
+
+
+@pytest.mark.parametrize(
+    ("outcome", "facts"),
+    [("timeout", "ok timeout -"), ("closed", "ok ok closed"), ("silent", "ok ok timeout"), ("ok", "ok ok ok")],
+)
+def test_hosts_have_their_own_results(outcome, facts):
+    assert matrix(with_outcome(outcome, "west"), well())["east -> west"].facts[f"host {host('west')}"] == facts

@@ -12,7 +12,7 @@ from bevel_tui.platforms.ethereum.checks import pod_probes
 from bevel_tui.platforms.fabric.health.checks import POD_PROBES
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.probe_pod import service_checks
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.reachability.probe_pod.script import TIMED_OUT, ProbeLog
 from bevel_tui.records.steps import CheckStep, Endpoint
 

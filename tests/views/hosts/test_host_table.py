@@ -3,8 +3,6 @@
 import pytest
 
 from bevel_tui.reachability.check_kind import category_of
-from bevel_tui.reachability.probe_pod.host_facts import describe_hosts
-from bevel_tui.reachability.probe_pod.script import HostProbe, ProbeLog
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.hosts.host_rows import list_rows_by_origin
@@ -83,9 +81,8 @@ def test_cells_are_pending_while_the_checks_run():
     assert list_rows([resolved(A)], is_running=True) == [(A, "planned", "ok", "planned", "planned")]
 
 
-def test_a_pod_opens_a_port_once_for_all_names():
-    log = ProbeLog({A: (GATEWAY,), B: (GATEWAY,), "c.west.test": ()}, {(A, 443, GATEWAY): "timeout"})
-    facts = describe_hosts([HostProbe(A), HostProbe(B), HostProbe("c.west.test")], log, {A: {443}, B: {443}}, {})
+def test_each_name_has_a_row_for_a_pod():
+    facts = {f"host {A}": "ok timeout -", f"host {B}": "ok timeout -", "host c.west.test": "missing - -"}
     rows = list_rows([check("cluster-path", "east -> west", "failed", vantage="east", facts=facts)], "east")
     assert sorted(rows) == [
         (A, "failed", "ok", "failed", "skipped"),

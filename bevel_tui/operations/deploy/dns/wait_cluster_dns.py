@@ -19,7 +19,7 @@ from bevel_tui.records.steps import DnsStep, ReleaseStep, Step
 from bevel_tui.text.enumerations import join_names
 
 if TYPE_CHECKING:
-    from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+    from bevel_tui.reachability.probe_pod.pod_report import PodReport
 
 #: How long, in seconds, a cluster's resolvers may cache a negative response.
 TIMEOUT_SECONDS = 300.0

@@ -14,12 +14,13 @@ from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.clusters.path_objects import read_path_objects
 from bevel_tui.network.model import Network
 from bevel_tui.plan.graph import Plan
+from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.links.link_target import LinkTarget
 from bevel_tui.reachability.links.local_probe import send_request
+from bevel_tui.reachability.probe_pod.script import ProbeLog
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.reachability.trace.layout import PathLayout, PathObjects
-from bevel_tui.records.gateways.routes import Backend
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.tasks import gather_all
@@ -30,17 +31,22 @@ _FORWARD_SECONDS = 3.0
 #: With more pods than this, reading all of their certificates would delay the run.
 _MAX_GATEWAY_PODS = 20
 _NO_OBJECTS = PathObjects((), (), ())
-_WEB_PORTS = frozenset({80, 443})
+HTTPS_PORT = 443
+_WEB_PORTS = frozenset({80, HTTPS_PORT})
 
 
 @dataclass(frozen=True, slots=True)
 class GatewayReading:
-    """A gateway as the target of link tests, and the objects that this is based on. `service` is its Service's name."""
+    """A gateway as the target of link tests, and the objects that this is based on. `service` is its Service's name.
+
+    Another operator's gateway has no objects, but the `local` test from this machine.
+    """
 
     target: LinkTarget
     access: ConnectedCluster | None = None
     objects: PathObjects = _NO_OBJECTS
     service: str = ""
+    local: ProbeLog | None = None
 
     def _lay_out(self, endpoint: Endpoint) -> PathLayout:
         return PathLayout(self.objects, self.service, endpoint.port, endpoint.service)
@@ -49,9 +55,10 @@ class GatewayReading:
         """Return the endpoints whose node has a ready pod."""
         return [endpoint for endpoint in self.target.endpoints if self._lay_out(endpoint).pod.is_ready]
 
-    def list_passthrough_ports(self) -> set[int]:
-        """Return the ports on which the gateway itself answers, although the nodes need TLS to be passed through."""
-        return {one.port for one in self.target.endpoints if one.protocol == "tls"} & self.target.answered_ports
+    @property
+    def is_passthrough(self) -> bool:
+        """Whether the nodes need TLS to be passed through on the gateway's HTTPS port."""
+        return any((one.protocol, one.port) == ("tls", HTTPS_PORT) for one in self.target.endpoints)
 
     def list_machine_addresses(self) -> tuple[str, ...]:
         """Return the address of each of the cluster's Kubernetes nodes, preferring the external one."""
@@ -61,9 +68,9 @@ class GatewayReading:
             addresses.append(by_type.get("ExternalIP") or by_type.get("InternalIP", ""))
         return tuple(filter(None, addresses))
 
-    async def read_certificates(self, port: int, name: str) -> set[str] | None:
+    async def read_certificates(self, name: str) -> set[str] | None:
         """Return what the gateway's pods serve for a name, or None unless all could be read. Each has its own default."""
-        layout = self._lay_out(next(one for one in self.target.endpoints if one.port == port))
+        layout = self._lay_out(replace(self.target.endpoints[0], port=HTTPS_PORT))
         pods = layout.ready_gateway_pods
         if len(pods) > _MAX_GATEWAY_PODS:
             return None
@@ -85,15 +92,16 @@ async def read_gateway(
     network: Network, plan: Plan, access: ConnectedCluster | None, endpoints: Sequence[Endpoint]
 ) -> GatewayReading:
     """Read the gateway of one cluster's `endpoints`. `access` is None for a cluster that is not connected."""
-    target = LinkTarget(cluster=endpoints[0].cluster, endpoints=tuple(endpoints))
+    peer_protocol = platform(network.platform.type).checks().peer_protocol
+    target = LinkTarget(cluster=endpoints[0].cluster, endpoints=tuple(endpoints), peer_protocol=peer_protocol)
     step = find_gateway_step(plan, target.cluster)
     if access is None or step is None or not step.managed:
-        return GatewayReading(target)
+        return GatewayReading(replace(target, is_foreign=True))
     with contextlib.suppress(ApiError):
         target = replace(target, endpoints=await locate_endpoints(endpoints, access.client, plan))
         target = replace(target, addresses=await read_gateway_addresses(access.client, step))
     is_installed = bool(step.needs)
-    namespaces = {Backend.planned(endpoint.service).namespace for endpoint in endpoints}
+    namespaces = {endpoint.namespace for endpoint in endpoints}
     objects = await read_path_objects(
         access.client, namespaces | ({str(step.service.namespace)} if is_installed else set())
     )

@@ -43,6 +43,16 @@ def list_own_endpoints(steps: Sequence[Step]) -> list[Endpoint]:
     return [endpoint for endpoint in list_gateway_endpoints(steps) if endpoint.cluster in clusters]
 
 
+def list_foreign_endpoints(proposal: Proposal) -> list[Endpoint]:
+    """Return the endpoints behind the gateways that this run does not manage, unless their cluster is known to be away.
+
+    Only a gateway's operator can look up an address that the preset does not state.
+    """
+    own_clusters = {step.cluster for step in proposal.plan.steps if isinstance(step, AddressStep) and step.managed}
+    endpoints = [one for one in list_gateway_endpoints(proposal.plan.steps) if one.cluster not in own_clusters]
+    return [one for one in endpoints if one.address is None and not proposal.attendance.is_away(one.organization)]
+
+
 def list_nodes(steps: Iterable[Step]) -> list[ReleaseStep]:
     """Return this operator's releases of nodes and CAs."""
     return [step for step in select_releases(steps) if step.managed and step.origin == "ledger" and step.endpoints]
@@ -91,7 +101,7 @@ def plan_link_steps(proposal: Proposal, options: RunOptions) -> tuple[LinkStep, 
     new_names = list_new_organizations(proposal)
     steps: dict[str, LinkStep] = {}
     for organization in sorted(network.organizations, key=lambda one: one.name not in new_names):
-        tested = endpoints if organization.name in new_names else on_new_ports
+        tested = [*endpoints, *list_foreign_endpoints(proposal)] if organization.name in new_names else on_new_ports
         if organization.managed and tested and organization.cluster not in steps:
             namespace = namespace_of(network, organization)
             steps[organization.cluster] = _plan_step(proposal, organization.cluster, namespace, tested)

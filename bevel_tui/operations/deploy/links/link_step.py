@@ -2,6 +2,7 @@
 
 Nothing permanent is created until the steps of all clusters have reached the milestone `CLEARED`, so the user can still
 choose other domains. A step then goes on for as long as any of its links is blocked, to keep its warning current.
+Links to other operators hold nothing, but are tested as soon as their gateways appear.
 """
 
 from __future__ import annotations
@@ -205,7 +206,7 @@ class _ClusterLinks:
         return True
 
     async def _follow_links(self, tests_from_here: bool) -> None:
-        """Warn about the blocked links, and repeat the test until there are none."""
+        """Warn about the blocked links, and repeat the test until there are none, and no gateway is awaited."""
         clusters = {endpoint.cluster for endpoint in self._step.endpoints}
         if self._row is None:
             await self._wait_for_other_gateways(clusters)
@@ -215,15 +216,17 @@ class _ClusterLinks:
             await self._ctx.progress.wait_for_end(self._list_gateway_ids(clusters))
             await self._tester.test_from_here(self._step.endpoints)
         pause = _FIRST_PAUSE
-        while any(link.state in ("blocked", "starting") for link in row.links):
+        while row.has_faults or row.awaited_targets:
             pause = await self._pause(row, clusters, pause)
-            row = await self._test_links()
-            self._report_causes(row, ())
+            if row.has_faults or await self._tester.has_changed(row.awaited_targets):
+                row = await self._test_links()
+                self._report_causes(row, ())
 
     async def _test_links(self) -> LinkRow:
         ctx = self._ctx
         step = self._step
         names = list_awaited_names(ctx, step.cluster) | {one.host for group in self._groups for one in group}
+        names &= {endpoint.host for endpoint in link_plan.list_own_endpoints(ctx.plan.steps)}
         row = self._row = await self._tester.test_from_pod(step.cluster, str(step.namespace), step.endpoints, names)
         record_names(ctx, row.report)
         if row.report.probe_log is None:
@@ -239,10 +242,10 @@ class _ClusterLinks:
         return min(2 * seconds, _LONGEST_PAUSE)
 
     def _report_causes(self, row: LinkRow, cutting: Collection[Link]) -> None:
-        others = [link for link in row.links if link.state == "blocked" and link not in cutting]
+        others = [link for link in row.links if link.fault and link.state != "starting" and link not in cutting]
         # One change to a firewall should open all of a cluster's links, whether or not the run needs them.
         faults = {(link.fault, link.outcome) for link in cutting}
-        alike = [link for link in others if (link.fault, link.outcome) in faults]
+        alike = [link for link in others if (link.fault, link.outcome) in faults and link.state == "blocked"]
         holding = [link for link in row.links if link in cutting or link in alike]
         self.causes = list_link_findings(holding, row.report, "error")
         warnings = list_link_findings([link for link in others if link not in alike], row.report, "warning")
@@ -254,7 +257,7 @@ class _ClusterLinks:
     def _list_gateway_ids(self, clusters: Collection[str]) -> set[str]:
         """Return the steps that install the gateways of some clusters."""
         addresses = [one for one in self._ctx.plan.steps if isinstance(one, AddressStep) and one.cluster in clusters]
-        return {need for address in addresses for need in address.needs}
+        return {need for address in addresses if address.managed for need in address.needs}
 
     async def _wait_for_other_gateways(self, clusters: Collection[str]) -> None:
         """Wait until the gateways are installed, unless they are HAProxy, whose start a pod can wait for by itself."""

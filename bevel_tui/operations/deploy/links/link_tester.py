@@ -15,15 +15,15 @@ from typing import NamedTuple
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.links.gateway_reading import GatewayReading, read_gateway
+from bevel_tui.operations.deploy.links.gateway_reading import HTTPS_PORT, GatewayReading, read_gateway
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.shared_results import SharedResults
 from bevel_tui.plan.graph import Plan
 from bevel_tui.reachability.links.evaluate_link import Link, evaluate_link
 from bevel_tui.reachability.links.link_results import make_link_result
 from bevel_tui.reachability.links.link_target import LinkTarget
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-from bevel_tui.reachability.probe_pod.script import HostProbe, PortReading, ProbeLog
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
+from bevel_tui.reachability.probe_pod.script import HostProbe, PortReading, ProbeLog, merge_logs
 from bevel_tui.reachability.trace.elimination import HERE
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
@@ -40,6 +40,16 @@ class LinkRow(NamedTuple):
 
     links: tuple[Link, ...]
     report: PodReport
+
+    @property
+    def has_faults(self) -> bool:
+        """Whether any link is failing or starting."""
+        return any(link.fault or link.state == "starting" for link in self.links)
+
+    @property
+    def awaited_targets(self) -> list[LinkTarget]:
+        """The other operators' gateways to which no link has passed yet."""
+        return [link.target for link in self.links if link.target.is_foreign and link.state != "passed"]
 
     def list_results(self) -> tuple[CheckResult, ...]:
         """Return a ``cluster-link`` result for each link."""
@@ -74,7 +84,7 @@ class LinkTester:
         self._logs: dict[str, ProbeLog] = {}
         #: the certificates that each cluster's gateway pods are known to serve
         self._certificates: dict[str, set[str]] = {}
-        self._foreign_certificates: set[tuple[str, str]] = set()
+        self._wrong_certificates: set[tuple[str, str]] = set()
         self._certificate_reads = SharedResults[set[str] | None](0.0)
 
     async def close(self) -> None:
@@ -88,11 +98,12 @@ class LinkTester:
         for endpoint in endpoints:
             by_cluster.setdefault(endpoint.cluster, []).append(endpoint)
         reads = []
-        for cluster, own in by_cluster.items():
+        for own in by_cluster.values():
             if own:
-                read = partial(read_gateway, self._network, self._plan, self._clusters.get(cluster), own)
-                reads.append(self._gateways.get(tuple(one.id for one in own), read))
-        return await gather_all(reads)
+                reads.append(self._gateways.get(tuple(one.id for one in own), partial(self._read_gateway, own)))
+        gateways = await gather_all(reads)
+        addresses = frozenset(address for gateway in gateways for address in gateway.target.addresses)
+        return [replace(one, target=replace(one.target, gateway_addresses=addresses)) for one in gateways]
 
     async def test_from_pod(
         self, cluster: str, namespace: str, endpoints: Sequence[Endpoint], names: Collection[str] = ()
@@ -110,6 +121,16 @@ class LinkTester:
         """Test the gateways of `endpoints` from this machine."""
         return await self._local_rows.get(tuple(one.id for one in endpoints), partial(self._run_here, endpoints))
 
+    async def has_changed(self, targets: Sequence[LinkTarget]) -> bool:
+        """Return whether one of the other operators' gateways has a name or answers on a port since it was read."""
+        gateways = await self.read_gateways([endpoint for target in targets for endpoint in target.endpoints])
+        for earlier, gateway in zip(targets, gateways, strict=True):
+            if gateway.target.answered_ports - earlier.answered_ports or (
+                gateway.target.addresses and not earlier.addresses
+            ):
+                return True
+        return False
+
     async def is_named(self, link: Link) -> bool:
         """Return whether the name of a link from this machine exists, possibly in a zone that only pods can see."""
         target = link.target
@@ -121,12 +142,23 @@ class LinkTester:
             target.host, partial(self._reach.has_record, access, target.host, target.addresses)
         )
 
+    async def _read_gateway(self, endpoints: Sequence[Endpoint]) -> GatewayReading:
+        gateway = await read_gateway(self._network, self._plan, self._clusters.get(endpoints[0].cluster), endpoints)
+        if not gateway.target.is_foreign:
+            return gateway
+        local = await self._probe_from_here(gateway.target)
+        return replace(gateway, target=gateway.target.add_local_answers(local), local=local)
+
     async def _run_pod(
         self, cluster: str, namespace: str, gateways: Sequence[GatewayReading], names: Collection[str]
     ) -> PodReport:
-        probes = [gateway.target.build_probe() for gateway in gateways]
-        hosts = {endpoint.host for gateway in gateways for endpoint in gateway.target.endpoints}
-        lookups = map(HostProbe, sorted(hosts.intersection(names).difference(probe.host for probe in probes)))
+        # The cluster's resolver would remember that another operator's name does not exist yet.
+        targets = [gateway.target for gateway in gateways]
+        targets = [one for one in targets if one.addresses or not one.is_foreign or set(names).intersection(one.hosts)]
+        probes = [target.build_probe() for target in targets]
+        lookups = [HostProbe(host) for target in targets for host in target.hosts[1:] if host in names]
+        if not probes:
+            return PodReport(cluster, ProbeLog())
         report = await self._reach.probe_inside(self._clusters[cluster], namespace, [*probes, *lookups])
         if report.probe_log is not None:
             self._logs[cluster] = await self._compare_certificates(report.probe_log, gateways)
@@ -135,64 +167,76 @@ class LinkTester:
 
     async def _run_here(self, endpoints: Sequence[Endpoint]) -> LinkRow:
         gateways = await self.read_gateways(endpoints)
-        logs = await gather_all(self._probe_from_here(gateway.target) for gateway in gateways)
-        names = {host: addresses for log in logs for host, addresses in log.names.items()}
-        links = {key: readings for log in logs for key, readings in log.links.items()}
-        self._logs[HERE] = await self._compare_certificates(ProbeLog(names, links=links), gateways)
+        logs = await gather_all(self._probe_from_here(gateway.target) for gateway in gateways if gateway.local is None)
+        self._logs[HERE] = await self._compare_certificates(merge_logs(logs), gateways)
         return self._report_row(gateways, PodReport(HERE, self._logs[HERE], finished_at=time.time()))
 
     async def _probe_from_here(self, target: LinkTarget) -> ProbeLog:
         near = self._clusters.get(target.cluster) or next(iter(self._clusters.values()))
         with contextlib.suppress(ApiError, BevelError):
-            return await self._reach.probe_from_here(near, target.build_probe())
+            return await self._reach.probe_from_here(near, target)
         return ProbeLog()
 
     def _report_row(self, gateways: Sequence[GatewayReading], report: PodReport) -> LinkRow:
         logs = {**self._logs, report.cluster: report.probe_log or ProbeLog()}
-        row = LinkRow(tuple(evaluate_link(report.cluster, gateway.target, logs) for gateway in gateways), report)
+        links = []
+        for gateway in gateways:
+            local = {} if gateway.local is None else {HERE: gateway.local}
+            links.append(evaluate_link(report.cluster, gateway.target, logs | local))
+        row = LinkRow(tuple(links), report)
         self._emit(LinksTested(results=row.list_results()))
         return row
 
     async def _compare_certificates(self, log: ProbeLog, gateways: Sequence[GatewayReading]) -> ProbeLog:
-        """Mark the readings whose certificate no pod of the gateway serves, if its TLS must be passed through."""
+        """Compare the certificates with those that the gateways' pods serve, or else with what this machine got."""
         links = {key: dict(readings) for key, readings in log.links.items()}
 
-        async def compare(gateway: GatewayReading, port: int) -> None:
-            readings = links.get((gateway.target.host, port), {})
+        async def compare(gateway: GatewayReading) -> None:
+            host = gateway.target.host
+            readings = links.get((host, HTTPS_PORT), {})
             for address, reading in readings.items():
-                if reading.certificate and await self._is_foreign(gateway, port, reading):
-                    readings[address] = PortReading("certificate")
+                is_own = await self._is_own_certificate(gateway, reading)
+                if gateway.is_passthrough:
+                    readings[address] = reading.compare_certificate(is_own)
+                elif is_own is False and any([await self._is_served(other, reading) for other in gateways]):
+                    # A load balancer may terminate this TLS, but not with the certificate of another cluster's gateway.
+                    for port in gateway.target.ports:
+                        links.setdefault((host, port), {})[address] = PortReading("certificate")
 
-        await gather_all(compare(gateway, port) for gateway in gateways for port in gateway.list_passthrough_ports())
-        return replace(log, links=links)
+        await gather_all(compare(gateway) for gateway in gateways if gateway.local is None)
+        log = replace(log, links=links)
+        for gateway in gateways:
+            log = gateway.target.compare_certificates(log, gateway.local) if gateway.local else log
+        return log
 
-    async def _is_foreign(self, gateway: GatewayReading, port: int, reading: PortReading) -> bool:
-        """Return whether a certificate is proven not to be the gateway's. If its pods can't be read, the last verdict stands."""
-        cluster = gateway.target.cluster
-        verdict = await self._is_served(gateway, port, reading)
+    async def _is_own_certificate(self, gateway: GatewayReading, reading: PortReading) -> bool | None:
+        """Return whether a certificate is the gateway's. If its pods can't be read, the last verdict stands."""
+        if not reading.certificate:
+            return None
+        key = (gateway.target.cluster, reading.certificate)
+        verdict = await self._is_served(gateway, reading)
         if verdict is False:  # another pod may have become ready since the gateway was read
-            current = await read_gateway(self._network, self._plan, gateway.access, gateway.target.endpoints)
-            verdict = await self._is_served(current, port, reading)
+            verdict = await self._is_served(await self._read_gateway(gateway.target.endpoints), reading)
         if verdict is False:
-            self._foreign_certificates.add((cluster, reading.certificate))
-        return not verdict and (cluster, reading.certificate) in self._foreign_certificates
+            self._wrong_certificates.add(key)
+        return False if not verdict and key in self._wrong_certificates else verdict
 
-    async def _is_served(self, gateway: GatewayReading, port: int, reading: PortReading) -> bool | None:
+    async def _is_served(self, gateway: GatewayReading, reading: PortReading) -> bool | None:
         """Return whether a pod of the gateway serves the reading's certificate, or None if that is unknown."""
         known = self._certificates.setdefault(gateway.target.cluster, set())
         if reading.certificate in known:
             return True
-        key = (gateway.target.cluster, port, reading.name)
-        served = await self._certificate_reads.get(key, partial(gateway.read_certificates, port, reading.name))
+        key = (gateway.target.cluster, reading.name)
+        served = await self._certificate_reads.get(key, partial(gateway.read_certificates, reading.name))
         known.update(served or ())
         return None if served is None else reading.certificate in known
 
 
 def _has_failed(report: PodReport, target: LinkTarget) -> bool:
-    """Return whether a ready gateway has failed a request. An idle port is expected to refuse."""
-    links = report.probe_log.links if report.probe_log is not None and target.is_ready else {}
+    """Return whether a ready gateway has failed a request. An idle port is expected to refuse or close."""
+    links = report.probe_log.links if report.probe_log is not None and target.is_ready and not target.is_foreign else {}
     for port in target.ports:
-        expected = {"ok", "connected", "refused"} if target.is_idle(port) else {"ok", "connected"}
+        expected = {"ok", "uncompared", "connected"} | ({"refused", "closed"} if target.is_idle(port) else set())
         if any(reading.outcome not in expected for reading in links.get((target.host, port), {}).values()):
             return True
     return False

@@ -70,11 +70,12 @@ async def _test_links(run: Run, tester: LinkTester, cluster: str, *, from_pods: 
     endpoints = link_plan.list_own_endpoints(run.plan.steps)
     if not endpoints:
         return []
+    endpoints += link_plan.list_foreign_endpoints(run.proposal)
     local = await tester.test_from_here(endpoints)
     is_shown = run.options.vantage != "clusters"
     results = [result for result in local.list_results() if result.cluster == cluster and is_shown]
     # The cluster's resolver would remember that a name does not exist.
-    named = {link.target.cluster for link in local.links if await tester.is_named(link)}
+    named = {link.target.cluster for link in local.links if link.target.is_foreign or await tester.is_named(link)}
     endpoints = [endpoint for endpoint in endpoints if endpoint.cluster in named]
     namespace = find_probe_namespace(run.network, cluster)
     if from_pods and endpoints and namespace is not None:

@@ -25,6 +25,7 @@ from functools import partial
 
 from bevel_tui.clusters.endpoint_addresses import find_gateway_step
 from bevel_tui.clusters.pod_commands import ClusterPods
+from bevel_tui.operations.deploy.links.link_plan import list_foreign_endpoints
 from bevel_tui.operations.deploy.probe import check_step
 from bevel_tui.operations.deploy.probe.check_step import STOPPED, choose_retry_time, summarize_results
 from bevel_tui.operations.deploy.probe.ledger_health import check_ledger_health, list_ledger_faults
@@ -82,7 +83,7 @@ def plan_final_checks(proposal: Proposal, steps: Iterable[Step]) -> CheckProgres
         failed_marks=failed_marks,
         is_first_deployment=is_first,
         needs_transaction=can_send and (is_first or is_recovery or is_owed),
-        results=CheckResults(common_checks),
+        results=CheckResults(common_checks, list_foreign_endpoints(proposal)),
     )
 
 

@@ -13,7 +13,7 @@ from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.gateway_addresses import is_private
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.reachability.probe_pod.script import HopProbe
 from bevel_tui.reachability.trace.hops import NEEDS_POD, evaluate_hop, find_stop
 from bevel_tui.reachability.trace.layout import PathLayout

@@ -8,13 +8,16 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from itertools import chain
 
 from bevel_tui.clusters.endpoint_addresses import find_gateway_step, locate_endpoints
 from bevel_tui.diagnosis.rules.reachability import choose_finding_code
 from bevel_tui.operations.deploy.probe.check_step import is_served_by
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.plan.step_queries import add_needed_ids, map_needs, select_releases
-from bevel_tui.reachability.probe_pod import cluster_paths
+from bevel_tui.platforms.registry import platform
+from bevel_tui.reachability.links.path_checks import PATH, evaluate_paths
+from bevel_tui.reachability.links.path_targets import describe_gateways
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import CHECK
 from bevel_tui.records.findings import Finding
@@ -60,15 +63,15 @@ async def _test_paths(ctx: RunContext, step: ReleaseStep, checks: Sequence[Check
     """Return one traced failure for each cluster that the release cannot reach. Raises ApiError."""
     checks = await gather_all(_locate_endpoints(ctx, check) for check in checks)
     local_results = await gather_all(_check_from_here(ctx, step, check) for check in checks)
-    here = {check.cluster: results for check, results in zip(checks, local_results, strict=True)}
-    asked = {check.cluster: cluster_paths.questions(check.endpoints, here[check.cluster]) for check in checks}
-    questions = [question for own in asked.values() for question in own]
+    endpoints = {check.cluster: check.endpoints for check in checks}
+    peer_protocol = platform(ctx.network.platform.type).checks().peer_protocol
+    gateways = describe_gateways(endpoints, list(chain(*local_results)), peer_protocol)
+    probes = [probe for gateway in gateways for probe in gateway.probes]
     paths = {}
-    if questions and ctx.options.vantage != "here":
-        report = await ctx.tools.reach.probe_inside(ctx.access(step), str(step.namespace), questions)
-        results = cluster_paths.evaluate([report], asked, here)
-        paths = {result.cluster: result for result in results if result.id == cluster_paths.PATH}
-    failures = (_choose_failure(paths.get(cluster), local.problems) for cluster, local in here.items())
+    if probes and ctx.options.vantage != "here":
+        report = await ctx.tools.reach.probe_inside(ctx.access(step), str(step.namespace), probes)
+        paths = {result.cluster: result for result in evaluate_paths(report, gateways) if result.id == PATH}
+    failures = map(_choose_failure, map(paths.get, endpoints), local_results)
     return [failure for failure in failures if failure is not None]
 
 
@@ -78,25 +81,24 @@ async def _locate_endpoints(ctx: RunContext, check: CheckStep) -> CheckStep:
     return replace(check, endpoints=await locate_endpoints(check.endpoints, ctx.access(check).client, ctx.plan))
 
 
-async def _check_from_here(ctx: RunContext, step: ReleaseStep, check: CheckStep) -> cluster_paths.LocalResults:
+async def _check_from_here(ctx: RunContext, step: ReleaseStep, check: CheckStep) -> list[CheckResult]:
     reach = ctx.tools.reach
-    local = cluster_paths.LocalResults()
     if check.managed:
-        async for result in reach.check(ctx.access(check), check, find_gateway_step(ctx.plan, check.cluster), 0.0):
-            local.add(result)
-        return local
+        gateway = find_gateway_step(ctx.plan, check.cluster)
+        return [result async for result in reach.check(ctx.access(check), check, gateway, 0.0)]
+    results = []
     async for result in reach.elsewhere(ctx.access(step), check):
         # Failures in another operator's cluster are normally warnings, but this release depends on that cluster.
         is_failure = result.status == "warning" and result.id in ("tcp-connect", "tls-handshake", "protocol")
-        local.add(result.model_copy(update={"status": "failed"}) if is_failure else result)
-    return local
+        results.append(result.model_copy(update={"status": "failed"}) if is_failure else result)
+    return results
 
 
 def _choose_failure(from_pod: CheckResult | None, from_here: Sequence[CheckResult]) -> CheckResult | None:
     """Return the result that best locates the fault on the path to one cluster, or None if none is proven."""
     if from_pod is not None and from_pod.trace is not None:
         return from_pod
-    has_pod_connected = from_pod is not None and from_pod.status in ("ok", "warning")
+    has_pod_connected = from_pod is not None and from_pod.status != "failed" and from_pod.checked_at is not None
     for result in from_here:
         trace = result.trace
         # A firewall that only blocks this machine does not affect the release.

@@ -6,7 +6,6 @@ import asyncio
 from collections.abc import AsyncGenerator, AsyncIterator, Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from itertools import chain
 from typing import TYPE_CHECKING
 
 from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
@@ -22,7 +21,7 @@ from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.probe import exposure
 from bevel_tui.operations.deploy.run.check_results import NOTHING_TO_PROBE, CheckResults
-from bevel_tui.platforms.common.checks import BetweenNodes, Checks, ReachedNode
+from bevel_tui.platforms.common.checks import BetweenNodes, ReachedNode
 from bevel_tui.platforms.common.pod_commands import FailedNodes, PodRunner, nothing_sent
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.checks import SOCKETS, Ready, ReportRetry, check_cluster
@@ -32,9 +31,8 @@ from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns_records import is_ip, normalize_address, records, zone_lines
 from bevel_tui.reachability.gateway_addresses import choose_addresses, is_private
 from bevel_tui.reachability.ledger_probes import Ask, NodeInterface, NodeQueries, ProtocolProbe
-from bevel_tui.reachability.probe_pod import cluster_paths, external_nodes, service_checks
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-from bevel_tui.reachability.probe_pod.script import HOP_SECONDS, HostProbe, LinkProbe, Probe, ProbeLog
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
+from bevel_tui.reachability.probe_pod.script import HOP_SECONDS, HostProbe, Probe, ProbeLog
 from bevel_tui.reachability.protocols.address_families import choose_address
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
@@ -46,13 +44,15 @@ from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeService, Pod
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import AddressStep, CheckStep, DnsStep, Endpoint
-from bevel_tui.tasks import gather_or_stop
+from bevel_tui.tasks import gather_all, gather_or_stop
 from bevel_tui.text.address_names import read_address
 
 if TYPE_CHECKING:  # `status` never writes or waits for records, so don't make it import these
+    from bevel_tui.operations.deploy.probe.pod_test import PodTest
     from bevel_tui.operations.deploy.run.reachability_interface import PodVerdict
     from bevel_tui.reachability.dns.updates import Updater, UpdateResult
     from bevel_tui.reachability.dns.wait import GateState
+    from bevel_tui.reachability.links.link_target import LinkTarget
     from bevel_tui.records.events import DnsRecord
 
 #: The name server timeout, in seconds, when only previewing the changes to the records.
@@ -81,56 +81,6 @@ class _EndpointCredentials:
         """Wait for the endpoint's component to be ready, then read the credentials that it has created."""
         await ready(endpoint)
         await self.read([endpoint] if endpoint is not None else [])
-
-
-class _PodTest:
-    """The checks that a cluster's probe pod runs against all gateways (`paths`) and against the cluster's own nodes."""
-
-    def __init__(self, network: Network, checks: Checks, results: CheckResults, cluster: str) -> None:
-        self.earlier = cluster_paths.results_by_cluster(results.local)
-        self.paths = {
-            name: cluster_paths.questions(endpoints, self.earlier.get(name, cluster_paths.LocalResults()))
-            for name, endpoints in results.endpoints.items()
-        }
-        self._own = results.endpoints.get(cluster, ())
-        self._other_nodes = sum(endpoint.health is not None for endpoint in chain(*results.endpoints.values())) - 1
-        self._network = network
-        self._results = results
-        self._health = checks.health
-        self._probes = checks.pod_probes(network)
-
-    def list_questions(self) -> list[HostProbe]:
-        about_health = self._health.questions(self._own) if self._health else ()
-        return [
-            *chain(*self.paths.values()),
-            *about_health,
-            *service_checks.questions(self._own, self._probes),
-            *external_nodes.list_probes(self._network),
-        ]
-
-    def evaluate_own_nodes(self, report: PodReport) -> list[CheckResult]:
-        about_health = self._health.evaluate(report, self._own, self._other_nodes) if self._health else ()
-        return [
-            *service_checks.evaluate(report, self._own, self._probes),
-            *about_health,
-            *external_nodes.evaluate_probes(self._network, report),
-        ]
-
-    def evaluate(self, report: PodReport) -> list[CheckResult]:
-        """Return all results of a pod, including its row of the matrix of which clusters can reach which gateways."""
-        results = self._results
-        reports = list(results.reports.values())
-        health = self._health
-        compared = health.compare(reports, results.endpoints, report.cluster, results.local) if health else ()
-        paths = cluster_paths.evaluate(reports, self.paths, self.earlier, only=report.cluster)
-        return [*self.evaluate_own_nodes(report), *compared, *paths]
-
-    def should_retry(self, report: PodReport) -> bool:
-        return (
-            cluster_paths.should_retry(report, self.paths, self.earlier)
-            or service_checks.should_retry(report, self._own, self._probes)
-            or (self._health is not None and self._health.should_retry(report, self._own, self._other_nodes))
-        )
 
 
 class LiveReachability:
@@ -524,12 +474,16 @@ class LiveReachability:
 
     async def inside(self, access: ConnectedCluster, results: CheckResults, retry: float) -> PodVerdict:
         """Check every gateway from a pod in the cluster, and add its report to `results`."""
-        test = _PodTest(self._network, self._checks, results, access.name)
+        from bevel_tui.operations.deploy.probe.pod_test import PodTest, list_foreign_targets  # `status` starts no pods
+
+        targets = list_foreign_targets(results, self._checks)
+        logs = await gather_all(self.probe_from_here(access, target) for target in targets)
+        test = PodTest(self._network, self._checks, results, access.name, zip(targets, logs, strict=True))
         report = await self._repeat_probe(access, test, retry)
         results.reports[access.name] = report
         return partial(test.evaluate, report)
 
-    async def _repeat_probe(self, access: ConnectedCluster, test: _PodTest, retry: float) -> PodReport:
+    async def _repeat_probe(self, access: ConnectedCluster, test: PodTest, retry: float) -> PodReport:
         loop = asyncio.get_running_loop()
         deadline = loop.time() + retry
         is_repeated = False
@@ -538,10 +492,7 @@ class LiveReachability:
             is_last = not test.should_retry(report) or loop.time() + _RETRY_INTERVAL_SECONDS > deadline
             is_repeated |= not is_last
             if is_repeated and self.report_retry is not None:
-                for result in (
-                    *test.evaluate_own_nodes(report),
-                    *cluster_paths.evaluate([report], test.paths, test.earlier),
-                ):
+                for result in test.evaluate_alone(report):
                     self.report_retry(result, max(0.0, deadline - loop.time()))
             if is_last:
                 return report
@@ -565,13 +516,17 @@ class LiveReachability:
                 await pods.close()
         return bool(lookup.addresses)
 
-    async def probe_from_here(self, near: ConnectedCluster, probe: LinkProbe) -> ProbeLog:
+    async def probe_from_here(self, near: ConnectedCluster, target: LinkTarget) -> ProbeLog:
         """Test a gateway from this machine. Raises ApiError."""
         from bevel_tui.reachability.links.local_probe import run_link_probe  # `status` never tests links
 
+        probe = target.build_probe()
         addresses: Sequence[str] = (probe.host,)
         if not is_ip(probe.host):
-            addresses = (await self._choose_resolver(near).lookup(probe.host, is_in_use=True)).addresses
+            # A resolver would remember that another operator has not created the name yet.
+            addresses = (
+                await self._choose_resolver(near).lookup(probe.host, is_in_use=not target.is_foreign)
+            ).addresses
         return await run_link_probe(probe, addresses, await read_dialer(near), self._network.probe.timeout)
 
     async def _run_probe(

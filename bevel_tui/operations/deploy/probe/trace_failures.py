@@ -14,7 +14,7 @@ from bevel_tui.clusters.path_objects import read_path_objects
 from bevel_tui.operations.deploy.probe.hop_tests import HopTests
 from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.ledger_probes import ProtocolProbe
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.reachability.probe_pod.script import PARALLEL, HopProbe
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.reachability.trace.explain import attach_trace

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from itertools import chain
 
 from bevel_tui.reachability.ledger_summary import Words, summarize_ledger_checks
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import Endpoint
 
@@ -20,9 +20,13 @@ def select_latest(results: Iterable[CheckResult]) -> list[CheckResult]:
 
 
 class CheckResults:
-    """What the checks have found so far. `common` returns the platform's summary of a healthy ledger."""
+    """What the checks have found so far. `common` returns the platform's summary of a healthy ledger.
 
-    def __init__(self, common: Words = lambda results: ()) -> None:
+    `foreign_endpoints` are behind other operators' gateways, which the probe pods test too.
+    """
+
+    def __init__(self, common: Words = lambda results: (), foreign_endpoints: Iterable[Endpoint] = ()) -> None:
+        self.foreign_endpoints = tuple(foreign_endpoints)
         self._common = common
         self._local: dict[tuple[str, str, str], CheckResult] = {}
         #: All results that `add_local` has not received, such as comparisons, by the cluster whose step found them.

@@ -19,8 +19,9 @@ if TYPE_CHECKING:
     from bevel_tui.reachability.checks import Ready, ReportRetry
     from bevel_tui.reachability.dns.updates import UpdateResult
     from bevel_tui.reachability.dns.wait import GateState
-    from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-    from bevel_tui.reachability.probe_pod.script import LinkProbe, Probe, ProbeLog
+    from bevel_tui.reachability.links.link_target import LinkTarget
+    from bevel_tui.reachability.probe_pod.pod_report import PodReport
+    from bevel_tui.reachability.probe_pod.script import Probe, ProbeLog
 
 #: Evaluates the report of one probe pod, together with the reports that the other clusters have sent by then.
 PodVerdict = Callable[[], list[CheckResult]]
@@ -143,7 +144,7 @@ class Reachability(Protocol):
         """Return whether a hostname is known to exist. `addresses` are those of the gateway in `access`."""
         ...
 
-    async def probe_from_here(self, near: ConnectedCluster, probe: LinkProbe) -> ProbeLog:
+    async def probe_from_here(self, near: ConnectedCluster, target: LinkTarget) -> ProbeLog:
         """Test a gateway from this machine. `near` is its cluster, or any of this operator's own. Raises ApiError."""
         ...
 

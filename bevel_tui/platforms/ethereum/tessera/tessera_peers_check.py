@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from bevel_tui.platforms.common.checks import health_address, with_health
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.reachability.probe_pod.script import NO_TOOL, HostProbe
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command, kubectl

@@ -23,7 +23,7 @@ from bevel_tui.operations.deploy.probe.reachability import LiveReachability
 from bevel_tui.operations.deploy.run.check_results import CheckResults
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, execute
 from bevel_tui.plan.observed.stored_records import FAILED_CHECKS, OWED
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.reachability.probe_pod.script import HostProbe, ProbeLog
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import Endpoint, Expected, ObjectRef

@@ -1,0 +1,56 @@
+"""Test whether connections to a peer port reach a node, without speaking the ledger's protocol.
+
+A node sends nothing until it gets a handshake, and a proxy whose backend is down also accepts connections for a while.
+Only the node tells two connections apart: it closes one with an invalid handshake and keeps an idle one. The invalid
+handshake is one that HTTP and TLS servers respond to, which reveals a port that is forwarded to the wrong place.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import replace
+
+from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target, connected
+from bevel_tui.reachability.protocols.tls import Trust
+from bevel_tui.records.steps import Endpoint
+
+#: An ``rlpx`` node never responds to an invalid handshake. Any other kind of ``stream`` may, but not in HTTP.
+PEER_PROTOCOLS = ("rlpx", "stream")
+#: A malformed ClientHello. To RLPx, its first two bytes are the size of an auth message (EIP-8) that no key decrypts.
+INVALID_HANDSHAKE = bytes.fromhex("1603011600010015fc0303") + b"0" * 5626
+_IDLE_SECONDS = 0.4
+
+
+async def probe_rlpx(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
+    """Raise ProbeError unless an Ethereum node reacts to a handshake."""
+    phases: dict[str, float] = {}
+    await greet_peer(target, phases, is_rlpx=True)
+    return ProbeResult(f"the server behind port {target.port} reacts to an RLPx handshake", target.route, phases)
+
+
+async def greet_peer(target: Target, phases: dict[str, float], *, is_rlpx: bool) -> bool:
+    """Return whether a node has reacted. Raise ProbeError if the port is known not to lead to a working one."""
+    # Both connections use one slot, because probes that wait for a second slot could block each other.
+    async with connected(target, phases) as (idle, _), connected(replace(target, sockets=None), {}) as (reader, writer):
+        writer.write(INVALID_HANDSHAKE)
+        response = await _read_start(reader, target.timeout)
+        if response is None and is_rlpx:
+            summary = f"port {target.port} accepts the connection, but no node responds within {target.timeout:g} s"
+            raise ProbeError("timeout", summary, evidence=target.route, phases=phases)
+        if response == b"HTTP" or (response and is_rlpx):
+            server = "an HTTP server" if response == b"HTTP" else "a server that does not use RLPx"
+            raise ProbeError("answer", f"port {target.port} leads to {server}", evidence=target.route, phases=phases)
+        if response == b"" and await _read_start(idle, _IDLE_SECONDS) is not None:
+            summary = f"port {target.port} accepts the connection, but closes it before a node responds"
+            raise ProbeError("backend", summary, evidence=target.route, phases=phases)
+    return response is not None
+
+
+async def _read_start(reader: asyncio.StreamReader, seconds: float) -> bytes | None:
+    """Return up to four bytes, no bytes if the connection is closed, or None if nothing happens in time."""
+    try:
+        return await asyncio.wait_for(reader.read(4), seconds)
+    except TimeoutError:
+        return None
+    except OSError:
+        return b""
