@@ -25,7 +25,7 @@ _VERBS: dict[NodeAction, tuple[str, str]] = {
     "add": ("is added", "are added"),
     "resume": ("starts again with its data", "start again with their data"),
     "restart": ("restarts", "restart"),
-    "may-restart": ("may restart, depending on an earlier step", "may restart, depending on an earlier step"),
+    "may-restart": ("may restart", "may restart"),
     "remove": ("is removed with its data", "are removed with their data"),
 }
 _PAST_VERBS: dict[NodeAction, tuple[str, str]] = {
