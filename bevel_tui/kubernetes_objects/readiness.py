@@ -124,6 +124,8 @@ def _evaluate_stateful_set(obj: KubeObject) -> Readiness:
 
 def _evaluate_daemon_set(obj: KubeObject) -> Readiness:
     desired = obj.status.number("desiredNumberScheduled")
+    if not desired:  # kstatus calls this ready, but a gateway without a pod serves nothing
+        return Readiness("progressing", "no Kubernetes node can run its pods yet")
     descriptions = {"updatedNumberScheduled": "updated", "numberAvailable": "available", "numberReady": "ready"}
     for field, description in descriptions.items():
         if obj.status.number(field) < desired:

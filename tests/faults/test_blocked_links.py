@@ -54,15 +54,8 @@ def list_links(events):
     ],
 )
 def test_run_holds_until_the_link_works(tmp_path, network, pod_faults, target, code):
-    idle_job_changes = []
-
-    def note_idle_job(resource, event):
-        if resource == "jobs.batch" and "first-node" in event.obj["metadata"].get("labels", {}).values():
-            idle_job_changes.append(event.change)
-
     async def deploy():
         async with start_clusters(tmp_path, network) as user:
-            user.sandbox.clusters["east"].store.listeners.append(note_idle_job)
             await set_pod_faults(user, "west", **pod_faults)
 
             async def fix_when_held(event):
@@ -79,8 +72,6 @@ def test_run_holds_until_the_link_works(tmp_path, network, pod_faults, target, c
     (cleared,) = select(events, "step-stalled", step="west/links", is_over=True)
     assert list_ledger_charts(events[: cleared.seq]) == set()
     assert (events[-1].exit_code, RunView.of(events).steps["west/links"].findings) == (ExitCode.OK, [])
-    # West needs east in every case. An autoscaler would remove a node that runs nothing but the gateway's DaemonSet.
-    assert [change for change in idle_job_changes if change != "MODIFIED"] == ["ADDED", "DELETED"]
 
 
 @pytest.mark.parametrize(

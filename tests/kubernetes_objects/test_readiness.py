@@ -120,6 +120,12 @@ READINESS_CASES = [
     ),
     pytest.param(
         "DaemonSet",
+        make_object({}, observedGeneration=1, desiredNumberScheduled=0),
+        "progressing",
+        id="daemonset-without-nodes",
+    ),
+    pytest.param(
+        "DaemonSet",
         make_object(
             {},
             observedGeneration=1,

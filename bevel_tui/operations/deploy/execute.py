@@ -18,6 +18,7 @@ from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy import gateways_first
 from bevel_tui.operations.deploy.announce import announce_network_changes
 from bevel_tui.operations.deploy.confirm import confirm_proposal, confirm_steps, decide_steps_again
+from bevel_tui.operations.deploy.dns.first_node import keep_gateway_nodes
 from bevel_tui.operations.deploy.execute_plan import create_run_context, execute_plan
 from bevel_tui.operations.deploy.install.returning_volumes import mark_caught_up, prepare_returning_volumes
 from bevel_tui.operations.deploy.install.rolling_restart import wait_for_removals
@@ -44,7 +45,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.steps import CheckStep, Step
-from bevel_tui.tasks import gather_all
+from bevel_tui.tasks import gather_all, run_tasks
 
 
 async def execute(run: Run, proposal: Proposal) -> None:
@@ -117,7 +118,8 @@ async def _change_clusters(
         is_complete = False
         try:
             await mark_revocations_pending(run)
-            await _apply_changes(run, ctx)
+            async with run_tasks(keep_gateway_nodes(ctx)):
+                await _apply_changes(run, ctx)
             if _has_succeeded(run, checks=False):
                 await _finish_catch_ups(run, ctx)
                 await _finish_revocations(run)

@@ -13,6 +13,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.state import inventory
 from bevel_tui.network.save import dump_record
 from bevel_tui.operations.connections import explain_api_errors
+from bevel_tui.operations.deploy.dns.first_node import keep_gateway_nodes
 from bevel_tui.operations.deploy.execute_plan import create_run_context, execute_plan
 from bevel_tui.operations.deploy.recording.mark_prepared import mark_prepared
 from bevel_tui.operations.deploy.run.neighbour_runs import refuse_neighbour_runs
@@ -25,7 +26,7 @@ from bevel_tui.plan.decide.gateways import auto_domains
 from bevel_tui.plan.decide.gateways.auto_domains import select_gateway_steps
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.records.steps import Step
-from bevel_tui.tasks import gather_all
+from bevel_tui.tasks import gather_all, run_tasks
 
 
 async def install_gateways(run: Run, proposal: Proposal) -> bool:
@@ -40,7 +41,8 @@ async def install_gateways(run: Run, proposal: Proposal) -> bool:
         await gather_all(refuse_neighbour_runs(proposal, ctx.clusters[name], steps) for name in changing_clusters)
         await mark_prepared(run, proposal)
         await gather_all(_record_network(run, ctx.clusters[name]) for name in sorted(changing_clusters))
-        await execute_plan(run, ctx, steps)
+        async with run_tasks(keep_gateway_nodes(ctx)):
+            await execute_plan(run, ctx, steps)
     if run.cancel.stopping.is_set():
         skip_rest(run, Result("cancelled", "stopped"))
         return False

@@ -10,7 +10,7 @@ from typing import Any
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.operations.deploy.confirm import decide_steps_again
-from bevel_tui.operations.deploy.dns import dns_step, first_node, gateway_step
+from bevel_tui.operations.deploy.dns import dns_step, gateway_step
 from bevel_tui.operations.deploy.install import handoff_step, keys_step, object_steps, wait_for_bundle
 from bevel_tui.operations.deploy.install.api_outage import (
     explain_api_error,
@@ -41,7 +41,7 @@ _PERFORMERS: Mapping[str, Callable[[RunContext, Any], Awaitable[Result]]] = {
     "secret": object_steps.write_secret,
     "keys": keys_step.perform,
     "handoff": handoff_step.perform,
-    "address": first_node.wait_for_address,
+    "address": gateway_step.perform,
     "dns": dns_step.perform,
     "check": cross_cluster_checks.perform,
 }

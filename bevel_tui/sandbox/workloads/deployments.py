@@ -129,6 +129,7 @@ class DaemonSets(WorkloadController):
     """Runs one pod of each DaemonSet on every Kubernetes node."""
 
     kind = "DaemonSet"
+    neighbours = ("ServiceAccount", "Node")
 
     async def _sync(self, owner: MutableObject) -> None:
         nodes = [n["metadata"]["name"] for n in self.view.all("Node")]

@@ -124,6 +124,8 @@ def find_node(view: WatchCache, pod: Object, chosen: Mapping[str, str]) -> tuple
     nodes = view.read_all("Node")
     if any(claim.phase != "Bound" for claim in claims.values()):
         return None, _format_unschedulable(len(nodes), "pod has unbound immediate PersistentVolumeClaims")
+    if not nodes:
+        return None, "no nodes available to schedule pods"
     reasons: Counter[str] = Counter()
     ranks: dict[str, tuple[int, int]] = {}
     for node in nodes:

@@ -23,15 +23,17 @@ def template_hash(template: Object) -> str:
 
 
 class WorkloadController(Controller):
-    """A controller that also reconciles a workload when its dependents or the namespace's ServiceAccounts change."""
+    """A controller that also reconciles a workload when its dependents or `neighbours` change."""
 
     dependent = "Pod"
+    #: the kinds whose changes can affect any workload
+    neighbours: tuple[str, ...] = ("ServiceAccount",)
 
     def __init__(self, world: World, site: Site) -> None:
         super().__init__(world, site)
         self.component = f"{self.kind.lower()}-controller"
         self.view.listen([self.dependent], self._queue_owner)
-        self.view.listen(["ServiceAccount"], self._queue_neighbours)
+        self.view.listen(self.neighbours, self._queue_neighbours)
 
     def _queue_owner(self, _change: str, _kind: str, dependent: MutableObject) -> None:
         owner = get_controller_reference(dependent)
@@ -43,8 +45,8 @@ class WorkloadController(Controller):
                     self._add(object_key(workload))
 
     def _queue_neighbours(self, _change: str, _kind: str, changed_object: MutableObject) -> None:
-        """Queue every workload of this kind in the changed object's namespace."""
-        for owner in self.view.all(self.kind, changed_object["metadata"]["namespace"]):
+        """Queue every workload of this kind in the changed object's namespace, or in all if it has none."""
+        for owner in self.view.all(self.kind, changed_object["metadata"].get("namespace")):
             self._add(object_key(owner))
 
     async def reconcile(self, key: Key) -> None:

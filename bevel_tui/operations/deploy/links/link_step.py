@@ -11,7 +11,6 @@ import asyncio
 from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING
 
-from bevel_tui.operations.deploy.dns.first_node import keep_node
 from bevel_tui.operations.deploy.dns.wait_cluster_dns import list_awaited_names, record_names
 from bevel_tui.operations.deploy.links import link_plan
 from bevel_tui.operations.deploy.links.link_tester import LinkRow, LinkTester
@@ -24,7 +23,7 @@ from bevel_tui.plan.step_queries import add_needed_ids, put_needs_first, select_
 from bevel_tui.reachability.links.link_results import list_link_findings
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.steps import AddressStep, LinkStep, Step
-from bevel_tui.tasks import gather_all, run_tasks
+from bevel_tui.tasks import run_tasks
 from bevel_tui.text.enumerations import join_names
 
 if TYPE_CHECKING:
@@ -139,7 +138,6 @@ class _ClusterLinks:
         self._groups = groups
         self._hold = hold
         self._row: LinkRow | None = None
-        self._is_holding = asyncio.Event()
         self._needed_clusters = {endpoint.cluster for group in groups for endpoint in group}
 
     async def run(self, *, tests_from_here: bool) -> Result:
@@ -161,22 +159,13 @@ class _ClusterLinks:
         """Return None once the new nodes may be installed, or else the step's result."""
         control = self._ctx.control
         ignoring = control.ignoring_links if control is not None else asyncio.Event()
-        async with run_tasks(self._test_needed_links(), ignoring.wait(), self._keep_gateway_nodes()) as tasks:
+        async with run_tasks(self._test_needed_links(), ignoring.wait()) as tasks:
             await asyncio.wait(tasks, timeout=STALL_SECONDS, return_when=asyncio.FIRST_COMPLETED)
             if not any(task.done() for task in tasks) and self._row is None:
                 self._ctx.stalls.report_causes(self._step.id, ())
             await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
             has_gateways = tasks[0].result() if tasks[0].done() else True
         return None if has_gateways else self._find_failed_gateway()
-
-    async def _keep_gateway_nodes(self) -> None:
-        """Once the run is held, keep the other clusters from scaling to zero. Runs until it is cancelled."""
-        ctx = self._ctx
-        await self._is_holding.wait()
-        clusters = self._needed_clusters.intersection(ctx.clusters) - {self._step.cluster}
-        gateways = [step for step in ctx.plan.steps if isinstance(step, AddressStep) and step.cluster in clusters]
-        await gather_all(keep_node(ctx, step) for step in gateways)
-        await asyncio.Future()
 
     async def _test_needed_links(self) -> bool:
         """Repeat the test until no needed link is blocked or starting. Return False if a needed gateway has failed."""
@@ -201,8 +190,6 @@ class _ClusterLinks:
         names = join_names(dict.fromkeys(link.target.cluster for link in (*cutting, *starting)), most=3)
         self._ctx.report_wait(self._step, f"pods in {self._step.cluster} to reach {names}")
         self._report_causes(row, cutting)
-        if cutting:
-            self._is_holding.set()
         return True
 
     async def _follow_links(self, tests_from_here: bool) -> None:

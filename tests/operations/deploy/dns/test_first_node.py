@@ -1,30 +1,95 @@
-"""A deployment to a cluster without nodes, whose load balancer needs one."""
+"""A gateway that is a DaemonSet gets a Kubernetes node, and keeps it until the ledger's pods do."""
 
 from __future__ import annotations
 
+import asyncio
+
 import pytest
 
-from bevel_tui import api
-from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.operations.deploy.dns.first_node import NO_NODES
-from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.operations.simulated_runs import make_options
-from tests.platforms.networks import besu
+from bevel_tui.clusters.stop_pause_retry import RunControl
+from bevel_tui.operations.deploy.dns.first_node import NO_NODES, ROLE_IDLE
+from bevel_tui.reachability.probe_pod.job import ROLE
+from bevel_tui.records.errors import ExitCode
+from bevel_tui.sandbox.imitations.autopilot import scale_to_zero
+from tests.faults.first_runs import start_clusters
+from tests.virtual_clock import run_in_virtual_time
 
 pytestmark = pytest.mark.sandbox
 
 
-async def test_an_empty_autopilot_cluster_gets_a_node_and_an_address(tmp_path):
-    network = besu(
-        gateway="haproxy",
-        clusters=[{"name": "east", "context": "east", "domain": "auto"}],
-        organizations=[{"name": "north", "cluster": "east", "besu": {"validators": 1}}],
-    )
-    async with serve([ClusterSpec("east")], speed=50, state_dir=tmp_path, imitations=["empty-autopilot"]) as sandbox:
-        options = make_options(sandbox)
-        async with await KubeClient.connect("east", str(sandbox.kubeconfig)) as client:
-            assert await client.list("v1", "Node") == []
-            events = [event async for event in api.deploy(network, options)]
-            assert await client.list("batch/v1", "Job", labels="bevel-tui.dev/role=first-node") == []
-    assert events[-1].exit_code == 0, events[-1]
-    assert NO_NODES in [event.code for event in events if event.type == "notice"]
+def list_idle_objects(site, kind):
+    return [obj for obj in site.view.read_all(kind) if obj.labels.get(ROLE) == ROLE_IDLE]
+
+
+async def remove_nodes(user):
+    """Leave east without nodes until a pod needs one, and return its site."""
+    world = user.sandbox.runtime.world
+    await scale_to_zero(world, world.sites["east"], user.sandbox.clusters["east"])
+    return world.sites["east"]
+
+
+def list_warnings(events):
+    return [event.text for event in events if event.type == "notice" and event.code == NO_NODES]
+
+
+def test_gateway_waits_for_the_first_node(tmp_path):
+    async def deploy():
+        async with start_clusters(tmp_path, "gateway") as user:
+            user.edit_preset(clusters=[{"name": "east", "context": "east", "domain": "auto"}])
+            east = await remove_nodes(user)
+            events = await user.follow_deployment(timeout=200)
+            await asyncio.sleep(1)
+            assert list_idle_objects(east, "Job") == []
+            return events
+
+    events = run_in_virtual_time(deploy())
+    assert events[-1].exit_code == ExitCode.OK, events[-1]
+    assert len(list_warnings(events)) == 1
+    waits = [reason for event in events if event.type == "step-waiting" for reason in event.waiting_for]
+    assert "DaemonSet haproxy-ingress: no Kubernetes node can run its pods yet" in waits
+
+
+def test_evicted_pod_is_replaced_while_the_run_waits_for_dns(tmp_path):
+    async def deploy():
+        async with start_clusters(tmp_path, "small-fabric", "record-missing") as user:
+            east = user.sandbox.runtime.world.sites["east"]
+            run = asyncio.create_task(user.follow_deployment(timeout=45))
+            await asyncio.sleep(20)
+            (first,) = list_idle_objects(east, "Pod")
+            await east.client.delete(first.ref)
+            await asyncio.sleep(20)
+            (second,) = list_idle_objects(east, "Pod")
+            assert (second.phase, second.uid != first.uid) == ("Running", True)
+            assert list_warnings(await run) == []
+
+    run_in_virtual_time(deploy())
+
+
+@pytest.mark.repeated
+def test_ledger_pod_replaces_the_idle_job(tmp_path):
+    async def deploy():
+        async with start_clusters(tmp_path, "small-fabric") as user:
+            east = await remove_nodes(user)
+            control = RunControl()
+            run = asyncio.create_task(user.follow_deployment(control=control))
+            async with asyncio.timeout(120):
+                await east.view.until(["StatefulSet"], lambda: east.view.all("StatefulSet") or None)
+            assert list_idle_objects(east, "Job")
+            control.pause()
+            await asyncio.sleep(15)
+            assert (list_idle_objects(east, "Job"), run.done()) == ([], False)
+            control.stop()
+            await run
+
+    run_in_virtual_time(deploy())
+
+
+@pytest.mark.repeated
+def test_refused_pod_is_reported_once(tmp_path):
+    async def deploy():
+        async with start_clusters(tmp_path, "gateway", "create-refused") as user:
+            await remove_nodes(user)
+            return await user.follow_deployment(timeout=90)
+
+    _, refusal = list_warnings(run_in_virtual_time(deploy()))
+    assert "Could not trigger the autoscaler: the cluster rejected the pod" in refusal
