@@ -150,7 +150,11 @@ STORAGE = {
     ),
     "enough volumes": ({"StorageClass": STATIC, "PersistentVolume": [volume("Available")] * 2}, None),
     "volumes are forbidden": ({"StorageClass": STATIC, "PersistentVolume": None}, None),
-    "provisioner is down": ({"StorageClass": LOCAL_PATH, "Deployment": [provisioner(0)]}, SUSPECT_ERROR_COUNT),
+    "provisioner is down": (
+        {"StorageClass": LOCAL_PATH, "Deployment": [provisioner(0)], "Node": [node()]},
+        SUSPECT_ERROR_COUNT,
+    ),
+    "provisioner waits for a node": ({"StorageClass": LOCAL_PATH, "Deployment": [provisioner(0)]}, None),
     "provisioner runs": ({"StorageClass": LOCAL_PATH, "Deployment": [provisioner(1)]}, None),
     "no CSI driver": ({"StorageClass": LONGHORN, "Node": [node()]}, SUSPECT_ERROR_COUNT),
     "CSI driver": ({"StorageClass": LONGHORN, "Node": [node(), WITH_DRIVER]}, None),

@@ -741,3 +741,10 @@ def test_sidecar_restarted_by_its_startup_probe_is_reported():
 def test_crash_is_explained_by_its_signal_unless_the_log_has_an_error(log, ending):
     (finding,) = apply_rules(make_snapshot({"org/node-0/main": log}, Pod=[make_crashing_pod(EXIT_SIGILL)]))
     assert finding.cause.endswith(ending)
+
+
+def test_gateway_without_a_kubernetes_node_is_down():
+    metadata = {"name": "haproxy-ingress", "namespace": "edge", "creationTimestamp": format_time_ago(600)}
+    gateway = {"metadata": metadata, "status": {"desiredNumberScheduled": 0}}
+    (finding,) = apply_rules(make_snapshot(DaemonSet=[gateway]))
+    assert finding.cause == "The gateway haproxy-ingress has no pod, because no Kubernetes node can run it."

@@ -67,6 +67,15 @@ async def test_doctor_reports_what_the_wizard_shows(tmp_path):
 
 
 @pytest.mark.sandbox
+async def test_the_capacity_of_a_cluster_without_nodes_is_unknown(tmp_path):
+    async with start(tmp_path, ["empty-autopilot"], "east") as sandbox:
+        row = (await survey(sandbox))["east"]
+        answers = await examine_clusters(write_network(tmp_path, "east"), make_options(sandbox))
+    assert (row.nodes, row.cpu, row.memory, row.problems) == (0, None, None, ())
+    assert {answer.subject: answer.status for answer in answers} == {"east": "ok", "east nodes": "skipped"}
+
+
+@pytest.mark.sandbox
 async def test_two_contexts_of_one_cluster_are_refused_but_clones_are_not(tmp_path):
     network = write_network(tmp_path, "east", "west")
     async with start(tmp_path, ["same-cluster:west"], "east", "west") as sandbox:

@@ -145,7 +145,8 @@ def _has_matching_node(running: ObservedState, cluster: str, pod: Object) -> boo
         nodes = running.list(cluster, "v1", "Node")
     except Forbidden:
         return True
-    return any(selector.items() <= KubeObject(node).labels.items() for node in nodes)
+    # An autoscaler may add a matching node to an empty cluster.
+    return not nodes or any(selector.items() <= KubeObject(node).labels.items() for node in nodes)
 
 
 def _can_read_again(running: ObservedState, network: Network, cluster: str, claim: KubeObject) -> bool:

@@ -287,7 +287,7 @@ def _add_nodes(row: SurveyRow, objects: list[Object] | None) -> SurveyRow:
     if objects is None:
         return row
     nodes = [KubeObject(obj) for obj in objects]
-    cpu, memory = providers.sum_capacity(nodes)
+    cpu, memory = providers.sum_capacity(nodes) if nodes else (None, None)  # an autoscaler may add nodes
     return replace(row, nodes=len(nodes), ready_nodes=sum(node.is_ready for node in nodes), cpu=cpu, memory=memory)
 
 

@@ -122,7 +122,8 @@ def _is_driver_missing(facts: ClusterFacts, driver: str) -> bool:
     """Return whether a storage driver is known not to be running. Unfamiliar provisioners are assumed to be running."""
     part = _DEPLOYMENTS.get(driver)
     if part:
-        running = [each for each in facts.deployments if each.status.number("readyReplicas")]
+        is_empty = facts.is_readable("Node") and not facts.nodes  # no pod can be ready before the first node
+        running = [each for each in facts.deployments if is_empty or each.status.number("readyReplicas")]
         names = [f"{each.name} {container.image}" for each in running for container in each.pod_spec.containers]
         return facts.is_readable("Deployment") and not any(part in name for name in names)
     is_csi = "csi" in driver.split(".") or driver == "driver.longhorn.io"

@@ -112,18 +112,25 @@ def report_dead_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
             and _is_down(workload)
             and _measure_time_since_change(snapshot, workload) >= _ENDPOINT_GRACE_SECONDS
         ):
+            cause = f"The gateway {workload.name} has no available pod."
+            advice = "Check the pods' events for the cause:"
+            command = kubectl(workload.namespace, "describe pods")
+            if workload.status.value("desiredNumberScheduled") == 0:
+                cause = f"The gateway {workload.name} has no pod, because no Kubernetes node can run it."
+                advice = "Add a node that matches its node selector and tolerations, unless an autoscaler is adding one:"
+                command = kubectl(None, "get nodes --show-labels")
             yield locate(snapshot, kind, workload).report(
                 "GW-DOWN",
-                f"The gateway {workload.name} has no available pod.",
-                "The cluster accepts no incoming connections until a gateway pod is ready. Check the pods' events for the cause:",
-                command=kubectl(workload.namespace, "describe pods"),
+                cause,
+                f"The cluster accepts no incoming connections until a gateway pod is ready. {advice}",
+                command=command,
                 evidence=(workload.condition("Available").message,),
             )
 
 
 def _is_down(workload: KubeObject) -> bool:
     status = workload.status  # a DaemonSet reports pod counts, whereas a Deployment has a condition
-    has_no_available_pods = status.flag("desiredNumberScheduled") and not status.flag("numberAvailable")
+    has_no_available_pods = "desiredNumberScheduled" in status and not status.flag("numberAvailable")
     return (has_no_available_pods or workload.condition("Available").is_false) and not has_available_pod(workload)
 
 

@@ -122,7 +122,7 @@ def _find_warnings(footprint: Footprint, row: SurveyRow | None) -> Iterator[str]
         yield f"the pods request {footprint.millicores / 1000:g} cores, but the Kubernetes nodes have only {row.cpu:g}{_SIZE_ADVICE}"
     if row.memory is not None and footprint.memory > row.memory:
         yield f"the pods request {footprint.memory / 2**30:.1f} GiB of memory, but the Kubernetes nodes have only {row.memory / 2**30:.1f} GiB{_SIZE_ADVICE}"
-    if row.ready_nodes is not None and footprint.pods + footprint.jobs > 110 * row.ready_nodes:
+    if row.ready_nodes and footprint.pods + footprint.jobs > 110 * row.ready_nodes:
         yield f"{footprint.pods} pods exceed the usual limit of 110 pods on each of the {row.ready_nodes} Kubernetes nodes"
 
 

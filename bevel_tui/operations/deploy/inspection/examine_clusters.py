@@ -44,5 +44,12 @@ async def _examine_proposal(proposal: Proposal, tools: StepTools) -> list[Answer
         summary = f"{obstacle.cause} [{obstacle.code}]"
         status = "failed" if obstacle.is_certain else "warning"
         answers.append(_answer(subject=obstacle.cluster, status=status, summary=summary, remedy=obstacle.remedy))
+    for name in await apply_rule(_list_clusters_without_nodes, proposal, tools.clusters):
+        summary = "capacity, taints and CPU architecture not checked: no Kubernetes node is visible"
+        answers.append(_answer(subject=f"{name} nodes", status="skipped", summary=summary))
     passing = [name for name in tools.clusters if all(obstacle.cluster != name for obstacle in proposal.obstacles)]
     return answers + [_answer(subject=name, status="ok", summary="passed all admission checks") for name in passing]
+
+
+def _list_clusters_without_nodes(proposal: Proposal) -> list[str]:
+    return [name for name in proposal.running.clusters if not proposal.running.list_if_allowed(name, "v1", "Node")]
