@@ -53,7 +53,7 @@ def test_the_next_deployment_fixes_a_gateway_that_is_stuck_on_k3s(tmp_path):
     async def run():
         async with start_k3s_without_traefik(tmp_path) as sandbox:
             with plan_like_older_version():
-                assert await deploy(write_network(tmp_path, "east"), sandbox, timeout_seconds=30, check=True) != "ok"
+                assert await deploy(write_network(tmp_path, "east"), sandbox, timeout_seconds=30) != "ok"
             assert list_gateway_pods(sandbox)
             network = write_network(tmp_path, "east")
             assert await deploy(network, sandbox, check=True) == "ok"

@@ -117,7 +117,9 @@ def report_dead_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
             command = kubectl(workload.namespace, "describe pods")
             if workload.status.value("desiredNumberScheduled") == 0:
                 cause = f"The gateway {workload.name} has no pod, because no Kubernetes node can run it."
-                advice = "Add a node that matches its node selector and tolerations, unless an autoscaler is adding one:"
+                advice = (
+                    "Add a node that matches its node selector and tolerations, unless an autoscaler is adding one:"
+                )
                 command = kubectl(None, "get nodes --show-labels")
             yield locate(snapshot, kind, workload).report(
                 "GW-DOWN",

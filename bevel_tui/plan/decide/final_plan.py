@@ -126,12 +126,7 @@ def _is_unchanged(network: Network, recorded_state: RecordedState, running: Obse
     If so, its plan can be reused. Otherwise, the preset's own plan has to be built, because `lost_keys` needs it.
     """
     is_restored = any(stored.is_restored for stored in running.records.values())
-    if (
-        is_restored
-        or not running.has_inventory
-        or running.pending_checks
-        or recorded_state.applied.has_undecided_domains
-    ):
+    if is_restored or not running.has_finished_deployment or recorded_state.applied.has_undecided_domains:
         return False
     return use_recorded_domains(network, (recorded_state.applied,), command.allowed) == recorded_state.applied
 

@@ -313,6 +313,13 @@ class ObservedState:
         """The checks that are still due because a deployment stopped before its final checks, by cluster."""
         return {name: each.pending_checks for name, each in self.records.items() if each.pending_checks is not None}
 
+    @property
+    def has_finished_deployment(self) -> bool:
+        """Whether the last deployment has finished. A run without checks leaves none pending, even if it stops early."""
+        if not self.has_inventory or self.pending_checks:
+            return False
+        return not stored_records.is_unfinished(stored_records.select_founding(self.records.values()))
+
 
 @dataclass(frozen=True, slots=True)
 class ObservedNamespace:

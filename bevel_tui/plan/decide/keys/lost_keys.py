@@ -550,8 +550,7 @@ def _find_missing_keys(proposal: DraftProposal, organization: Organization, step
     """
     running = proposal.running
     namespace = proposal.namespace_of(organization)
-    is_complete = running.has_inventory and not running.pending_checks
-    known_secrets = None if is_complete else _list_known_secrets(proposal, organization)
+    known_secrets = None if running.has_finished_deployment else _list_known_secrets(proposal, organization)
     record = platform(proposal.network.platform.type)
     installed = namespace.releases
     secret_data = read_secret_data(namespace.secrets)
