@@ -115,7 +115,8 @@ def _evaluate_stateful_set(obj: KubeObject) -> Readiness:
         return _report_progress(ready, desired, "ready")
     if obj.spec.text("updateStrategy", "type") != "OnDelete":
         partition = obj.spec.number("updateStrategy", "rollingUpdate", "partition")
-        if partition and updated < desired - partition:
+        # a new StatefulSet has only one revision, so this count alone shows that it will replace an adopted pod
+        if updated < desired - partition:
             return _report_progress(updated, desired - partition, "updated")
         if not partition and obj.status.text("currentRevision") != obj.status.text("updateRevision"):
             return _report_progress(updated, desired, "updated")

@@ -72,9 +72,17 @@ READINESS_CASES = [
     ),
     pytest.param(
         "StatefulSet",
-        make_object({}, observedGeneration=1, readyReplicas=1, currentRevision="a", updateRevision="a"),
+        make_object(
+            {}, observedGeneration=1, readyReplicas=1, updatedReplicas=1, currentRevision="a", updateRevision="a"
+        ),
         "ready",
         id="statefulset-ready",
+    ),
+    pytest.param(
+        "StatefulSet",
+        make_object({}, observedGeneration=1, readyReplicas=1, currentRevision="a", updateRevision="a"),
+        "progressing",
+        id="statefulset-adopted-an-outdated-pod",
     ),
     pytest.param(
         "StatefulSet",
