@@ -12,7 +12,6 @@ from bevel_tui.clusters.connect_clusters import connect_some
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.diagnosis.refused_deployments import warn_about_refusals
 from bevel_tui.operations.connections import explain_api_errors
-from bevel_tui.operations.deploy.links.link_plan import list_foreign_endpoints
 from bevel_tui.operations.deploy.links.link_tester import LinkTester
 from bevel_tui.operations.deploy.links.unfinished_network import check_unfinished, find_unfinished
 from bevel_tui.operations.deploy.probe.check_step import STOPPED, check_endpoints, summarize_results
@@ -20,6 +19,7 @@ from bevel_tui.operations.deploy.probe.ledger_health import check_ledger_health,
 from bevel_tui.operations.deploy.propose import list_failed_checks, make_partial_proposal
 from bevel_tui.operations.deploy.run.check_results import CheckResults
 from bevel_tui.operations.deploy.run.check_round import CheckRound
+from bevel_tui.operations.deploy.run.gateway_endpoints import list_foreign_endpoints
 from bevel_tui.operations.deploy.run.reachability_interface import PodVerdict, Reachability
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHold, execute

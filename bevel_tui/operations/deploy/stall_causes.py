@@ -17,6 +17,7 @@ from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.operations.deploy.links import link_plan
 from bevel_tui.operations.deploy.links.link_tester import LinkTester
 from bevel_tui.operations.deploy.probe.check_step import is_served_by
+from bevel_tui.operations.deploy.run.gateway_endpoints import list_gateway_endpoints, list_own_endpoints
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.shared_results import SharedResults
 from bevel_tui.operations.deploy.run.stall_diagnosis import StallDiagnosis
@@ -117,7 +118,7 @@ class StallCauses:
         is_first = all(one.origin != "ledger" for one in select_releases(ctx.plan.steps) if one.id in earlier_ids)
         if step.organization is None or is_first:
             return []
-        endpoints = [one for one in link_plan.list_own_endpoints(ctx.plan.steps) if one.cluster in ctx.clusters]
+        endpoints = [one for one in list_own_endpoints(ctx.plan.steps) if one.cluster in ctx.clusters]
         return link_plan.list_needed_groups(ctx.network, step.organization, endpoints)
 
     def _list_needed_endpoints(self, step: ReleaseStep) -> list[Endpoint]:
@@ -134,8 +135,8 @@ class StallCauses:
             [one.id for one in ctx.plan.steps if isinstance(one, AddressStep | DnsStep) and one.managed]
         )
         unnamed = {ctx.progress.steps[name].cluster for name in unfinished}
-        clusters = {one.cluster for one in (*link_plan.list_own_endpoints(ctx.plan.steps), *needed)} - unnamed
-        endpoints = [one for one in link_plan.list_gateway_endpoints(ctx.plan.steps) if one.cluster in clusters]
+        clusters = {one.cluster for one in (*list_own_endpoints(ctx.plan.steps), *needed)} - unnamed
+        endpoints = [one for one in list_gateway_endpoints(ctx.plan.steps) if one.cluster in clusters]
         if not needed or not endpoints or ctx.options.vantage == "here":
             return _BlockedLinks()
         row = await self._tester.test_from_pod(

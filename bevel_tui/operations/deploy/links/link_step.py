@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 from bevel_tui.operations.deploy.dns.wait_cluster_dns import list_awaited_names, record_names
 from bevel_tui.operations.deploy.links import link_plan
 from bevel_tui.operations.deploy.links.link_tester import LinkRow, LinkTester
+from bevel_tui.operations.deploy.run.gateway_endpoints import list_own_endpoints
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.stall_watch import STALL_SECONDS
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, TaskHold, skip_for
@@ -213,7 +214,7 @@ class _ClusterLinks:
         ctx = self._ctx
         step = self._step
         names = list_awaited_names(ctx, step.cluster) | {one.host for group in self._groups for one in group}
-        names &= {endpoint.host for endpoint in link_plan.list_own_endpoints(ctx.plan.steps)}
+        names &= {endpoint.host for endpoint in list_own_endpoints(ctx.plan.steps)}
         row = self._row = await self._tester.test_from_pod(step.cluster, str(step.namespace), step.endpoints, names)
         record_names(ctx, row.report)
         if row.report.probe_log is None:

@@ -12,6 +12,7 @@ from bevel_tui.clusters.observe import evaluate
 from bevel_tui.operations.deploy.links import link_plan
 from bevel_tui.operations.deploy.links.link_tester import LinkTester
 from bevel_tui.operations.deploy.probe.check_step import STOPPED, summarize_results
+from bevel_tui.operations.deploy.run.gateway_endpoints import list_foreign_endpoints, list_own_endpoints
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.observed.observed_state import ObservedState, select_each
@@ -67,10 +68,10 @@ async def check_unfinished(
 
 
 async def _test_links(run: Run, tester: LinkTester, cluster: str, *, from_pods: bool) -> list[CheckResult]:
-    endpoints = link_plan.list_own_endpoints(run.plan.steps)
+    endpoints = list_own_endpoints(run.plan.steps)
     if not endpoints:
         return []
-    endpoints += link_plan.list_foreign_endpoints(run.proposal)
+    endpoints += list_foreign_endpoints(run.proposal)
     local = await tester.test_from_here(endpoints)
     is_shown = run.options.vantage != "clusters"
     results = [result for result in local.list_results() if result.cluster == cluster and is_shown]

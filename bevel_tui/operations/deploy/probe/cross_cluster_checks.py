@@ -25,12 +25,12 @@ from functools import partial
 
 from bevel_tui.clusters.endpoint_addresses import find_gateway_step
 from bevel_tui.clusters.pod_commands import ClusterPods
-from bevel_tui.operations.deploy.links.link_plan import list_foreign_endpoints
 from bevel_tui.operations.deploy.probe import check_step
 from bevel_tui.operations.deploy.probe.check_step import STOPPED, choose_retry_time, summarize_results
 from bevel_tui.operations.deploy.probe.ledger_health import check_ledger_health, list_ledger_faults
 from bevel_tui.operations.deploy.run.check_results import CheckResults, select_latest
 from bevel_tui.operations.deploy.run.check_round import CheckRound
+from bevel_tui.operations.deploy.run.gateway_endpoints import list_foreign_endpoints
 from bevel_tui.operations.deploy.run.reachability_interface import PodVerdict
 from bevel_tui.operations.deploy.run.run_context import CheckProgress, RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
