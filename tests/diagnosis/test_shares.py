@@ -115,9 +115,9 @@ def test_two_of_two_validators_are_a_risk():
     assert describe_next_failure(read_health(snapshot)) == "losing any validator would stop the ledger"
 
 
-@pytest.mark.parametrize(("reason", "answer"), [("unreachable", "unknown"), ("forbidden", "yes")])
-def test_lost_test_requests_do_not_count_as_healthy(reason, answer):
+@pytest.mark.parametrize("reason", ["unreachable", "forbidden"])
+def test_requests_that_could_not_be_made_do_not_count_as_healthy(reason):
     snapshot = break_nodes({})
     trials = (ClientTrial("channel", "unasked", "allchannel", reason=reason, detail="it failed"),)
     answers = tuple(replace(one, trials=trials) if one.program == "peer" else one for one in snapshot.answers)
-    assert read_health(replace(snapshot, answers=answers)).answer == answer
+    assert read_health(replace(snapshot, answers=answers)).answer == "unknown"

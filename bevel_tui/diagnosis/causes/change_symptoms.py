@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from bevel_tui.diagnosis.catalogue import rank_as_cause
 from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.findings import Diagnosis, Finding
 
@@ -30,10 +31,12 @@ def _is_telling(symptom: Finding) -> bool:
     return symptom.kind != "Ledger" and symptom.code != "CHANGED"
 
 
-def _rank_symptom(symptom: Finding) -> tuple[bool, ...]:
+def _rank_symptom(symptom: Finding) -> tuple[int, ...]:
     """Prefer what a pod shows, and then a traced request, to their effects on workloads and Services.
 
-    A check without a trace comes last, because it only says that a request failed.
+    A check without a trace comes last, because it only says that a request failed. Among equals, the one that would
+    explain the others wins, such as a workload without replicas over its Service without endpoints.
     """
     is_from_check = bool(symptom.facts.check_code)
-    return symptom.severity == "info", symptom.kind != "Pod", symptom.trace is None, is_from_check
+    depth = rank_as_cause(symptom.code)
+    return symptom.severity == "info", symptom.kind != "Pod", symptom.trace is None, is_from_check, depth

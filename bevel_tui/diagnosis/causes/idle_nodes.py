@@ -52,8 +52,9 @@ def _is_reported(cluster: ClusterSnapshot, health: Health, state: NodeState, pro
         return True
     if OUTAGE in codes and state in health.failed_nodes:
         return True
-    has_link = any(broken.state is state for broken in health.broken_links)
-    if has_link and any(one.kind == "Host" and one.name.partition(":")[0] in state.hosts for one in problems):
+    # A node that the others cannot reach is reported at its name, its gateway or its route.
+    has_failed_host = any(one.kind == "Host" and one.name.partition(":")[0] in state.hosts for one in problems)
+    if any(broken.state is state and (broken.host or has_failed_host) for broken in health.broken_links):
         return True
     return not set(_list_items(cluster, health, state)).isdisjoint(map(locate_finding, problems))
 

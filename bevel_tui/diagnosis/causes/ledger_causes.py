@@ -36,7 +36,7 @@ from bevel_tui.diagnosis.rules.ledger_settings import (
     list_configuration_suspects,
 )
 from bevel_tui.diagnosis.rules.manual_changes import list_suspects
-from bevel_tui.diagnosis.rules.outages import OUTAGE, PARTITION, ROUNDS, is_pod_unreachable_from_gateway
+from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, is_pod_unreachable_from_gateway
 from bevel_tui.diagnosis.rules.reachability import choose_finding_code
 from bevel_tui.diagnosis.rules.shortages import AT_LIMIT
 from bevel_tui.records.findings import AnyFinding, FindingDraft
@@ -119,11 +119,21 @@ class LedgerCauses:
         """Return whether a finding merely quotes an unrecognized log line from one of the ledger's running pods.
 
         Such a line is not accepted as the cause of a broken path, nor as a fault in a ledger that passes every test.
+        The same goes for a line of any kind that only reports another node's failure.
         """
         is_own = finding.namespace in self.network.namespaces.get(finding.cluster, ())
-        if finding.code != "POD-LOG" or not is_own or not has_no_remedy(finding):
+        if finding.code != "POD-LOG" or not is_own:
             return False
+        if not has_no_remedy(finding):
+            return self._is_about_failed_partner(finding)
         return self.health.is_impaired or self._is_proven_healthy(finding)
+
+    def _is_about_failed_partner(self, log: FindingDraft) -> bool:
+        """Return whether a log names a host of another organization that has a fault of its own."""
+        faults = (one for one in self.health.broken_links if one.link != "requests" and not one.is_unconfirmed)
+        failed = {one.state.node.namespace for one in faults} - {log.namespace}
+        hosts = (endpoint.host for endpoint in self.network.endpoints if endpoint.service_namespace in failed)
+        return any(host in log.facts.quotation for host in hosts)
 
     def _is_proven_healthy(self, log: FindingDraft) -> bool:
         """Return whether the ledger works, no check has failed, and the node that logged an error is responding."""
@@ -190,10 +200,14 @@ class LedgerCauses:
         return next((f for f in self._findings.values() if f.code in codes and f.name == self.network.name), None)
 
     def find_hanging_link(self, finding: FindingDraft) -> FindingDraft | None:
-        """For a pod's failed connection on a link that drops large packets, return the finding about all such links."""
+        """Return the finding about what leaves a node waiting: links that drop large packets, or a hung chaincode."""
         trace = finding.trace
-        is_on_link = trace is not None and (trace.origin, finding.cluster) in self.health.hanging_links
-        return self.find_outage(PARTITION) if is_on_link else None
+        if trace is not None and (trace.origin, finding.cluster) in self.health.hanging_links:
+            return self.find_outage(PARTITION)
+        peers = {one.state.node.namespace for one in self.list_described_links(finding) if one.link == "blocks"}
+        servers = {one.state.pod for one in self.health.broken_links if one.holds_up_peer}
+        hangs = (one for one in self._findings.values() if one.code == HUNG)
+        return next((hang for hang in hangs if hang.namespace in peers and hang.name in servers), None)
 
     def list_changes(self, finding: FindingDraft) -> Iterator[FindingDraft]:
         """Yield the changes to objects and to the ledger's settings that may explain a finding, most likely first.
@@ -289,6 +303,8 @@ class LedgerCauses:
                 objects = self._list_long_lived_objects((broken.state, *broken.far_ends))
                 yield from (error for error in self._list_blamed(errors, objects) if not is_lost_contact(error))
                 yield from self._list_obstacles(errors, broken.far_ends)
+                blocked = [link for link in self.health.broken_links if link.host and link.state in broken.far_ends]
+                yield from (error for error in errors for link in blocked if _describes(error, link))
             else:
                 yield from self._list_pod_faults(errors, [broken.state])
 

@@ -33,11 +33,12 @@ def name_cause(finding: Finding) -> str:
     """Return a title for a finding's cause, short enough for a list row."""
     if finding.code == "HELM-GONE":  # this code's own title is generic, because it covers every kind
         return clean(f"{'An' if finding.kind[:1] in 'AEIOU' else 'A'} {finding.kind} is missing")
-    if finding.code == "WL-ZERO" and finding.facts.node:
+    code = finding.facts.symptom_code or finding.code
+    if code == "WL-ZERO" and finding.facts.node:
         return "Scaled to 0"
     if is_traced_cause(finding):
         return TRACED_TITLE
-    entry = BY_CODE.get(finding.facts.symptom_code or finding.code)
+    entry = BY_CODE.get(code)
     return clean(entry.title if entry is not None else finding.cause)
 
 

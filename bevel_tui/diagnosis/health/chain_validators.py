@@ -121,6 +121,22 @@ def find_validator_set(shape: LedgerShape, states: Sequence[NodeState]) -> Valid
     return ValidatorSet(tuple(seats), needed, unlisted, rules.find_pause(shape.network, failing))
 
 
+def list_voted_out(shape: LedgerShape, states: Sequence[NodeState]) -> list[NodeState]:
+    """Return the preset's validators that have lost their seats, assuming that no deployment is still adding them.
+
+    A validator that needs other operators' votes may never have had a seat, and a seat without a node may belong to a
+    validator's old key. In these cases, only a removal in the recent blocks counts.
+    """
+    validators = find_validator_set(shape, states)
+    if validators is None:
+        return []
+    if all(seat.state is not None and seat.state.node.managed for seat in validators.seats):
+        return list(validators.unlisted)
+    changes = (change for activity in filter(None, map(find_activity, states)) for change in activity.changes)
+    former = {address for change in changes for address in change.before}
+    return [state for state in validators.unlisted if (own := find_activity(state)) and own.address in former]
+
+
 def _build_seat(address: str, state: NodeState | None, blocks: Sequence[BlockSummary]) -> Seat:
     missed = 0
     for previous, block in pairwise(blocks):

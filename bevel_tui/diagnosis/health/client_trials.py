@@ -7,6 +7,8 @@ and chaincodes, so a peer that has just started may refuse a plan that it will s
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import product
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.health.model import Answer, BrokenLink
@@ -64,6 +66,34 @@ def find_unloaded_channel(state: NodeState) -> BrokenLink | None:
         return None
     reason = f"{state.node} has not loaded channel {join_names(unloaded, most=3)}"
     return BrokenLink("channel", state, reason, tuple(unloaded), step=LOAD_STEP)
+
+
+def find_lost_endorser(state: NodeState, services: Sequence[Service]) -> BrokenLink | None:
+    """Detect a peer that leaves its organization out of its own plan, although the preset's policy could use it.
+
+    A peer needs no gossip to know itself, so it cannot run the committed definition, or the policy has been changed.
+    """
+    organization = state.node.organization
+    for service, trial in product(services, list_trials(state)):
+        is_planned = any(organization in layout for layout in trial.layouts)
+        if not _is_plan_for(trial, service) or is_planned or trial.asked < state.settled:
+            continue
+        if any(_can_stand_in(service.quorum, organization, set(layout)) for layout in trial.layouts):
+            reason = f"{service.name} cannot be endorsed by {state.node}"
+            evidence = f"its own endorsement plan only has {'; '.join(map(join_names, trial.layouts[:3]))}"
+            link = BrokenLink("chaincode", state, reason, (service.channel,), service.contract, error=evidence)
+            return replace(link, is_refusal=True, serves_clients=True)
+    return None
+
+
+def _can_stand_in(quorum: NodeQuorum, organization: str, layout: set[str]) -> bool:
+    """Return whether an organization could take the place of one in a layout."""
+
+    def is_met(organizations: set[str]) -> bool:
+        return quorum.is_met({node for node in quorum.list_nodes() if node.organization in organizations})
+
+    remainders = (layout - {replaced} for replaced in layout)
+    return any(is_met(others | {organization}) and not is_met(others) for others in remainders)
 
 
 def list_refusals(state: NodeState) -> list[ClientTrial]:
@@ -225,6 +255,15 @@ def has_only_lost_requests(state: NodeState) -> bool:
         return False
     has_served_clients = any(counts.step == "ordering" and counts.passed_at for counts in state.requests)
     return not has_served_clients and all(read.state != "answers" for read in state.relayed)
+
+
+def has_tested_no_client(states: Sequence[NodeState]) -> bool:
+    """Return whether none of our own requests could be made, and no real client's request has succeeded instead.
+
+    This only concerns channels. A chain's RPC endpoints are also called by the checks, as a client would call them.
+    """
+    outcomes = {trial.outcome for state in states for trial in list_trials(state) if trial.channel}
+    return outcomes == {"unasked"} and not any(counts.is_passing for state in states for counts in state.requests)
 
 
 def describe_untested(states: Sequence[NodeState]) -> str:

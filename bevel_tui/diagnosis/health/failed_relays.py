@@ -20,21 +20,31 @@ def find_unreached(observations: Sequence[Observation]) -> frozenset[Partners]:
     return frozenset((sender, partner) for sender, partner in lost)
 
 
+def _find_explaining_link(health: Health, partners: Sequence[str], fault: ConnectionFault | None) -> BrokenLink | None:
+    """Return the broken link that is the reason why a query from one organization to another was lost."""
+    may_be_slow = fault is not None and "program" in fault.suspects
+    for broken in health.broken_links:
+        owner = broken.state.node.organization
+        if broken.shuts_out_partners and owner == partners[1]:
+            return broken
+        if broken.holds_up_peer and may_be_slow and owner in partners:
+            return broken
+    return None
+
+
 def list_unexplained_relays(health: Health) -> list[ConnectionFault]:
-    """Return the faults of the relayed queries whose target has no broken link that would explain them."""
-    obstructed = {one.state.node.organization for one in health.broken_links if one.host or one.link == "certificate"}
+    """Return the faults of the relayed queries that no broken link explains."""
     relays = (fault for fault in health.faults if fault.failure.source == "relay")
-    return [fault for fault in relays if fault.failure.organizations[1] not in obstructed]
+    return [fault for fault in relays if not _find_explaining_link(health, fault.failure.organizations, fault)]
 
 
 def describe_failed_relays(health: Health, unreached: Sequence[Partners]) -> str:
     """Return a clause about the first of these pairs, which states its cause if that is known."""
-    sender, partner = min(unreached)
-    for broken in health.broken_links:
-        if broken.host and broken.state.node.organization == partner:
-            return broken.reason
-    failures = (fault.failure for fault in health.faults if fault.failure.organizations == (sender, partner))
-    failure = next(failures, None)
+    sender, partner = partners = min(unreached)
+    fault = next((fault for fault in health.faults if fault.failure.organizations == partners), None)
+    if broken := _find_explaining_link(health, partners, fault):
+        return broken.reason
+    failure = fault.failure if fault else None
     if failure and failure.outcome in ("certificate", "not-tls"):
         return f"TLS handshakes between the peers of {sender} and {partner} are failing"
     if failure and failure.outcome == "silent":
@@ -51,12 +61,11 @@ def add_relay_links(health: Health, unreached: frozenset[Partners]) -> Health:
     It replaces a link that only counts the failed requests of the peer's clients.
     """
     links = {broken.state.node: broken for broken in health.broken_links}
-    faulty = {node.organization for node, broken in links.items() if broken.link == "chaincode"}
     for fault in list_unexplained_relays(health):
         failure = fault.failure
         sender, partner = failure.organizations
-        is_explained = failure.direction in health.cuts or ("program" in fault.suspects and faulty & {sender, partner})
-        if (sender, partner) not in unreached or failure.outcome not in {*LOST, "answer"} or is_explained:
+        is_cut = failure.direction in health.cuts
+        if (sender, partner) not in unreached or failure.outcome not in {*LOST, "answer"} or is_cut:
             continue
         for state in (one for one in health.nodes if one.node.organization == sender and one.relayed):
             if state.node in links and links[state.node].link != "requests":

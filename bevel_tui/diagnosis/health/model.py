@@ -93,6 +93,7 @@ class BrokenLink:
     - `is_unconfirmed`: the fault is suspected but not confirmed.
     - `step`: the step at which client requests fail.
     - `is_refusal`: the node rejects these requests immediately.
+    - `serves_clients`: the node does not vote or endorse, but still passes on its clients' transactions.
     - `host`, `check`: set if a check detected the fault.
     - `fault`: set if a forwarded query detected it.
     """
@@ -107,9 +108,21 @@ class BrokenLink:
     is_unconfirmed: bool = False
     step: str = ""
     is_refusal: bool = False
+    serves_clients: bool = False
     host: str = ""
     check: CheckResult | None = field(default=None, repr=False)
     fault: ConnectionFault | None = field(default=None, repr=False)
+
+    @property
+    def shuts_out_partners(self) -> bool:
+        """Whether other organizations cannot open a connection to the node."""
+        return bool(self.host) or self.link == "certificate"
+
+    @property
+    def holds_up_peer(self) -> bool:
+        """Whether calls to a chaincode hang. The peer's commits and its other requests then wait for them."""
+        is_hung_server = self.link == "program" and self.state.node.role == "chaincode"
+        return is_hung_server or (self.link == "chaincode" and not self.is_refusal)
 
     @property
     def is_at_ingress(self) -> bool:

@@ -74,7 +74,7 @@ def list_observations(
         connected = list_connected_clusters(shape, health.nodes, channel)
         yield from (Observation("peers", *direction, "ok", is_new=False) for direction in connected)
     for broken in health.broken_links:
-        if broken.link == "chaincode" and not broken.is_refusal:  # a stuck call also holds up the peer's other requests
+        if broken.holds_up_peer:
             stall = Observation("counters", broken.state.cluster, broken.state.cluster, "silent", error=broken.error)
             yield replace(stall, organizations=(broken.state.node.organization,), narrowed_to=("program",))
 

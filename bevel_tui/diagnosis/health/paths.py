@@ -6,9 +6,9 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import product
 
-from bevel_tui.diagnosis.health.chain_validators import find_activity
+from bevel_tui.diagnosis.health.chain_validators import find_activity, list_voted_out
 from bevel_tui.diagnosis.health.changing_voters import list_changing_voters, list_joining_channels
-from bevel_tui.diagnosis.health.client_trials import find_unloaded_channel
+from bevel_tui.diagnosis.health.client_trials import find_lost_endorser, find_unloaded_channel
 from bevel_tui.diagnosis.health.forks import find_diverged_nodes
 from bevel_tui.diagnosis.health.joined_chain import find_chain_link
 from bevel_tui.diagnosis.health.lagging_voters import find_lagging_voter
@@ -18,6 +18,7 @@ from bevel_tui.diagnosis.messages.failed_connections import INVALID_CERTIFICATE
 from bevel_tui.diagnosis.object_fields import find_service_pods
 from bevel_tui.diagnosis.relations.failed_checks import infer_trace, locate_failure
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
+from bevel_tui.diagnosis.relations.new_members import has_unfinished_change
 from bevel_tui.diagnosis.relations.rollouts import WRONG_CERTIFICATE
 from bevel_tui.reachability.channel_health import ChannelHealth
 from bevel_tui.reachability.trace.failures import CHECKED_HOPS
@@ -52,6 +53,7 @@ class PathEvaluator:
         self._network = network
         self._shape = shape
         self._states = health.nodes
+        self._voted_out = list_voted_out(shape, health.nodes)
         self._changing_voters = list_changing_voters(snapshot, network, health.nodes)
         # a different genesis block explains different hashes
         self._diverged = {} if list_other_ledgers(snapshot) else find_diverged_nodes(snapshot, network, health)
@@ -91,7 +93,7 @@ class PathEvaluator:
             finders = [self._find_chain_link, *finders[finders.index(self._find_failed_check) :]]
         elif state.settled <= self._snapshot.taken:
             finders = [self._find_missing_channels, self._find_missing_vote, self._find_left_channel, *finders]
-            finders.append(self._find_lagging_voter)
+            finders += (self._find_lagging_voter, self._find_lost_share)
         elif state.node.role == "peer" and any(counts.refused for counts in state.requests):
             finders.insert(0, self._find_missing_channels)  # a peer opens its ledgers before it handles a request
         for find in (find_unloaded_channel, self._find_invalid_certificate, *finders):
@@ -133,12 +135,24 @@ class PathEvaluator:
     def _find_unlisted_key(self, state: NodeState) -> BrokenLink | None:
         """Detect a validator whose key is not in the validator set, but only if the chain has halted.
 
-        While blocks are being produced, the validator may just be waiting to be admitted.
+        For a chain that is running, see `_find_lost_share`.
         """
         is_halted = any(one.is_unlisted and self._shape.is_overdue(one.block_age) for one in state.figures)
         if state.node.role != "validator" or not is_halted:
             return None
         return BrokenLink("vote", state, f"{state.node} is using a key that is not in the validator set")
+
+    def _find_lost_share(self, state: NodeState) -> BrokenLink | None:
+        """Detect a node that the ledger no longer uses as a voter or an endorser, although the preset does.
+
+        Only the inventory tells whether an unfinished change has yet to give it that share.
+        """
+        has_inventory = any(cluster.knows("ConfigMap") for cluster in self._snapshot.clusters)
+        if not has_inventory or has_unfinished_change(self._snapshot, self._network):
+            return None
+        if state in self._voted_out:
+            return BrokenLink("vote", state, f"{state.node} is not in the validator set", serves_clients=True)
+        return find_lost_endorser(state, self._shape.services)
 
     def _find_shared_key(self, state: NodeState) -> BrokenLink | None:
         """Detect a node that has another one's key. Their peers only accept whichever connects first."""

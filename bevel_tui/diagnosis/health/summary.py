@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from bevel_tui.diagnosis.health.client_trials import has_tested_no_client
 from bevel_tui.diagnosis.health.judge.consensus import list_needed_outsiders
 from bevel_tui.diagnosis.health.judge.evidence import Evidence
 from bevel_tui.diagnosis.health.lagging_voters import find_leader
@@ -46,6 +47,8 @@ def summarize_verdict(health: Health, evidence: Evidence) -> Health:
     has_suspicion = health.blocked or evidence.obstacles or any(link.is_unconfirmed for link in health.broken_links)
     if has_suspicion and all(client.answer != "yes" for client in clients):
         doubts += (client.reason for client in clients if client.answer == "unknown")
+    if not doubts and has_tested_no_client(health.nodes):
+        doubts.append("no request could be made as a client")
     if not doubts:
         return replace(health, reason=describe_restriction(health))
     doubt = doubts[0] + _describe_doubtful_channels(health.verdict.quorums)

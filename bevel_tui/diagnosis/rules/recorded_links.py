@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
@@ -13,30 +14,53 @@ from bevel_tui.diagnosis.relations.network_presence import (
     list_rendered,
     shows_releases,
 )
-from bevel_tui.records.checks import LINK_CHECK
+from bevel_tui.records.checks import LINK_CHECK, CheckResult
 from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.findings import LINK_FINDING, FindingDraft
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
 from bevel_tui.text.display.time_formats import format_period
+from bevel_tui.text.enumerations import join_names
 
 
 @snapshot_rule
 def report_recorded_links(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report NET-LINK with the age of its test, unless the deployment has been finished from another machine since."""
-    networks = {network.name: network for network in snapshot.networks}
-    for result in snapshot.checks:
-        network = networks.get(result.facts.get("network", "")) if result.id == LINK_CHECK else None
-        if network is None or not any(_is_unfinished(network, cluster) for cluster in snapshot.clusters):
-            continue
-        age = format_period(snapshot.taken - (result.checked_at or snapshot.taken))
-        finding = ClusterItem(result.vantage, "Path", "", result.target).report(
-            LINK_FINDING,
-            f"When the deployment last tested it, {age} ago, {result.summary}.",
-            result.remedy or "",
-            command=bevel_tui_command(network.name, "check"),
-            severity="error" if result.status == "failed" else "warning",
-        )
-        yield replace(finding, trace=result.trace)
+    for network in snapshot.networks:
+        links = [one for one in snapshot.checks if one.id == LINK_CHECK and one.facts.get("network") == network.name]
+        if links and any(_is_unfinished(network, cluster) for cluster in snapshot.clusters):
+            yield from (_report_fault(snapshot, network, group) for group in _group_by_fault(links))
+
+
+def _group_by_fault(links: Sequence[CheckResult]) -> Iterable[list[CheckResult]]:
+    """Group the links that fail in the same way and have an end in common, as they do at one cluster's firewall."""
+    groups: dict[tuple[str | None, ...], list[CheckResult]] = {}
+    for link in sorted(links, key=lambda link: link.status != "failed"):
+        alike = [other for other in links if _identify_failure(other) == _identify_failure(link)]
+        ends = Counter(end for other in alike for end in {other.vantage, other.cluster})
+        common_end = max(sorted({link.vantage, link.cluster}), key=ends.__getitem__)
+        groups.setdefault((*_identify_failure(link), common_end), []).append(link)
+    return groups.values()
+
+
+def _identify_failure(link: CheckResult) -> tuple[str | None, ...]:
+    return link.code, link.facts.get("reason")
+
+
+def _report_fault(snapshot: Snapshot, network: NetworkFacts, links: Sequence[CheckResult]) -> FindingDraft:
+    first, *others = links
+    age = format_period(snapshot.taken - (first.checked_at or snapshot.taken))
+    directions = join_names([f"from {link.vantage} to {link.cluster}" for link in others], most=3)
+    also = f" (also {directions})" if others else ""
+    # The rules for one origin share their introduction.
+    lines = dict.fromkeys((link.vantage, line) for link in links for line in (link.remedy or "").splitlines())
+    finding = ClusterItem(first.vantage, "Path", "", first.target).report(
+        LINK_FINDING,
+        f"When the deployment last tested it, {age} ago, {first.summary}{also}.",
+        "\n".join(line for _, line in lines),
+        command=bevel_tui_command(network.name, "check"),
+        severity="error" if first.status == "failed" else "warning",
+    )
+    return replace(finding, trace=first.trace)
 
 
 def _is_unfinished(network: NetworkFacts, cluster: ClusterSnapshot) -> bool:

@@ -99,7 +99,8 @@ def _judge_entry_nodes(evidence: Evidence, entries: Sequence[NodeState]) -> Avai
     if all(state.state == "down" for state in entries):
         return Availability("no", describe_failures(entries))
     reasons = {state.node: describe_failures([state]) for state in entries if state.state == "down"}
-    reasons |= {link.state.node: link.reason for link in evidence.links if not link.is_unconfirmed}
+    faults = [link for link in evidence.links if not (link.is_unconfirmed or link.serves_clients)]
+    reasons |= {link.state.node: link.reason for link in faults}
     usable = [state for state in entries if state.node not in reasons]
     if not usable:
         return Availability("no", join_reasons(reasons[state.node] for state in entries))
@@ -109,8 +110,10 @@ def _judge_entry_nodes(evidence: Evidence, entries: Sequence[NodeState]) -> Avai
     if all(state.node in waiting for state in usable):
         return Availability("unknown", waiting[usable[0].node])
     reads = [read for state in usable for read in state.relayed]
-    reached = {read.partner for read in reads if read.state == "answers"}
+    settled = {read.partner for read in reads if read.state == "answers"}
+    # A partner's own fault leaves no doubt about this organization. The endorsement judge has counted without it.
+    settled.update(link.state.node.organization for link in faults if link.shuts_out_partners or link.holds_up_peer)
     for read in reads:
-        if read.partner not in reached:
+        if read.partner not in settled:
             return Availability("unknown", f"connectivity from {read.organization} to {read.partner} is unconfirmed")
     return YES
