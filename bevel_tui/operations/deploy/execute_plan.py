@@ -7,7 +7,7 @@ from collections.abc import Hashable, Iterable, Mapping
 
 from bevel_tui.operations.deploy.install.rolling_restart import order_node_changes
 from bevel_tui.operations.deploy.links.link_step import choose_hold_limit, prepare_link_tests
-from bevel_tui.operations.deploy.probe.cross_cluster_checks import cancel_early_checks, plan_final_checks
+from bevel_tui.operations.deploy.probe.cross_cluster_checks import plan_final_checks
 from bevel_tui.operations.deploy.run.handoffs import Handoffs
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
@@ -100,7 +100,6 @@ async def execute_plan(run: Run, ctx: RunContext, steps: tuple[Step, ...]) -> No
         await run.stalls.stop_searches()
         await causes.close()
         await links.tester.close()
-        await cancel_early_checks(ctx)
 
 
 async def _order_steps(ctx: RunContext, steps: tuple[Step, ...]) -> None:

@@ -7,7 +7,7 @@ These steps check one cluster each, from this machine. The checks that involve a
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Callable, Collection
+from collections.abc import AsyncIterator, Collection
 from dataclasses import replace
 from functools import partial
 
@@ -33,10 +33,10 @@ from bevel_tui.tasks import gather_or_stop, run_tasks
 STOPPED = Result("cancelled", "stopped while checking")
 
 
-async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunContext, CheckStep], None]) -> Result:
+async def perform(ctx: RunContext, step: CheckStep) -> Result:
     """Check each component once its release has finished, retrying failed checks as configured in the preset.
 
-    `answered` is called if all checks pass, which may be before the last releases have finished. Raises ApiError.
+    Raises ApiError.
     """
     ctx.tools.reach.report_retry = lambda result, seconds: ctx.emit(CheckRetried(result=result, seconds_left=seconds))
     needs = ctx.progress.needs.get(step.id, ())
@@ -45,7 +45,7 @@ async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunConte
         return skip_for(await ctx.progress.wait_for_failure(needs))
 
     async def check_unless_skipped() -> Result:
-        async with run_tasks(_check_components(ctx, step, answered), skip_after_failure()) as tasks:
+        async with run_tasks(_check_components(ctx, step), skip_after_failure()) as tasks:
             await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
             return next(task for task in tasks if task.done()).result()
 
@@ -81,9 +81,7 @@ async def _has_caught_up_since(ctx: RunContext, step: CheckStep) -> bool:
     return bool(progressing_ids) and await wait_until_caught_up(ctx, step, progressing_ids)
 
 
-async def _check_components(
-    ctx: RunContext, step: CheckStep, answered: Callable[[RunContext, CheckStep], None]
-) -> Result:
+async def _check_components(ctx: RunContext, step: CheckStep) -> Result:
     needs = ctx.progress.needs.get(step.id, ())
     retry = choose_retry_time(ctx.network)
     must_wait = ctx.progress.find_unfinished(needs) or _list_rebuilding_candidates(ctx, needs)
@@ -94,8 +92,6 @@ async def _check_components(
         result = await _check_once(ctx, step, 0.0)
     if result.outcome == "failed" and await _has_caught_up_since(ctx, step):
         result = await _check_once(ctx, step, retry)
-    if result.outcome == "ok":
-        answered(ctx, step)
     await ctx.progress.wait_for_success(needs)
     if result.outcome == "failed":
         await _report_crashing_pods(ctx, step)

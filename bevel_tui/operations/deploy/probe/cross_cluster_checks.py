@@ -12,8 +12,7 @@ A network's first deployment, and one that recovers it, also sends a test transa
 `bevel-tui check --transaction`, unless the chain belongs to others.
 
 If nothing has failed so far, all checks run concurrently. This saves time because an idle chain may produce only one
-block per minute, and the transaction triggers a block. The pods start even earlier, as soon as every component has
-responded, without waiting for the last releases (see `start_early_checks`).
+block per minute, and the transaction triggers a block.
 """
 
 from __future__ import annotations
@@ -87,29 +86,6 @@ def plan_final_checks(proposal: Proposal, steps: Iterable[Step]) -> CheckProgres
     )
 
 
-def start_early_checks(ctx: RunContext, answered: CheckStep) -> None:
-    """Record that a cluster has passed the checks that run from this machine.
-
-    Once all clusters have passed them, start the in-cluster checks. `perform` picks up the results. If the run does not
-    get that far, `cancel_early_checks` cleans up.
-    """
-    ctx.checks.answered_clusters.add(answered.cluster)
-    if {step.cluster for step in ctx.checks.final_steps} <= ctx.checks.answered_clusters:
-        for step in ctx.checks.final_steps:
-            _start_early_pod(ctx, step)
-
-
-def _start_early_pod(ctx: RunContext, step: CheckStep) -> None:
-    checks = ctx.checks
-    if step.cluster not in checks.early_pods and not checks.results.has_local_failure and _should_check_inside(ctx):
-        checks.early_pods[step.cluster] = asyncio.ensure_future(_probe_from_pod(ctx, step))
-
-
-async def cancel_early_checks(ctx: RunContext) -> None:
-    """Cancel the checks started by `start_early_checks`, and wait until their pods are deleted."""
-    await stop_tasks(*ctx.checks.early_pods.values())
-
-
 def _should_check_inside(ctx: RunContext) -> bool:
     vantage = ctx.options.vantage
     if vantage is not None:
@@ -140,10 +116,6 @@ def _has_final_results(ctx: RunContext) -> bool:
     return not results.has_local_failure and platform(ctx.network.platform.type).checks().is_synchronized(results.local)
 
 
-async def _probe_from_pod(ctx: RunContext, step: CheckStep) -> PodVerdict:
-    return await ctx.tools.reach.inside(ctx.access(step), ctx.checks.results, ctx.network.probe.retry)
-
-
 async def _check_after_closing(ctx: RunContext, step: CheckStep) -> list[CheckResult]:
     """List what outsiders may have obtained before `close` secured a cluster's organizations.
 
@@ -159,7 +131,7 @@ async def _check_after_closing(ctx: RunContext, step: CheckStep) -> list[CheckRe
 async def perform(ctx: RunContext, step: CheckStep) -> Result:
     """Run a check step, which is either part of the plan or a final check. Raises ApiError."""
     if step not in ctx.checks.final_steps:
-        return await check_step.perform(ctx, step, start_early_checks)
+        return await check_step.perform(ctx, step)
     ctx.checks.final_round = ctx.checks.final_round or _FinalRound(ctx)
     results = await ctx.cancel.unless_stopped(ctx.checks.final_round.run_share(step))
     if results is None:
@@ -174,7 +146,8 @@ class _FinalRound(CheckRound):
     def __init__(self, ctx: RunContext) -> None:
         super().__init__(ctx.plan.network_name, ctx.tools.reach, ctx.checks.results)
         self._ctx = ctx
-        #: By cluster: the transactions that its step has sent early, and when it has checked the nodes.
+        #: By cluster: what its step has started ahead of its turn, and when it has checked the nodes.
+        self._early_pods: dict[str, asyncio.Future[PodVerdict]] = {}
         self._early_transactions: dict[str, asyncio.Future[list[CheckResult]]] = {}
         self._checked_at: dict[str, float] = {}
 
@@ -182,7 +155,7 @@ class _FinalRound(CheckRound):
         try:
             return await super().run_share(step)
         finally:  # a retry must not reuse the work that this attempt has started early
-            await stop_tasks(self._ctx.checks.early_pods.pop(step.cluster, None))
+            await stop_tasks(self._early_pods.pop(step.cluster, None))
             await stop_tasks(self._early_transactions.pop(step.cluster, None))
 
     def report(self, step: CheckStep, result: CheckResult) -> None:
@@ -197,7 +170,8 @@ class _FinalRound(CheckRound):
         await wait_until_caught_up(ctx, step, _list_awaited_nodes(ctx))
         if ctx.checks.needs_transaction and self.is_first(step) and not self.results.has_local_failure:
             self._early_transactions[step.cluster] = asyncio.ensure_future(self.reach.transactions(self.results))
-        _start_early_pod(ctx, step)
+        if _should_check_inside(ctx) and not self.results.has_local_failure:
+            self._early_pods[step.cluster] = asyncio.ensure_future(self._run_pod(step))
         if not _has_final_results(ctx):
             await self._check_nodes(step, ctx.network.probe.retry)
         self._checked_at[step.cluster] = asyncio.get_running_loop().time()
@@ -212,13 +186,15 @@ class _FinalRound(CheckRound):
 
     async def probe_from_pod(self, step: CheckStep) -> PodVerdict | None:
         """Use the early pod's report, unless it shows a problem, because the nodes may still have been connecting."""
-        early_pods = self._ctx.checks.early_pods
-        if step.cluster in early_pods:
-            evaluate_pod = await early_pods[step.cluster]
-            await asyncio.wait(early_pods.values())  # only the other reports show which peers are missing
+        if step.cluster in self._early_pods:
+            evaluate_pod = await self._early_pods[step.cluster]
+            await asyncio.wait(self._early_pods.values())  # only the other reports show which peers are missing
             if not any(map(self._may_be_premature, evaluate_pod())):
                 return evaluate_pod
-        return await _probe_from_pod(self._ctx, step) if _should_check_inside(self._ctx) else None
+        return await self._run_pod(step) if _should_check_inside(self._ctx) else None
+
+    async def _run_pod(self, step: CheckStep) -> PodVerdict:
+        return await self.reach.inside(self._ctx.access(step), self.results, self._ctx.network.probe.retry)
 
     def _may_be_premature(self, result: CheckResult) -> bool:
         is_connecting = result.code == "ledger-missing-peers" and not self.results.has_local_failure

@@ -22,7 +22,6 @@ from bevel_tui.operations.deploy.run.check_results import CheckResults
 from bevel_tui.operations.deploy.run.check_round import CheckRound
 from bevel_tui.operations.deploy.run.event_log import Emitter
 from bevel_tui.operations.deploy.run.handoffs import Handoffs
-from bevel_tui.operations.deploy.run.reachability_interface import PodVerdict
 from bevel_tui.operations.deploy.run.stall_watch import StallWatch
 from bevel_tui.operations.deploy.run.step_results import Progress
 from bevel_tui.operations.deploy.run.step_tools import StepTools
@@ -74,10 +73,6 @@ class CheckProgress:
     results: CheckResults = field(default_factory=CheckResults)
     #: The round that the final steps share, once the first of them has started.
     final_round: CheckRound | None = None
-    #: The clusters whose components have passed all checks from this machine.
-    answered_clusters: set[str] = field(default_factory=set)
-    #: The probe pods that have started ahead of their turn in that round, by cluster.
-    early_pods: dict[str, asyncio.Future[PodVerdict]] = field(default_factory=dict)
 
     @property
     def pending_mark(self) -> str | None:

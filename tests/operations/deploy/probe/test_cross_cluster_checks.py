@@ -151,27 +151,14 @@ def with_join(harness: Any) -> None:
     harness.plan = MemoryPlan((*steps[:-1], join, steps[-1]))
 
 
-async def test_probe_pods_start_before_the_last_release_ends(harness: Any) -> None:
-    with_join(harness)
-    jobs: list[dict[str, Any]] = []
-    east = harness.clusters["east"].objects
-    harness.reach.before_probe = lambda: jobs.append(
-        east.get(("batch/v1", "Job", "alpha", "join"), {}).get("status", {})
-    )
-    events = await harness.run()
-    assert events[-1].exit_code == 0
-    assert jobs == [{}]
-    assert paths(events) == {"east -> east": "ok"}
-
-
-async def test_a_failed_release_ends_early_checks_from_pods(harness: Any) -> None:
+async def test_no_probe_pod_starts_after_a_failed_release(harness: Any) -> None:
     with_join(harness)
     harness.clusters["east"].failing.add("join")
     harness.reach.before_probe = lambda: None
     begun = asyncio.get_running_loop().time()
     events = await harness.run()
     assert finished(events)["east/matrix"].outcome == "skipped"
-    assert harness.reach.probed_clusters == ["east"]
+    assert harness.reach.probed_clusters == []
     assert asyncio.get_running_loop().time() - begun < 100.0
 
 
