@@ -9,7 +9,7 @@ import asyncio
 from collections.abc import AsyncGenerator, AsyncIterator, Iterator, Mapping, Sequence
 from contextlib import AsyncExitStack, aclosing, asynccontextmanager, contextmanager
 
-from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
+from bevel_tui.clusters.ca_certificates import read_trusts
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.endpoint_addresses import locate_endpoints
@@ -89,12 +89,10 @@ class ClusterLedger(ClusterPods):
         """
         access = self._clusters.get(cluster)
         dialing_cluster = access or next(iter(self._clusters.values()))
-        certificates: dict[str, str] = {}
-        tokens: dict[str, str] = {}
+        trusts: dict[str, Trust] = {}
         if access is not None:
             endpoints = await locate_endpoints(endpoints, access.client, self._plan)
-            certificates = await read_ca_certificates(access, endpoints)
-            tokens = await read_tokens(access, endpoints)
+            trusts = await read_trusts(access, endpoints)
         dialer = await read_dialer(dialing_cluster)
         resolver = make_resolver(dialing_cluster, self._network, dialer)
 
@@ -104,11 +102,10 @@ class ClusterLedger(ClusterPods):
             via = endpoint.host
             if f"{endpoint.host}:{endpoint.port}" not in dialer.routes and not is_ip(endpoint.host):
                 via = choose_address((await resolver.lookup(endpoint.host)).addresses, endpoint.host)
-            pem = certificates.get(endpoint.id)
             return NodeAccess(
                 endpoint,
                 Target(endpoint.host, endpoint.port, via, dialer, self._network.probe.timeout, self._sockets),
-                None if pem is None else Trust(pem, endpoint.certificate_names, tokens.get(endpoint.id)),
+                trusts.get(endpoint.id),
             )
 
         return list(await gather_or_stop(*map(reach, endpoints)))

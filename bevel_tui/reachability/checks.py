@@ -62,9 +62,8 @@ async def check_cluster(
     service_ports: Sequence[int] | None,
     resolver: Resolver,
     dialer: Dialer,
-    trust: Mapping[str, str],
+    trust: Mapping[str, Trust],
     probes: Mapping[str, ProtocolProbe],
-    tokens: Mapping[str, str] | None = None,
     timeout: float = 5.0,  # noqa: ASYNC109 - of one attempt, part of the evidence
     retry: float = 0.0,
     service: str = "gateway",
@@ -86,8 +85,7 @@ async def check_cluster(
 
     - `addresses`, `service_ports` and `source_ranges` come from the gateway's Service. `service_ports` is None if the
       Service does not exist.
-    - `trust` holds CA certificates (PEM) and `tokens` holds bearer tokens, both by endpoint ID. `ready` may add to
-      both.
+    - `trust` holds the CA certificates and bearer tokens by endpoint ID. `ready` may add to it.
     - Failed checks are retried until `retry` seconds after the last component became `ready`. Retries stop earlier if
       the component itself keeps reporting the same failure.
     - `sockets` limits concurrent connections across several clusters.
@@ -111,7 +109,6 @@ async def check_cluster(
         source_ranges=source_ranges,
         dialer=dialer,
         trust=trust,
-        tokens={} if tokens is None else tokens,
         probes={**connection_probes.CONNECTIONS, **probes},
         timeout=timeout,
         retry=retry,
@@ -139,8 +136,7 @@ class _ClusterChecks:
     ports: tuple[int, ...] | None
     source_ranges: Sequence[str]
     dialer: Dialer
-    trust: Mapping[str, str]
-    tokens: Mapping[str, str]
+    trust: Mapping[str, Trust]
     probes: Mapping[str, ProtocolProbe]
     timeout: float
     deadline: float
@@ -271,7 +267,7 @@ class _ClusterChecks:
         await self._wait_for_start(None)  # the node's peers must be up too
 
         async def query_node(check: str, ask: Ask) -> CheckOutcome:
-            verdict = await self._run_probe(check, endpoint, ask(endpoint, target, self._trust(endpoint)))
+            verdict = await self._run_probe(check, endpoint, ask(endpoint, target, self.trust.get(endpoint.id)))
             if verdict.status != "warning":
                 return verdict
             return replace(verdict, remedy=self.remedies.restart(endpoint))
@@ -287,14 +283,14 @@ class _ClusterChecks:
         A failed request proves nothing and is already reported by the protocol check, so this check is then skipped.
         """
         ask = self.exposure_probes[endpoint.probe]
-        verdict = await self._run_probe(EXPOSURE_ROUTE, endpoint, ask(endpoint, target, self._trust(endpoint)))
+        verdict = await self._run_probe(EXPOSURE_ROUTE, endpoint, ask(endpoint, target, self.trust.get(endpoint.id)))
         if verdict.status == "failed":
             return CheckOutcome("skipped", f"not checked: {verdict.words}", verdict.evidence)
         return replace(verdict, facts={**verdict.facts, "organization": endpoint.organization})
 
     async def _check_protocol(self, endpoint: Endpoint, target: Target) -> CheckOutcome:
         ask = self.probes[endpoint.probe].ask
-        verdict = await self._run_probe("protocol", endpoint, ask(endpoint, target, self._trust(endpoint)))
+        verdict = await self._run_probe("protocol", endpoint, ask(endpoint, target, self.trust.get(endpoint.id)))
         return _record_address(verdict, target)
 
     async def _check_connection(self, endpoint: Endpoint, target: Target, has_fallback: bool) -> CheckOutcome:
@@ -499,12 +495,10 @@ class _ClusterChecks:
             remedy = self.remedies.probe("trust", endpoint)
             return CheckOutcome("skipped", summary, (), remedy, code="tls-trust")
         alpn = self.probes[endpoint.probe].alpn
-        verdict = await self._run_probe("tls-handshake", endpoint, tls.tls(target, self._trust(endpoint), alpn=alpn))
+        verdict = await self._run_probe(
+            "tls-handshake", endpoint, tls.tls(target, self.trust.get(endpoint.id), alpn=alpn)
+        )
         return _record_address(verdict, target)
-
-    def _trust(self, endpoint: Endpoint) -> Trust | None:
-        pem = self.trust.get(endpoint.id)
-        return None if pem is None else Trust(pem, endpoint.certificate_names, self.tokens.get(endpoint.id))
 
     async def _run_probe(
         self, check: str, endpoint: Endpoint, probe: Coroutine[object, object, ProbeResult]

@@ -27,6 +27,7 @@ from bevel_tui.reachability.checks import check_cluster
 from bevel_tui.reachability.dns.answers import Server
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.protocols.dialer import Dialer
+from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.reachability.routes.objects import RouteObjects
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.gateways.facts import AMBASSADOR_API
@@ -153,7 +154,8 @@ class World:
             return RouteObjects(self.kind, objects, self.certificates)  # type: ignore[arg-type]
 
         resolver = Resolver(self.dialer, authorities=(Server.parse(self.dns.where),), timeout=5.0)
-        trust = {e.id: self.pem for e in endpoints if e.trust} if self.trust is None else self.trust
+        pems = {e.id: self.pem for e in endpoints if e.trust} if self.trust is None else self.trust
+        trust = {e.id: Trust(pems[e.id], e.certificate_names) for e in endpoints if e.id in pems}
         return [
             result
             async for result in check_cluster(

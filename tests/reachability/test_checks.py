@@ -20,6 +20,7 @@ from bevel_tui.reachability.dns.answers import Server
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.protocols import address_families
 from bevel_tui.reachability.protocols.dialer import Dialer
+from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import ClusterFact, Endpoint, ObjectRef
 from bevel_tui.views.hosts.host_rows import list_rows_by_origin
@@ -93,11 +94,13 @@ class World:
         chosen = endpoints or self.endpoints
         resolver = Resolver(self.dialer, authorities=(Server.parse(self.dns.where),), timeout=5.0)
         arguments = {"timeout": 1.0, **more}
+        pems = self.trust or {e.id: self.pem for e in chosen if e.trust}
+        trusts = {e.id: Trust(pems[e.id], e.certificate_names) for e in chosen if e.id in pems}
         return [
             result
             async for result in check_cluster(
                 "east", chosen, "east.test", addresses=self.addresses, service_ports=self.ports, resolver=resolver,
-                dialer=self.dialer, probes=PROBES, trust=self.trust or {e.id: self.pem for e in chosen if e.trust},
+                dialer=self.dialer, probes=PROBES, trust=trusts,
                 service="ingress-controller/haproxy-ingress", context="kind-east", **arguments,
             )
         ]  # fmt: skip

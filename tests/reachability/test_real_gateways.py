@@ -23,6 +23,7 @@ from bevel_tui.reachability.dns.answers import Server
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.ledger_agreement import compare_ledgers
 from bevel_tui.reachability.protocols.dialer import Dialer
+from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import Endpoint, ObjectRef
 from tests.reachability.probes import PROBES
@@ -122,7 +123,7 @@ async def ask(
         async for result in check_cluster(
             "east", endpoints, "east.test", addresses=(GATEWAY,), service_ports=(80, 443, 15010, 15011),
             resolver=Resolver(dialer, authorities=(Server.parse(dns.where),)), dialer=dialer,
-            probes=PROBES, trust={e.id: behind.pem for e in endpoints if e.trust}, timeout=15.0, **more,
+            probes=PROBES, trust={e.id: Trust(behind.pem, e.certificate_names) for e in endpoints if e.trust}, timeout=15.0, **more,
         )
     ]  # fmt: skip
     found: dict[str, CheckResult] = {}

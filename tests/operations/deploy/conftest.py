@@ -37,9 +37,9 @@ from bevel_tui.reachability.checks import Ready
 from bevel_tui.reachability.dns.updates import UpdateError, UpdateResult
 from bevel_tui.reachability.dns.wait import GateState
 from bevel_tui.reachability.probe_pod.pod_report import PodReport
-from bevel_tui.reachability.probe_pod.script import ProbeLog
+from bevel_tui.reachability.probe_pod.script import Probe, ProbeLog
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.events import AnyEvent, DnsRecord
+from bevel_tui.records.events import AnyEvent
 from bevel_tui.records.steps import (
     AddressStep,
     CheckStep,
@@ -651,27 +651,23 @@ class MemoryReachability:
             return None
         return self.controller is not None and self.controller(step.domain)
 
-    async def check_record_controller(
-        self, access: ConnectedCluster, step: DnsStep, gateway: AddressStep
-    ) -> CheckResult:
+    async def check_record_controller(self, access: ConnectedCluster, domain: str, gateway: AddressStep) -> CheckResult:
         self.examined += 1
         words = self.hindrance
         return CheckResult(
             id="external-dns",
-            cluster=step.cluster,
-            target=step.domain,
+            cluster=access.name,
+            target=domain,
             status="failed" if words else "ok",
             summary=words or "well",
             remedy="Install it." if words else None,
         )
 
-    async def resolve_inside(self, access: ConnectedCluster, namespace: str, names: Sequence[str]) -> PodReport:
+    async def probe_inside(self, access: ConnectedCluster, namespace: str, questions: Sequence[Probe]) -> PodReport:
+        names = [question.host for question in questions]
         self.resolving.append((access.name, tuple(names)))
         known = {name: () if name in self.unknown else ("203.0.113.7",) for name in names}
         return PodReport(access.name, probe_log=ProbeLog(known, complete=True), namespace=namespace)
-
-    def records(self, step: DnsStep, addresses: tuple[str, ...]) -> tuple[DnsRecord, ...]:
-        return ()
 
     async def gate(
         self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], *, wait_timeout: float | None = None

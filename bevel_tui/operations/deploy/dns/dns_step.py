@@ -291,7 +291,7 @@ async def find_dns_obstacle(
     if step.mode != "external-dns" or not step.domain:
         return None
     with contextlib.suppress(ApiError):
-        result = await reach.check_record_controller(access, step, get_gateway_of(plan.steps, step))
+        result = await reach.check_record_controller(access, step.domain, get_gateway_of(plan.steps, step))
         return result if result.status in {"failed", "warning"} else None
     return None
 

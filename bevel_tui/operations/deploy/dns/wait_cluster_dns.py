@@ -12,6 +12,7 @@ import asyncio
 from typing import TYPE_CHECKING
 
 from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.reachability.probe_pod.script import HostProbe
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.remedy import advise
@@ -72,7 +73,9 @@ async def wait_for_names(ctx: RunContext, step: ReleaseStep) -> bool:
 async def _query_names(ctx: RunContext, step: ReleaseStep) -> PodReport:
     """Look up all hostnames that the cluster's releases need, from the step's namespace, and record which resolve."""
     names = list_awaited_names(ctx, step.cluster)
-    report = await ctx.tools.reach.resolve_inside(ctx.access(step), str(step.namespace), sorted(names))
+    report = await ctx.tools.reach.probe_inside(
+        ctx.access(step), str(step.namespace), list(map(HostProbe, sorted(names)))
+    )
     record_names(ctx, report)
     return report
 

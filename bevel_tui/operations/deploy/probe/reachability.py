@@ -8,7 +8,7 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING
 
-from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
+from bevel_tui.clusters.ca_certificates import read_trusts
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.endpoint_addresses import read_node_addresses_if_allowed
 from bevel_tui.clusters.gateway_access import make_dialer, make_resolver, read_dialer
@@ -36,7 +36,6 @@ from bevel_tui.reachability.probe_pod.script import HOP_SECONDS, HostProbe, Prob
 from bevel_tui.reachability.protocols.address_families import choose_address
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
-from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.reachability.trace.failures import is_traceable
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
@@ -61,26 +60,6 @@ PREVIEW_TIMEOUT_SECONDS = 2.0
 #: records existed.
 _RETRY_INTERVAL_SECONDS = 5.0
 _NO_PODS = "the preset disables pods for checks (probe.pods)"
-
-
-class _EndpointCredentials:
-    """The certificates and tokens of a cluster's endpoints, by endpoint ID, and the port routes of a simulated cluster."""
-
-    def __init__(self, access: ConnectedCluster) -> None:
-        self._access = access
-        self.trust: dict[str, str] = {}
-        self.tokens: dict[str, str] = {}
-        self.routes: dict[str, str] = {}
-
-    async def read(self, endpoints: Sequence[Endpoint]) -> None:
-        self.trust.update(await read_ca_certificates(self._access, endpoints))
-        self.tokens.update(await read_tokens(self._access, endpoints))
-        self.routes.update((await read_dialer(self._access)).routes)
-
-    async def read_when_ready(self, ready: Ready, endpoint: Endpoint | None) -> None:
-        """Wait for the endpoint's component to be ready, then read the credentials that it has created."""
-        await ready(endpoint)
-        await self.read([endpoint] if endpoint is not None else [])
 
 
 class LiveReachability:
@@ -147,7 +126,7 @@ class LiveReachability:
                 if state.ready and not is_single_attempt:
                     yield state
                     continue
-                changes = await read_changes(resolver, self.records(step, addresses), addresses)
+                changes = await read_changes(resolver, self._list_records(step, addresses), addresses)
                 wanted = tuple(record for change in changes for record in change.wanted)
                 yield replace(state, changes=changes, records=wanted, zone_lines=zone_lines(wanted))
         finally:
@@ -166,7 +145,7 @@ class LiveReachability:
             return None
 
         async def ask(names: Sequence[str]) -> Mapping[str, tuple[str, ...]] | None:
-            probe_log = (await self.resolve_inside(access, place.namespace, names)).probe_log
+            probe_log = (await self._run_probe(access, list(map(HostProbe, names)), place.namespace)).probe_log
             return None if probe_log is None else probe_log.names
 
         return PodNames(
@@ -182,14 +161,16 @@ class LiveReachability:
     ) -> UpdateResult:
         """Write the domain's records. The sandbox's server accepts unsigned updates, so rehearsals need no key."""
         updater = self._make_updater(access, step, secret)
-        return await updater.publish(step.domain, self.records(step, addresses), self._network.name, friends)
+        return await updater.publish(step.domain, self._list_records(step, addresses), self._network.name, friends)
 
     async def preview_publish(
         self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], friends: frozenset[str]
     ) -> UpdateResult:
         """Return the changes that `publish` would make now. This does not need the update key."""
         updater = self._make_updater(access, step, "", timeout=PREVIEW_TIMEOUT_SECONDS)
-        return await updater.preview_publish(step.domain, self.records(step, addresses), self._network.name, friends)
+        return await updater.preview_publish(
+            step.domain, self._list_records(step, addresses), self._network.name, friends
+        )
 
     async def withdraw(
         self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], secret: str
@@ -245,19 +226,13 @@ class LiveReachability:
         await gather_or_stop(*(ask(endpoint, each) for endpoint in endpoints for each in choose_addresses(addresses)))
         return failures
 
-    async def check_record_controller(
-        self, access: ConnectedCluster, step: DnsStep, gateway: AddressStep
-    ) -> CheckResult:
+    async def check_record_controller(self, access: ConnectedCluster, domain: str, gateway: AddressStep) -> CheckResult:
         """Check the external-dns controller that should create a domain's records. Raises ApiError."""
-        return await self._check_external_dns(access, step.domain, gateway)
-
-    async def _check_external_dns(self, access: ConnectedCluster, domain: str, gateway: AddressStep) -> CheckResult:
         from bevel_tui.operations.deploy.dns.external_dns import check_external_dns
 
         return await check_external_dns(access, domain, gateway, self._choose_resolver(access), self._owners)
 
-    def records(self, step: DnsStep, addresses: tuple[str, ...]) -> tuple[DnsRecord, ...]:
-        """Return the records that the domain's zone must contain."""
+    def _list_records(self, step: DnsStep, addresses: tuple[str, ...]) -> tuple[DnsRecord, ...]:
         return records(step.domain, addresses, self._network.dns.ttl, step.hosts, step.mode)
 
     async def check(
@@ -336,9 +311,16 @@ class LiveReachability:
         self._gateways.update(dict.fromkeys(addresses, step.cluster))
         uses_external_dns = self._network.dns_mode(self._network.cluster(step.cluster)) == "external-dns"
         if uses_external_dns and gateway is not None and addresses and step.domain:
-            yield await self._check_external_dns(access, step.domain, gateway)
-        keys = _EndpointCredentials(access)
-        await keys.read(step.endpoints if ready is None else ())
+            yield await self.check_record_controller(access, step.domain, gateway)
+        trusts = await read_trusts(access, step.endpoints) if ready is None else {}
+        routes = dict((await read_dialer(access)).routes)
+
+        async def read_when_ready(wait: Ready, endpoint: Endpoint | None) -> None:
+            """Wait for a component, then read the credentials that it has created, and a simulated gateway's ports."""
+            await wait(endpoint)
+            trusts.update(await read_trusts(access, [endpoint] if endpoint is not None else []))
+            routes.update((await read_dialer(access)).routes)
+
         pods = self._prepare_pods(access, (endpoint.host for endpoint in step.endpoints if endpoint.exposed), addresses)
         results = check_cluster(
             step.cluster,
@@ -347,9 +329,8 @@ class LiveReachability:
             addresses=addresses,
             service_ports=ports,
             resolver=replace(self._choose_resolver(access), pods=pods),
-            dialer=Dialer(keys.routes, is_simulated=access.simulation is not None),
-            trust=keys.trust,
-            tokens=keys.tokens,
+            dialer=Dialer(routes, is_simulated=access.simulation is not None),
+            trust=trusts,
             probes=probes,
             timeout=self._network.probe.timeout,
             retry=retry,
@@ -363,7 +344,7 @@ class LiveReachability:
             exposure_probes=exposure_probes,
             edge=Routes(access, self._network, step, gateway).read if gateway is not None else None,
             others=self._gateways,
-            ready=partial(keys.read_when_ready, ready) if ready is not None else None,
+            ready=partial(read_when_ready, ready) if ready is not None else None,
             report_retry=self.report_retry,
             uninstalled_ids=self.uninstalled_ids,
         )
@@ -451,10 +432,8 @@ class LiveReachability:
             lookup = await self._choose_resolver(access).lookup(endpoint.host, is_in_use=True)
             via = choose_address(lookup.addresses, endpoint.host)
         target = Target(endpoint.host, endpoint.port, via, dialer, self._network.probe.timeout, self._sockets)
-        pem = (await read_ca_certificates(access, (endpoint,))).get(endpoint.id)
-        token = (await read_tokens(access, (endpoint,))).get(endpoint.id)
-        trust = None if pem is None else Trust(pem, endpoint.certificate_names, token)
-        return NodeInterface(access.name, endpoint.url, target, trust)
+        trusts = await read_trusts(access, (endpoint,))
+        return NodeInterface(access.name, endpoint.url, target, trusts.get(endpoint.id))
 
     async def settled(
         self, access: ConnectedCluster, step: CheckStep, gateway: AddressStep | None, retry: float
@@ -498,12 +477,8 @@ class LiveReachability:
                 return report
             await asyncio.sleep(_RETRY_INTERVAL_SECONDS)
 
-    async def resolve_inside(self, access: ConnectedCluster, namespace: str, names: Sequence[str]) -> PodReport:
-        """Resolve `names` from a pod in `namespace`."""
-        return await self._run_probe(access, [HostProbe(name) for name in names], namespace)
-
     async def probe_inside(self, access: ConnectedCluster, namespace: str, questions: Sequence[Probe]) -> PodReport:
-        """Run connection tests from a pod in `namespace`."""
+        """Run lookups and connection tests from a pod in `namespace`."""
         return await self._run_probe(access, questions, namespace)
 
     async def has_record(self, access: ConnectedCluster, host: str, addresses: Sequence[str]) -> bool:
@@ -551,18 +526,17 @@ class LiveReachability:
     async def elsewhere(self, near: ConnectedCluster, step: CheckStep) -> AsyncIterator[CheckResult]:
         """Check another operator's cluster from this machine, reporting failures as warnings. Raises ApiError."""
         # Nodes that require a token only report their blocks to an operator who can read that token.
-        tokens = await read_tokens(near, step.endpoints) if near.name == step.cluster else {}
-        trust = await read_ca_certificates(near, (endpoint for endpoint in step.endpoints if endpoint.id in tokens))
+        trusts = await read_trusts(near, step.endpoints) if near.name == step.cluster else {}
+        trusts = {name: trust for name, trust in trusts.items() if trust.token}
         async for result in check_cluster(
             step.cluster,
-            [endpoint if endpoint.id in trust else replace(endpoint, trust=None) for endpoint in step.endpoints],
+            [endpoint if endpoint.id in trusts else replace(endpoint, trust=None) for endpoint in step.endpoints],
             step.domain,
             addresses=(),
             service_ports=None,
             resolver=self._choose_resolver(near),
             dialer=await read_dialer(near),
-            trust=trust,
-            tokens=tokens,
+            trust=trusts,
             probes=self._checks.probes,
             timeout=self._network.probe.timeout,
             ttl=self._network.dns.ttl,

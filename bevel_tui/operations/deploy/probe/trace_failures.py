@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from itertools import chain
 from typing import NamedTuple
 
-from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
+from bevel_tui.clusters.ca_certificates import read_trusts
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_access import read_dialer
 from bevel_tui.clusters.path_objects import read_path_objects
@@ -16,7 +16,6 @@ from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.ledger_probes import ProtocolProbe
 from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.reachability.probe_pod.script import PARALLEL, HopProbe
-from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.reachability.trace.explain import attach_trace
 from bevel_tui.reachability.trace.failures import read_outcome
 from bevel_tui.reachability.trace.hops import find_stop
@@ -122,12 +121,11 @@ class FailureTracer:
 
     async def _test_from_here(self, group: Sequence[_FailedPath]) -> HopTests:
         _, result, endpoint, layout, address = group[0]
-        pem = (await read_ca_certificates(self.access, (endpoint,))).get(endpoint.id)
-        token = (await read_tokens(self.access, (endpoint,))).get(endpoint.id)
+        trusts = await read_trusts(self.access, (endpoint,))
         request = RepeatedRequest(
             endpoint,
             self.probes[endpoint.probe],
-            None if pem is None else Trust(pem, endpoint.certificate_names, token),
+            trusts.get(endpoint.id),
             await read_dialer(self.access),
             read_outcome(result),
             is_handshake=endpoint.over_tls and result.id != "protocol",

@@ -12,7 +12,6 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.operations.deploy.run.check_results import CheckResults
 from bevel_tui.platforms.common.pod_commands import FailedNodes
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.events import DnsRecord
 from bevel_tui.records.steps import AddressStep, CheckStep, DnsStep, Endpoint
 
 if TYPE_CHECKING:
@@ -81,14 +80,8 @@ class Reachability(Protocol):
         """Probe the endpoints directly at `addresses`, bypassing DNS, and return the failures by endpoint ID."""
         ...
 
-    async def check_record_controller(
-        self, access: ConnectedCluster, step: DnsStep, gateway: AddressStep
-    ) -> CheckResult:
+    async def check_record_controller(self, access: ConnectedCluster, domain: str, gateway: AddressStep) -> CheckResult:
         """Check the external-dns controller that should create a domain's records. Raises ApiError."""
-        ...
-
-    def records(self, step: DnsStep, addresses: tuple[str, ...]) -> tuple[DnsRecord, ...]:
-        """Return the records that the domain's zone must contain for a gateway with these addresses."""
         ...
 
     def check(
@@ -130,10 +123,6 @@ class Reachability(Protocol):
 
         Failures that only occur in this cluster are retried for `retry` seconds.
         """
-        ...
-
-    async def resolve_inside(self, access: ConnectedCluster, namespace: str, names: Sequence[str]) -> PodReport:
-        """Resolve `names` from a pod in `namespace`."""
         ...
 
     async def probe_inside(self, access: ConnectedCluster, namespace: str, questions: Sequence[Probe]) -> PodReport:
