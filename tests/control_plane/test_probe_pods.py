@@ -57,7 +57,7 @@ async def test_pods_look_where_pod_security_is_restricted_and_nothing_stays(
         seen = await run_probe(access, network, place, ASKED, wait_timeout=1.0)
         assert seen.probe_log is not None, seen.skipped
         assert dict(seen.probe_log.names) == {"192.0.2.1": ("192.0.2.1",), "nobody.east.test": ()}
-        assert dict(seen.probe_log.tcp) == {("192.0.2.1", 443, "192.0.2.1"): "timeout"}
+        assert seen.probe_log.list_outcomes("192.0.2.1", 443) == ["timeout"]
         while await left(client, "open"):
             await asyncio.sleep(0.1)
 

@@ -13,6 +13,7 @@ from bevel_tui.reachability.probe_pod.pod_report import PodReport
 from bevel_tui.reachability.probe_pod.script import HostProbe
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network
+from bevel_tui.records.trace import UNCONNECTED
 
 _REMEDY = (
     "Check the enode in platform.external_nodes and the cluster's egress rules. Ask the node's operator to allow the "
@@ -36,8 +37,8 @@ def evaluate_probes(network: Network, report: PodReport) -> Iterator[CheckResult
         result = partial(
             CheckResult, id="external-node", cluster=report.cluster, vantage=report.cluster, target=f"{host}:{port}"
         )
-        states = sorted({state for key, state in log.tcp.items() if key[:2] == (host, port)}) if log else []
-        if "open" in states:
+        states = sorted(set(log.list_outcomes(host, port))) if log else []
+        if not UNCONNECTED.issuperset(states):
             yield result(status="ok", summary=f"the external node {name} accepts connections")
         elif states or (log and log.names.get(host) == ()):
             cause = ", ".join(states) or "its name does not resolve"

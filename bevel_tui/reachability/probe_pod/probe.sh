@@ -38,18 +38,17 @@ locate() { # a DNS that answers for its own Services has received the query, and
   say resolver "$1" "$word"
 }
 whole() { case "$1" in *:*) printf '[%s]:%s' "$1" "$2" ;; *) printf '%s:%s' "$1" "$2" ;; esac; }
-connect() {
-  ms=-
+connect() { # port, address, seconds; sets `word`
   if have nc && nc -h 2>&1 | grep -q -e '-z'; then
     # Alpine's nc only reports a refusal with the second -v
-    said=$(LC_ALL=C nc -w "$t" -vvz "$2" "$1" 2>&1) && word=open || case "$said" in
+    said=$(LC_ALL=C nc -w "$3" -vvz "$2" "$1" 2>&1) && word=connected || case "$said" in
       *refused*) word=refused ;;
       *'timed out'*|*'in progress'*|'') word=timeout ;;
       *) word=unreachable ;;
     esac
   else
     # curl stays connected until its time is over, so the first try is short
-    for most in 0.5 "$t"; do
+    for most in 0.5 "$3"; do
       said=$(LC_ALL=C curl -sSv -g -o /dev/null --connect-timeout "$most" -m "$most" -w '%{stderr} |%{time_connect}|' \
         "telnet://$(whole "$2" "$1")" </dev/null 2>&1)
       code=$?
@@ -57,11 +56,10 @@ connect() {
       case "$code,$took" in 28,*[1-9]*) break ;; 28,*) ;; *) break ;; esac
     done
     case "$took" in
-      *[1-9]*) word=open; ms=$(printf '%s' "$took" | awk '{ printf "%.0f", $1 * 1000 }') ;;
+      *[1-9]*) word=connected ;;
       *) case "$code,$said" in 28,*) word=timeout ;; 7,*refused*) word=refused ;; *) word=unreachable ;; esac ;;
     esac
   fi
-  say tcp "$3" "$1" "$2" "$word" "$ms"
 }
 send() { # protocol, host, address, port, seconds; sets `word`, and `said` to curl's output
   word=unknown
@@ -116,11 +114,6 @@ read_certificate() { # port, address, host; sets `found`, and `word` to ok, sile
     *) word=closed ;;
   esac
 }
-certificate() {
-  read_certificate "$@"
-  case "$word" in ok) word=served ;; silent) word=timeout ;; esac
-  say tls "$3" "$1" "$2" "$word" "${found:--}"
-}
 greet() { # protocol, address, port, seconds; the test of protocols/peer_ports.py; sets `word`
   reply=$({ printf '\026\003\001\026\000\001\000\025\374\003\003%05626d' 0 \
     | curl -s -N -g --noproxy '*' -m "$4" "telnet://$(whole "$2" "$3")"; echo "|$?"; } 2>/dev/null \
@@ -162,7 +155,9 @@ ask() {
 }
 await_policy() { # a NetworkPolicy controller such as kube-router rejects a new pod until it has learned the pod's address
   for _ in 1 2 3 4 5; do
-    case "$(connect "$@")" in *' refused '*) sleep 1 ;; *) return ;; esac
+    connect "$1" "$2" "$t"
+    [ "$word" = refused ] || return
+    sleep 1
   done
 }
 look_up() { # sets `host`, `addresses`, and `began`
@@ -182,10 +177,9 @@ look() {
     rest="${rest#*/}"
     one="${rest%%/*}"
     for address in $addresses; do
-      case "$host,$waited" in *.svc,|*.svc.*,) await_policy "${one#*:}" "$address" "$host"; waited=yes ;; esac
+      case "$host,$waited" in *.svc,|*.svc.*,) await_policy "${one#*:}" "$address"; waited=yes ;; esac
       case "$one" in
-        tcp:*) connect "${one#tcp:}" "$address" "$host" ;;
-        tls:*) certificate "${one#tls:}" "$address" "$host" ;;
+        tcp:*|tls:*) test_port "$one" "$address" ;;
         *) ask "${one#*:}" "$address" "$host" "${one%%:*}" ;;
       esac
     done
@@ -206,9 +200,8 @@ request() { # protocol:port, name, address, seconds; sets `word`
   case "$word,$secured" in closed,*[1-9]*|unknown,*[1-9]*) word=ok ;; esac # a node need not speak HTTP
 }
 open_port() { # protocol, port, address, seconds; sets `word` and `found`
-  word=$(t="$4"; connect "$2" "$3" "$host" | cut -d ' ' -f 6)
-  [ "$word" = open ] || return
-  word=connected
+  connect "$2" "$3" "$4"
+  [ "$word" = connected ] || return
   case "$1" in
     tls) read_certificate "$2" "$3" "$host" ;;
     rlpx|stream) ! have curl || greet "$1" "$3" "$2" "$4" ;;

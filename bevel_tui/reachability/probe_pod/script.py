@@ -29,7 +29,6 @@ UNROUTED = "bevel-tui-probe"
 #: the timeout for the requests of a trace
 HOP_SECONDS = 3
 
-Word = Literal["open", "refused", "timeout", "unreachable"]
 #: The tests that the script can run on a port: a connection, a certificate, or a request whose response is logged. The
 #: requests fetch Substrate's `system_health` and latest finalized block, an Ethereum node's height and peers, the
 #: Fabric and Tessera health pages, the HTTP status of any page, a Tessera node's own and known public keys, and the IDs
@@ -38,8 +37,6 @@ Try = Literal["tcp", "tls", "health", "eth", "healthz", "upcheck", "http", "mana
 #: logged in place of a response if the image has no suitable tool, or if there was no response
 NO_TOOL = "unknown"
 NO_ANSWER = "-"
-#: logged in place of a fingerprint if the handshake timed out
-TIMED_OUT = "timeout"
 
 #: the storage key of a Substrate block's timestamp: twox128("Timestamp") followed by twox128("Now")
 TIMESTAMP = "0xf0c365c3cf59d671eb72da0e7a4113c49f1f0515f462cdcf84e0f1d6045dfcbb"
@@ -139,7 +136,7 @@ Probe = HostProbe | HopProbe | LinkProbe
 
 
 class PortReading(NamedTuple):
-    """The result of a `LinkProbe` for one port at one address.
+    """The result of a `LinkProbe`, or of a `HostProbe`'s tcp or tls test, for one port at one address.
 
     ``connected`` means that the connection was accepted, but nothing has answered. `certificate` is the SHA-256 of the
     certificate that was served for `name`, if it could be read.
@@ -161,20 +158,16 @@ class ProbeLog:
     """The results parsed from a probe pod's log.
 
     - `names` holds each host's addresses, which are empty if it did not resolve.
-    - `tcp` holds the connection state by (host, port, address).
-    - `tls` holds the certificate's SHA-256 by the same key, or None if no certificate was served, or `TIMED_OUT`.
-    - `health` holds the response, with whitespace removed, by the same key.
+    - `health` holds the response, with whitespace removed, by (host, port, address).
     - `complete` is true if the script ran to completion.
     - `resolver_failures` holds the hosts whose lookup failed for another reason than a missing record.
     - `machine` is the Kubernetes node that ran the pod.
     - `untested` holds the addresses of dual-stack hosts whose family the pod cannot use. They are not judged.
-    - `links` holds the results of the `LinkProbe`s by (host, port), and then by address.
+    - `links` holds the results of the connection tests by (host, port), and then by address.
     - `search_list` holds the pod's DNS search domains.
     """
 
     names: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    tcp: Mapping[tuple[str, int, str], Word] = field(default_factory=dict)
-    tls: Mapping[tuple[str, int, str], str | None] = field(default_factory=dict)
     complete: bool = False
     health: Mapping[tuple[str, int, str], str] = field(default_factory=dict)
     hops: Mapping[HopProbe, HopOutcome] = field(default_factory=dict)
@@ -183,6 +176,11 @@ class ProbeLog:
     untested: frozenset[str] = frozenset()
     links: Mapping[tuple[str, int], Mapping[str, PortReading]] = field(default_factory=dict)
     search_list: tuple[str, ...] = ()
+
+    def list_outcomes(self, host: str, port: int) -> list[str]:
+        """Return the outcome of a connection test at each tested address of a host."""
+        readings = self.links.get((host, port), {})
+        return [reading.outcome for address, reading in readings.items() if address not in self.untested]
 
     def answers(self, host: str, port: int) -> list[str]:
         """Return the responses in `health` from all addresses of a host on the given port."""
@@ -201,8 +199,6 @@ def merge_logs(logs: Sequence[ProbeLog]) -> ProbeLog:
 def read(lines: Iterable[str]) -> ProbeLog:
     """Parse a probe pod's log, skipping incomplete lines and lines that the script did not write."""
     names: dict[str, tuple[str, ...]] = {}
-    tcp: dict[tuple[str, int, str], Word] = {}
-    tls: dict[tuple[str, int, str], str | None] = {}
     health: dict[tuple[str, int, str], str] = {}
     hops: dict[HopProbe, HopOutcome] = {}
     resolver_failures: dict[str, HopOutcome] = {}
@@ -219,12 +215,6 @@ def read(lines: Iterable[str]) -> ProbeLog:
         match words[1:]:
             case ["name", host, addresses]:
                 names[host] = () if addresses == "-" else tuple(a for a in addresses.split(",") if a)
-            case ["tcp", host, port, address, ("open" | "refused" | "timeout" | "unreachable") as word, _] if (
-                port.isdigit()
-            ):
-                tcp[host, int(port), address] = word
-            case ["tls", host, port, address, word, shown] if port.isdigit() and word != "unknown":
-                tls[host, int(port), address] = {"served": shown, "timeout": TIMED_OUT}.get(word)
             case ["health", host, port, address, answer] if port.isdigit():
                 health[host, int(port), address] = answer
             case ["hop", protocol, host, address, port, outcome] if port.isdigit() and outcome in outcomes:
@@ -243,15 +233,13 @@ def read(lines: Iterable[str]) -> ProbeLog:
                 missing_families.add(family)
             case ["end", _]:
                 complete = True
-    log = ProbeLog(
-        names, tcp, tls, complete, health, hops, resolver_failures, machine, links=links, search_list=search_list
-    )
+    log = ProbeLog(names, complete, health, hops, resolver_failures, machine, links=links, search_list=search_list)
     return _omit_family(log, missing_families.pop()) if len(missing_families) == 1 else log
 
 
 def _omit_family(log: ProbeLog, family: str) -> ProbeLog:
-    """Remove the failures that only show that the pod cannot use `family`, if the host has the other family too."""
-    unreachable = {address for (_, _, address), word in log.tcp.items() if word == "unreachable"}
+    """Mark the addresses that only fail because the pod cannot use `family`, if the host has the other family too."""
+    unreachable: set[str] = set()
     for readings in log.links.values():
         unreachable.update(address for address, reading in readings.items() if reading.outcome == "unreachable")
     unusable = {address for address in unreachable if name_family(address) == family}
@@ -259,14 +247,5 @@ def _omit_family(log: ProbeLog, family: str) -> ProbeLog:
     for host, addresses in log.names.items():
         if is_dual_stack(addresses):
             omitted.update((host, address) for address in unusable.intersection(addresses))
-
-    def is_tested(host: str, _port: int, address: str) -> bool:
-        return (host, address) not in omitted
-
-    return replace(
-        log,
-        tcp={key: word for key, word in log.tcp.items() if is_tested(*key)},
-        tls={key: served for key, served in log.tls.items() if is_tested(*key)},
-        health={key: response for key, response in log.health.items() if is_tested(*key)},
-        untested=frozenset(address for _, address in omitted),
-    )
+    health = {key: response for key, response in log.health.items() if (key[0], key[2]) not in omitted}
+    return replace(log, health=health, untested=frozenset(address for _, address in omitted))

@@ -12,10 +12,11 @@ from typing import NamedTuple
 
 from bevel_tui.kubernetes_objects.cluster_dns import DEFAULT_DOMAIN
 from bevel_tui.reachability.probe_pod.pod_report import PodReport
-from bevel_tui.reachability.probe_pod.script import NO_ANSWER, NO_TOOL, TIMED_OUT, HostProbe, Try
+from bevel_tui.reachability.probe_pod.script import NO_ANSWER, NO_TOOL, HostProbe, Try
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.steps import Endpoint
+from bevel_tui.records.trace import UNCONNECTED
 
 _WORDS = {
     "refused": "the connection is refused",
@@ -58,7 +59,7 @@ def unhealthy_component(where: str, answer: str, complaints: Sequence[str]) -> R
 
 def questions(endpoints: Sequence[Endpoint], probes: PodProbes) -> list[HostProbe]:
     """Return the tests that a pod in the endpoints' own cluster should run."""
-    return [HostProbe(e.host, (("tcp", e.port), *_list_extra_tests(e, probes))) for e in endpoints if not e.exposed]
+    return [HostProbe(e.host, _list_tests(e, probes)) for e in endpoints if not e.exposed]
 
 
 def evaluate(report: PodReport, endpoints: Sequence[Endpoint], probes: PodProbes) -> list[CheckResult]:
@@ -71,11 +72,11 @@ def should_retry(report: PodReport, endpoints: Sequence[Endpoint], probes: PodPr
     return any(result.status == "failed" for result in evaluate(report, endpoints, probes))
 
 
-def _list_extra_tests(endpoint: Endpoint, probes: PodProbes) -> tuple[tuple[Try, int], ...]:
+def _list_tests(endpoint: Endpoint, probes: PodProbes) -> tuple[tuple[Try, int], ...]:
     if endpoint.over_tls:
         return (("tls", endpoint.port),)
     probe = probes.get(endpoint.probe)
-    return ((probe.tries, endpoint.port),) if probe is not None else ()
+    return ("tcp", endpoint.port), *([(probe.tries, endpoint.port)] if probe is not None else [])
 
 
 def _evaluate_endpoint(report: PodReport, endpoint: Endpoint, probes: PodProbes) -> CheckResult:
@@ -111,12 +112,12 @@ def _read_answers(report: PodReport, endpoint: Endpoint, probes: PodProbes) -> R
         return ResponseResult("skipped", f"not checked: {report.skipped}")
     if not probe_log.names.get(host):
         return ResponseResult("failed", f"pods in {report.cluster} cannot resolve {host}", "protocol-backend")
-    states = [state for (name, on, _), state in probe_log.tcp.items() if (name, on) == (host, port)]
-    if "open" not in states:
-        return _evaluate_closed_port(report, place, _WORDS[states[0]] if states else "the pod did not report a result")
+    outcomes = probe_log.list_outcomes(host, port)
+    if UNCONNECTED.issuperset(outcomes):
+        problem = _WORDS[outcomes[0]] if outcomes else "the pod did not report a result"
+        return _evaluate_closed_port(report, place, problem)
     if endpoint.over_tls:
-        certificates = [served for (name, on, _), served in probe_log.tls.items() if (name, on) == (host, port)]
-        return _evaluate_handshakes(report, place, certificates)
+        return _evaluate_handshakes(report, place, outcomes)
     return _evaluate_responses(report, place, probe_log.answers(host, port), probes.get(endpoint.probe))
 
 
@@ -127,11 +128,13 @@ def _evaluate_closed_port(report: PodReport, place: str, problem: str) -> Respon
     return ResponseResult("failed", f"no response from {place}: {problem}", "protocol-backend")
 
 
-def _evaluate_handshakes(report: PodReport, place: str, certificates: Sequence[str | None]) -> ResponseResult:
-    if certificates and set(certificates) <= {None, TIMED_OUT}:
-        problem = "timed out during the TLS handshake" if TIMED_OUT in certificates else "does not use TLS"
-        return ResponseResult("failed", f"{place} accepts connections, but {problem}", "protocol-tls")
-    return ResponseResult("ok", f"{place} responds to pods in {report.cluster}{' over TLS' if certificates else ''}")
+def _evaluate_handshakes(report: PodReport, place: str, outcomes: Sequence[str]) -> ResponseResult:
+    if "ok" in outcomes or "connected" in outcomes:  # an image without the right tools can only connect
+        return ResponseResult(
+            "ok", f"{place} responds to pods in {report.cluster}{' over TLS' if 'ok' in outcomes else ''}"
+        )
+    problem = "timed out during the TLS handshake" if "silent" in outcomes else "does not use TLS"
+    return ResponseResult("failed", f"{place} accepts connections, but {problem}", "protocol-tls")
 
 
 def _evaluate_responses(

@@ -19,10 +19,8 @@ from __future__ import annotations
 
 import asyncio
 import fnmatch
-import hashlib
 import re
 import socket
-import ssl
 from collections.abc import Callable, Iterator
 from itertools import starmap
 
@@ -56,14 +54,18 @@ async def simulate(world: World, site: Site, spec: Object, log: Callable[[str], 
     own_pods = (Pod(pod) for pod in site.view.all("Pod") if spec in pod["spec"]["containers"])
     machine = next(own_pods, Pod()).pod_spec.node_name
     log(f"{MARK} machine {machine}")
-    if not InClusterFaults(site).has("dual-stack"):
+    faults = InClusterFaults(site)
+    if not faults.has("dual-stack"):
         log(f"{MARK} missing IPv6")
 
     async def run(argument: str) -> list[str]:
-        if argument.startswith("+"):
-            return await _probe_link(world, site, LinkProbe.parse(argument), timeout)
         if not argument.startswith("@"):
-            return await _probe_host(world, site, HostProbe.parse(argument), timeout)
+            question = LinkProbe.parse(argument) if argument.startswith("+") else HostProbe.parse(argument)
+            if faults.resolver and not is_ip(question.host):
+                return [f"resolver {question.host} {faults.resolver}", f"name {question.host} -"]
+            if isinstance(question, HostProbe):
+                return _probe_host(world, site, question)
+            return await _probe_link(world, site, question, timeout)
         probe = HopProbe.parse(argument)
         outcome = await _probe_hop(world, site, machine, probe, timeout)
         return [f"hop {probe.protocol} {probe.host} {probe.address} {probe.port} {outcome}"]
@@ -75,38 +77,38 @@ async def simulate(world: World, site: Site, spec: Object, log: Callable[[str], 
     return 0
 
 
-async def _probe_host(world: World, site: Site, question: HostProbe, timeout_seconds: float) -> list[str]:
+def _probe_host(world: World, site: Site, question: HostProbe) -> list[str]:
     faults = InClusterFaults(site)
     host = question.host
-    if faults.resolver and not is_ip(host):
-        return [f"resolver {host} {faults.resolver}", f"name {host} -"]
     addresses = faults.names(host)
-    if addresses is None and _is_external_node(site, host):  # the sandbox plays the partner, and never dials it
-        states = {port: faults.path(f"{host}:{port}") or "open" for _, port in question.tries}
-        return [f"name {host} {host}", *(f"tcp {host} {port} {host} {state} -" for port, state in states.items())]
+    is_partner = addresses is None and _is_external_node(site, host)  # the sandbox plays it, and never dials it
     if addresses is None:
-        addresses = [host] if is_ip(host) else _resolve_host(world, site, host)
+        addresses = [host] if is_partner or is_ip(host) else _resolve_host(world, site, host)
     lines = [f"name {host} {','.join(addresses) or '-'}"]
     for kind, port in question.tries:
         for address in addresses:
             failure = faults.path(f"{address}:{port}")
-            if kind == "tcp" and failure in ("closed", "silent"):
-                failure = None
-            if kind == "health" or is_service_name(site, host):
-                label, result = _check_service(world, site, host, port, kind, failure)
+            if kind not in ("tcp", "tls"):
+                response = None if failure else _ask_service(world, site, host, port, kind)
+                lines.append(f"health {host} {port} {address} {response or NO_ANSWER}")
+                continue
+            if failure in UNCONNECTED or (failure in OUTCOME_WORDS and kind == "tls"):
+                reading = PortReading(failure)
+            elif is_service_name(site, host):
+                reading = _connect_to_service(world, site, host, port, kind)
             else:
-                if failure == "timeout":
-                    await world.clock.sleep(timeout_seconds)
-                label, result = await _check_gateway(world.dial.get(f"{address}:{port}"), host, kind, failure)
-            lines.append(f"{label} {host} {port} {address} {result}")
+                reading = PortReading("connected" if is_partner or f"{address}:{port}" in world.dial else "timeout")
+            lines.append(_format_reading(host, port, address, reading))
     return lines
+
+
+def _format_reading(host: str, port: int, address: str, reading: PortReading) -> str:
+    return f"link {host} {port} {address} {reading.outcome} {reading.name or host} {reading.certificate or '-'}"
 
 
 async def _probe_link(world: World, site: Site, probe: LinkProbe, timeout_seconds: float) -> list[str]:
     faults = InClusterFaults(site)
     host = probe.host
-    if faults.resolver and not is_ip(host):
-        return [f"resolver {host} {faults.resolver}", f"name {host} -"]
     addresses = faults.names(host)
     if addresses is None:
         addresses = [host] if is_ip(host) else _resolve_host(world, site, host)
@@ -133,9 +135,7 @@ async def _probe_link(world: World, site: Site, probe: LinkProbe, timeout_second
         await world.clock.sleep(timeout_seconds)
     lines = [f"name {host} {','.join(addresses) or '-'}"]
     for (_, port, address), reading in zip(requests, readings, strict=True):
-        lines.append(
-            f"link {host} {port} {address} {reading.outcome} {reading.name or host} {reading.certificate or '-'}"
-        )
+        lines.append(_format_reading(host, port, address, reading))
     return lines
 
 
@@ -197,19 +197,6 @@ def _is_external_node(site: Site, host: str) -> bool:
     return any(re.search(rf"@\[?{re.escape(host.upper())}\]?:", text) for text in lists)
 
 
-async def _check_gateway(dial_address: str | None, host: str, kind: str, failure: str | None) -> tuple[str, str]:
-    """Check a gateway port and return the output line's label and result. Addresses outside the sandbox time out."""
-    if kind == "tcp":
-        return "tcp", f"{failure or ('open' if dial_address else 'timeout')} -"
-    return "tls", _describe_certificate(
-        await _read_certificate(dial_address, host) if dial_address and not failure else None
-    )
-
-
-def _describe_certificate(der: bytes | None) -> str:
-    return f"served {hashlib.sha256(der).hexdigest()}" if der else "closed -"
-
-
 def _resolve_host(world: World, site: Site, host: str) -> list[str]:
     """Resolve `host` as cluster DNS would, using the cluster's own Services or else the sandbox's DNS zones."""
     if not is_service_name(site, host):
@@ -222,38 +209,25 @@ def _resolve_host(world: World, site: Site, host: str) -> list[str]:
     return [address] if address else []
 
 
-def _check_service(world: World, site: Site, host: str, port: int, kind: str, failure: str | None) -> tuple[str, str]:
-    """Run a TCP, TLS or health check against a Service, and return the output line's label and result."""
-    component = None
-    refusal = "timeout"
+def _connect_to_service(world: World, site: Site, host: str, port: int, kind: str) -> PortReading:
+    """Run a tcp or tls test against a Service."""
     try:
-        component = None if failure else resolve_in_cluster(world, site, host, port)
+        component = resolve_in_cluster(world, site, host, port)
     except Unreachable as error:
-        refusal = "refused" if "refused" in str(error) else "timeout"
+        return PortReading("refused" if "refused" in str(error) else "timeout")
     if kind == "tcp":
-        return "tcp", f"{'open' if component else failure or refusal} -"
-    if kind == "tls":
-        pem = component.certificate if component else None
-        return "tls", _describe_certificate(ssl.PEM_cert_to_DER_cert(pem.decode()) if pem else None)
-    health_handler = world.services.pods.get(kind)
-    response = health_handler(world, component) if health_handler is not None and component is not None else None
-    return "health", response or NO_ANSWER
+        return PortReading("connected")
+    return PortReading("ok" if component and component.certificate else "closed")
 
 
-async def _read_certificate(dial_address: str, host: str) -> bytes | None:
-    """Return the DER certificate that a listener presents for `host`, or None if the connection fails."""
-    address, _, port = dial_address.rpartition(":")
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname = False
-    context.verify_mode = ssl.CERT_NONE  # The probe only reports the certificate, and its caller compares it.
+def _ask_service(world: World, site: Site, host: str, port: int, kind: str) -> str | None:
+    """Return the response of the component behind a Service, or None if there is none."""
+    handler = world.services.pods.get(kind)
     try:
-        async with asyncio.timeout(10):
-            _, writer = await asyncio.open_connection(address, int(port), ssl=context, server_hostname=host)
-    except (OSError, TimeoutError):
+        component = resolve_in_cluster(world, site, host, port)
+    except Unreachable:
         return None
-    der: bytes | None = writer.get_extra_info("ssl_object").getpeercert(binary_form=True)
-    writer.transport.abort()
-    return der
+    return handler(world, component) if handler is not None and component is not None else None
 
 
 class InClusterFaults:

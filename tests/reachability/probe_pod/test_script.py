@@ -12,7 +12,7 @@ import ssl
 
 import pytest
 
-from bevel_tui.reachability.probe_pod.script import MARK, TIMED_OUT, TIMESTAMP, HostProbe, ProbeLog, read
+from bevel_tui.reachability.probe_pod.script import MARK, TIMESTAMP, HostProbe, PortReading, ProbeLog, read
 from tests.reachability.probe_pod.real_script import run, runs
 
 
@@ -33,7 +33,7 @@ async def test_it_tells_names_ports_and_certificates_apart(organization_ca):
         closed = free.getsockname()[1]
         tls_port, tcp_port = (s.sockets[0].getsockname()[1] for s in (secure, plain))
         seen = await run(
-            HostProbe("127.0.0.1", (("tcp", tcp_port), ("tcp", closed), ("tls", tls_port), ("tls", tcp_port))),
+            HostProbe("127.0.0.1", (("tcp", closed), ("tls", tls_port), ("tls", tcp_port))),
             HostProbe("no-such-host.invalid", (("tcp", 80),)),
         )
     secure.close()
@@ -41,13 +41,10 @@ async def test_it_tells_names_ports_and_certificates_apart(organization_ca):
     der = ssl.PEM_cert_to_DER_cert(leaf.cert_chain_pems[0].bytes().decode())
     assert seen.complete
     assert seen.names == {"127.0.0.1": ("127.0.0.1",), "no-such-host.invalid": ()}
-    assert seen.tcp == {
-        ("127.0.0.1", tcp_port, "127.0.0.1"): "open",
-        ("127.0.0.1", closed, "127.0.0.1"): "refused",
-    }
-    assert seen.tls == {
-        ("127.0.0.1", tls_port, "127.0.0.1"): hashlib.sha256(der).hexdigest(),
-        ("127.0.0.1", tcp_port, "127.0.0.1"): None,
+    assert seen.links == {
+        ("127.0.0.1", closed): {"127.0.0.1": PortReading("refused", "127.0.0.1")},
+        ("127.0.0.1", tls_port): {"127.0.0.1": PortReading("ok", "127.0.0.1", hashlib.sha256(der).hexdigest())},
+        ("127.0.0.1", tcp_port): {"127.0.0.1": PortReading("closed", "127.0.0.1")},
     }
 
 
@@ -57,13 +54,13 @@ async def test_an_open_port_that_says_nothing_is_seen_at_once(tmp_path):
         await reader.read()
         writer.close()
 
-    for program in ("awk", "curl", "cut", "getent", "grep", "sed", "sort", "tr"):  # an image whose nc lacks -z
+    for program in ("curl", "cut", "getent", "grep", "sed", "sort", "tr"):  # an image whose nc lacks -z
         (tmp_path / program).symlink_to(shutil.which(program) or program)
     async with await asyncio.start_server(wait, "127.0.0.1", 0) as silent:
         port = silent.sockets[0].getsockname()[1]
         # with a connection that lasts as long as it may, the look would not end in the time that `run` gives it
         seen = await run(HostProbe("127.0.0.1", (("tcp", port),)), timeout="3600", path=str(tmp_path))
-    assert seen.tcp == {("127.0.0.1", port, "127.0.0.1"): "open"}
+    assert seen.list_outcomes("127.0.0.1", port) == ["connected"]
 
 
 @runs
@@ -75,7 +72,7 @@ async def test_a_handshake_that_takes_too_long_is_told_as_such():
     async with await asyncio.start_server(wait, "127.0.0.1", 0) as silent:
         port = silent.sockets[0].getsockname()[1]
         seen = await run(HostProbe("127.0.0.1", (("tls", port),)))
-    assert seen.tls == {("127.0.0.1", port, "127.0.0.1"): TIMED_OUT}
+    assert seen.list_outcomes("127.0.0.1", port) == ["silent"]
 
 
 @runs
@@ -121,12 +118,12 @@ async def test_script_logs_a_nodes_health_answer_unchanged():
     node, _, block = told.partition(";")
     assert node == '{"jsonrpc":"2.0","result":{"peers":3,"isSyncing":false},"id":1}'
     assert re.fullmatch(r"number=0x1f;made=0x0100000000000000;first=0xcc;now=\d+", block)
-    assert seen.complete and not seen.tcp
+    assert seen.complete and not seen.links
 
 
 def test_incomplete_or_foreign_logs_give_no_result():
     assert not read(["sh: curl: not found", f"{MARK} name a.test 192.0.2.1"]).complete
-    odd = read([f"{MARK} tcp a.test x 192.0.2.1 open -", f"{MARK} tcp a.test 80 192.0.2.1 splendid -", "", MARK])
+    odd = read([f"{MARK} link a.test x 192.0.2.1 ok a.test -", f"{MARK} link a.test 80 192.0.2.1", "", MARK])
     assert odd == ProbeLog()
 
 

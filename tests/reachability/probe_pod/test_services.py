@@ -13,7 +13,7 @@ from bevel_tui.platforms.fabric.health.checks import POD_PROBES
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.probe_pod import service_checks
 from bevel_tui.reachability.probe_pod.pod_report import PodReport
-from bevel_tui.reachability.probe_pod.script import TIMED_OUT, ProbeLog
+from bevel_tui.reachability.probe_pod.script import PortReading, ProbeLog
 from bevel_tui.records.steps import CheckStep, Endpoint
 
 ADDRESS = "10.96.0.9"
@@ -26,11 +26,10 @@ CA = replace(NODE, id="ca", port=7054, protocol="tls", probe="fabric-ca", servic
 ETH = '[{{"jsonrpc":"2.0","id":1,"result":"{height}"}},{{"jsonrpc":"2.0","id":2,"result":"{peers}"}}]'
 
 
-def make_report(
-    endpoint: Endpoint, *, word: str = "open", answer: str = "-", shown: str | None = "ab", **more: object
-) -> PodReport:
-    at = (endpoint.host, endpoint.port, ADDRESS)
-    probe_log = ProbeLog({endpoint.host: (ADDRESS,)}, {at: word}, {at: shown}, True, {at: answer})  # type: ignore[dict-item]
+def make_report(endpoint: Endpoint, *, word: str = "connected", answer: str = "-", **more: object) -> PodReport:
+    links = {(endpoint.host, endpoint.port): {ADDRESS: PortReading(word)}}  # type: ignore[arg-type]
+    health = {(endpoint.host, endpoint.port, ADDRESS): answer}
+    probe_log = ProbeLog({endpoint.host: (ADDRESS,)}, complete=True, health=health, links=links)
     return PodReport("east", probe_log=probe_log, namespace="org", context="kind-east", **more)  # type: ignore[arg-type]
 
 
@@ -43,8 +42,10 @@ CASES = {
     "a policy": (NODE, {"word": "timeout", "policies": ("deny",)}, "warning", "the connection timed out"),
     "a peer without Docker": (OPS, {"answer": '{"status":"Service Unavailable","failed_checks":[{"component":"docker"}]}'}, "ok", "responds"),
     "a peer without CouchDB": (OPS, {"answer": '{"status":"Service Unavailable","failed_checks":[{"component":"couchdb"}]}'}, "failed", "couchdb"),
-    "a CA": (CA, {}, "ok", "over TLS"),
-    "a CA that hangs": (CA, {"shown": TIMED_OUT}, "failed", "timed out during the TLS handshake"),
+    "a CA": (CA, {"word": "ok"}, "ok", "over TLS"),
+    "a CA without TLS": (CA, {"word": "closed"}, "failed", "does not use TLS"),
+    "a CA that is down": (CA, {"word": "refused"}, "failed", "the connection is refused"),
+    "a CA that hangs": (CA, {"word": "silent"}, "failed", "timed out during the TLS handshake"),
 }  # fmt: skip
 
 

@@ -93,7 +93,7 @@ async def test_either_program_tells_open_closed_and_filtered_ports_apart(image, 
         closed.bind((LOOPBACK, 0))
         tries = tuple(("tcp", each.getsockname()[1]) for each in (listening, closed, full))
         log = await run(image, HostProbe(LOOPBACK, tries), seconds=2)
-    assert list(log.tcp.values()) == ["open", "refused", "timeout"]
+    assert [log.list_outcomes(LOOPBACK, port) for _, port in tries] == [["connected"], ["refused"], ["timeout"]]
 
 
 async def test_dropped_packets_are_a_timeout(image):
@@ -114,7 +114,7 @@ async def test_curl_reads_the_certificate_without_openssl(image, organization_ca
         log = await run(image, HostProbe(LOOPBACK, (("tls", port),)))
     fingerprint = hashlib.sha256(ssl.PEM_cert_to_DER_cert(leaf.cert_chain_pems[0].bytes().decode())).hexdigest()
     is_untested = (version, client_certificate) == (ssl.TLSVersion.TLSv1_2, ssl.CERT_REQUIRED)
-    assert list(log.tls.values()) == ([] if is_untested else [fingerprint])
+    assert log.links[LOOPBACK, port][LOOPBACK].certificate == ("" if is_untested else fingerprint)
 
 
 @pytest.mark.parametrize("is_trace", [True, False])
@@ -136,7 +136,7 @@ async def test_a_new_pod_that_is_rejected_at_first_tries_again(image, is_trace):
                 (image / name).chmod(0o755)
             question = HopProbe("tcp", HOST, LOOPBACK, port) if is_trace else HostProbe("a.b.svc", (("tcp", port),))
             log = await run(image, question, seconds=3)
-    assert [*log.hops.values(), *log.tcp.values()] == ["ok" if is_trace else "open"]
+    assert [*log.hops.values(), *log.list_outcomes("a.b.svc", port)] == ["ok" if is_trace else "connected"]
 
 
 SILENT = ";; connection timed out; no servers could be reached"

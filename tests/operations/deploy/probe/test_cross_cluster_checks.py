@@ -24,7 +24,7 @@ from bevel_tui.operations.deploy.run.check_results import CheckResults
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, execute
 from bevel_tui.plan.observed.stored_records import FAILED_CHECKS, OWED
 from bevel_tui.reachability.probe_pod.pod_report import PodReport
-from bevel_tui.reachability.probe_pod.script import HostProbe, ProbeLog
+from bevel_tui.reachability.probe_pod.script import HostProbe, PortReading, ProbeLog
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import Endpoint, Expected, ObjectRef
 from tests.operations.deploy.conftest import MemoryPlan
@@ -316,9 +316,10 @@ async def test_final_task_is_skipped_with_the_tasks_before_it() -> None:
 HOST, ADDRESS, NODE = "rpc.east.example.com", "192.0.2.1", "node-0.alpha.svc"
 
 
-def probe_log(word: str = "open", peers: int = 1) -> ProbeLog:
+def probe_log(word: Any = "ok", peers: int = 1) -> ProbeLog:
     told = f'{{"result":{{"peers":{peers},"isSyncing":false}}}}'
-    return ProbeLog({HOST: (ADDRESS,)}, {(HOST, 80, ADDRESS): word}, {}, True, {(NODE, 9933, "10.0.0.1"): told})  # type: ignore[dict-item]
+    links = {(HOST, 80): {ADDRESS: PortReading(word)}}
+    return ProbeLog({HOST: (ADDRESS,)}, complete=True, health={(NODE, 9933, "10.0.0.1"): told}, links=links)
 
 
 @pytest.mark.parametrize(
