@@ -291,7 +291,7 @@ class Gateway:
     async def _raw(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         with contextlib.suppress(ConnectionError):
             if not self.hangs_up:
-                while (await reader.read(4096))[:1] not in (b"", b"\1"):  # a node rejects an invalid RLPx handshake
+                while (await reader.read(4096))[:1] not in (b"", b"\x16"):  # a node rejects an invalid RLPx handshake
                     pass
         writer.close()
 
