@@ -8,8 +8,17 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from bevel_tui.platforms.common.membership import Member, Membership, list_nodes, list_nodes_with_keys
+from bevel_tui.network.services import list_services
+from bevel_tui.platforms.common.absence import require_organizations
+from bevel_tui.platforms.common.membership import (
+    Member,
+    Membership,
+    list_nodes,
+    list_nodes_with_keys,
+    list_participants,
+)
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.network import Network
@@ -55,16 +64,39 @@ def needs_ledger_lists(recorded_state: PermanentFacts, wanted: Network, replaced
 
 
 def list_absent_members(membership: Membership, network: Network, replaced: Collection[str] = ()) -> list[Member]:
-    """Return the members whose key is not held by any node in `network`.
+    """Return the members that would not take part even if every organization were present."""
+    participants = list_participants(membership, network, replaced)
+    return [member for member in membership.members if member not in participants]
 
-    The organizations in `replaced` get new keys.
-    """
-    nodes = {node for node in list_nodes(network) if node[0] not in replaced}
-    return [
-        member
-        for member in membership.members
-        if not (member.runs_until_removed or (member.has_key and member.node in nodes))
-    ]
+
+def list_needed_voters(recorded_state: PermanentFacts, wanted: Network) -> list[Effect]:
+    """Return a need for each absent organization without which a change of the voters would wait in vain."""
+    if wanted.platform.type != recorded_state.founding.platform.type:
+        return []
+    before = map_voters(recorded_state.deployed)
+    after = map_voters(wanted)
+    needs = []
+    for node in (node for node_id, node in after.items() if node_id not in before):
+        reason = f"this change adds its {node.role} {node.release}"
+        needs += require_organizations(recorded_state, [node.organization], reason)
+    memberships = list_memberships(recorded_state, wanted)
+    # undoing an unfinished change restores the former preset, but may still have to remove voters from the ledger
+    if before.keys() == after.keys() and not any(membership.removed for membership in memberships):
+        return needs
+    for membership in memberships:
+        count = len(list_participants(membership, wanted, absent=recorded_state.absent))
+        if count < membership.needed:
+            needed = f"{membership.needed} of {len(membership.members)} {membership.role}s"
+            reason = f"{membership.service} needs {needed} for this change, and only {count} would take part"
+            names = (member.organization for member in list_participants(membership, wanted))
+            return needs + require_organizations(recorded_state, names, reason)
+    return needs
+
+
+def map_voters(network: Network) -> dict[str, LedgerNode]:
+    """Return the nodes that vote according to a preset, by step ID."""
+    consensus = (service for service in list_services(network) if service.kind == "consensus")
+    return {node.id: node for service in consensus for node in service.quorum.list_nodes()}
 
 
 def list_membership_effects(
@@ -201,7 +233,4 @@ def _evaluate_return(membership: Membership, returning: list[Member]) -> Iterato
 def keeps_quorum(recorded_state: PermanentFacts, wanted: Network) -> bool:
     """Return whether all of the ledger's member lists keep their quorum during the change to `wanted`."""
     memberships = list_memberships(recorded_state, wanted)
-    return all(
-        len(membership.members) - len(list_absent_members(membership, wanted)) >= membership.needed
-        for membership in memberships
-    )
+    return all(len(list_participants(membership, wanted)) >= membership.needed for membership in memberships)

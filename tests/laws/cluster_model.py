@@ -10,6 +10,7 @@ from collections import defaultdict
 from dataclasses import replace
 
 from bevel_tui.clusters.state import inventory
+from bevel_tui.network.ownership import seen_by
 from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.network.services import list_services
 from bevel_tui.operations.deploy.recording.founding_record import build_final_record, build_initial_record
@@ -132,6 +133,14 @@ class ClusterModel:
         away = dict.fromkeys(silent, BevelError(Code.CLUSTER_UNREACHABLE, "It does not respond."))
         command = Command("deploy", planner=plan_network, away=away, silent=frozenset(silent), **options)
         clusters = {one.name: ObservedCluster(one.context) for one in network.clusters if one.name not in silent}
+        return self.evaluate(lambda running: decide(network, running, command), network, clusters)
+
+    def propose_stop(self, network, *selected, **options):
+        """Propose `destroy --as`, which only connects to the selected organizations' clusters."""
+        network = seen_by(network, selected)
+        command = Command("destroy", planner=plan_network, **options)
+        used = {one.cluster for one in network.organizations if one.managed}
+        clusters = {one.name: ObservedCluster(one.context) for one in network.clusters if one.name in used}
         return self.evaluate(lambda running: decide(network, running, command), network, clusters)
 
     def evaluate(self, rule, network, clusters=None):

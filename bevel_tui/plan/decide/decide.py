@@ -52,7 +52,7 @@ def decide(network: Network, running: ObservedState, command: Command) -> Propos
     if goal.changes_releases and not planned.refusals:
         from bevel_tui.plan.decide.review_changes import decide_destroy
 
-        return decide_destroy(planned)
+        return decide_destroy(planned, decide)
     if goal.uses_data:
         planned = planned.evaluate(network_state.list_state_effects(planned))
     return planned.conclude()

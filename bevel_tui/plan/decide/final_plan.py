@@ -26,7 +26,7 @@ from bevel_tui.plan.decide.gate.destructive_changes import list_moved, starts_ne
 from bevel_tui.plan.decide.gateways import auto_domains
 from bevel_tui.plan.decide.gateways.other_networks import find_other_networks
 from bevel_tui.plan.decide.keys import lost_keys
-from bevel_tui.plan.decide.last_deployment import find_attempted_network, find_last_deployment, plan_applied
+from bevel_tui.plan.decide.last_deployment import find_last_deployment, plan_applied
 from bevel_tui.plan.decide.ledger_lists import keeps_ledger
 from bevel_tui.plan.decide.moves import cluster_rules
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, find_removal_steps
@@ -38,6 +38,7 @@ from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.other_clusters import find_newer_records
 from bevel_tui.plan.observed.recorded_state_loader import (
+    find_attempted_network,
     infer_defaults,
     infer_exposure,
     load_recorded_state,

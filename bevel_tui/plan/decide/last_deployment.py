@@ -22,9 +22,7 @@ from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each
 from bevel_tui.plan.observed.questions import ChainHeight
-from bevel_tui.plan.observed.recorded_state_loader import (
-    update_step_progress,
-)
+from bevel_tui.plan.observed.recorded_state_loader import find_attempted_network, update_step_progress
 from bevel_tui.plan.ownership import select_reachable
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.organizations import founder
@@ -102,19 +100,6 @@ def _add_current_facts(proposal: DraftProposal, record: RecordedState, steps: tu
 
 def plan_applied(command: Command, recorded_state: RecordedState) -> Plan:
     return command.planner(recorded_state.applied, recorded_state.after(recorded_state.applied))
-
-
-def find_attempted_network(running: ObservedState, recorded_state: RecordedState) -> Network | None:
-    """Return the preset of an incomplete run that was going to remove something, or None.
-
-    After such a run, `recorded_state.applied` is the preset from before it.
-    """
-    inventories = (stored.last_inventory for stored in stored_records.select_current(running.records.values()))
-    data = next((data for data in inventories if stored_records.LEAVING_KEY in data), None)
-    if data is None:
-        return None
-    attempted = stored_records.parse_inventory(running.network, data[stored_records.NETWORK_KEY])
-    return attempted if attempted.platform.type == recorded_state.founding.platform.type else None
 
 
 def _find_leaving_signers(

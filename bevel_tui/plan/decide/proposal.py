@@ -193,7 +193,7 @@ class PlannedProposal(DraftProposal):
         """An error that explains why the command is refused, or None if it may be executed."""
         refusal = loss_gate.make_error(self.refusals)
         if refusal is not None:
-            refusal = explain_absence(refusal, self.refusals, self.network, self.attendance.away_clusters)
+            refusal = explain_absence(refusal, self.refusals, self.changes, self.attendance.away_clusters)
         return self.conflict or refusal or self.rejection
 
     def list_established_ids(self) -> set[str]:

@@ -26,7 +26,7 @@ from bevel_tui.plan.decide.recovery.forked_ledger import list_additions_to_forks
 from bevel_tui.plan.decide.removals import decide_removals, remaining_organizations
 from bevel_tui.plan.decide.removals.decide_removals import describe_staying_releases
 from bevel_tui.plan.decide.removals.dropped_nodes import warn_about_dropped_nodes
-from bevel_tui.plan.decide.removals.irreversible_stops import list_irreversible_stops
+from bevel_tui.plan.decide.removals.irreversible_stops import Decide, list_irreversible_stops
 from bevel_tui.plan.decide.removals.joined_validators import list_replaced_validators
 from bevel_tui.plan.decide.removals.lost_redundancy import warn_about_critical_clusters
 from bevel_tui.plan.decide.removals.unknown_voters import list_unverified_removals
@@ -89,8 +89,8 @@ def _is_existing(running: ObservedState, step: Step) -> bool:
     return running.has_inventory
 
 
-def decide_destroy(proposal: PlannedProposal) -> Proposal:
-    """Decide what a stop or a purge removes, and whether it may."""
+def decide_destroy(proposal: PlannedProposal, decide: Decide) -> Proposal:
+    """Decide what a stop or a purge removes, and whether it may. `decide` predicts the resumption."""
     present = decide_removals.select_present(proposal, removal_order(proposal.all_steps), purge=proposal.command.purge)
     other_ledger = cluster_rules.list_other_ledger(proposal)
     if other_ledger:
@@ -100,7 +100,7 @@ def decide_destroy(proposal: PlannedProposal) -> Proposal:
     effects = (
         *decide_removals.warn_about_unlisted_organizations(proposal, present),
         *remaining_organizations.list_departure_effects(proposal),
-        *list_irreversible_stops(proposal, present),
+        *list_irreversible_stops(proposal, present, decide),
     )
     gated_effects = [*effects, *decide_removals.list_for_destroy(proposal, present)]
     proposal = replace(proposal, effects=effects).evaluate(gated_effects)

@@ -56,6 +56,19 @@ def load_recorded_state(
     return replace(recorded_state, created=created, has_created=True) if is_founded else None
 
 
+def find_attempted_network(running: ObservedState, recorded_state: RecordedState) -> Network | None:
+    """Return the preset of an incomplete run that was going to remove something, or None.
+
+    After such a run, `recorded_state.applied` is the preset from before it.
+    """
+    inventories = (stored.last_inventory for stored in stored_records.select_current(running.records.values()))
+    data = next((data for data in inventories if stored_records.LEAVING_KEY in data), None)
+    if data is None:
+        return None
+    attempted = stored_records.parse_inventory(running.network, data[stored_records.NETWORK_KEY])
+    return attempted if attempted.platform.type == recorded_state.founding.platform.type else None
+
+
 def _read_recorded_state(
     network: Network, applied: Network | None, histories: list[stored_records.StoredHistory], running: ObservedState
 ) -> RecordedState | None:

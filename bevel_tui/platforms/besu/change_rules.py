@@ -13,16 +13,16 @@ from bevel_tui.platforms.besu.history import read_history
 from bevel_tui.platforms.besu.partners.effects import list_partner_effects
 from bevel_tui.platforms.besu.versions import has_change, read_settings, read_version
 from bevel_tui.platforms.besu.voted_out import describe_voted_out, list_voted_out
-from bevel_tui.platforms.common.membership import Member, list_nodes
+from bevel_tui.platforms.common.membership import Member, list_nodes, list_participants
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.service_names import refuse_naming_change
 from bevel_tui.platforms.common.versions.supported_node_versions import format_version
 from bevel_tui.platforms.common.versions.version_facts import read_since
 from bevel_tui.platforms.ethereum import change_rules
 from bevel_tui.platforms.ethereum.besu_settings import Besu
-from bevel_tui.platforms.ethereum.consensus_limits import REQUEST_TIMEOUT, can_vote_back, idle_period, quorum
+from bevel_tui.platforms.ethereum.consensus_limits import REQUEST_TIMEOUT, can_vote_back, idle_period
 from bevel_tui.platforms.ethereum.history import count_voting
-from bevel_tui.platforms.ethereum.members import VALIDATORS, VOTE_OUT_FIRST, has_left, list_voters
+from bevel_tui.platforms.ethereum.members import VALIDATORS, VOTE_OUT_FIRST, describe_producers, has_left, list_voters
 from bevel_tui.platforms.ethereum.node_versions import find_refusal
 from bevel_tui.records.effects import GENESIS, Effect, make_effect
 from bevel_tui.records.network import Network
@@ -127,7 +127,7 @@ def _find_stopped_departing_validators(recorded_state: PermanentFacts, wanted: N
     planned = {Member(*validator) for validator in list_nodes(wanted, "validator")}
     leavers = [leaver for leaver in read_history(recorded_state).absent_leavers if leaver not in planned]
     absent = [leaver for leaver in leavers if not has_left(recorded_state, leaver.release)]
-    stall = _find_stalled_vote(recorded_state, absent)
+    stall = _find_stalled_vote(recorded_state, wanted, absent)
     if stall:
         yield stall
         return
@@ -142,21 +142,21 @@ def _find_stopped_departing_validators(recorded_state: PermanentFacts, wanted: N
         yield make_effect("leaver-is-stopped", names, sentence, "risk", VALIDATORS, result=result)
 
 
-def _find_stalled_vote(recorded_state: PermanentFacts, absent: list[Member]) -> Effect | None:
+def _find_stalled_vote(recorded_state: PermanentFacts, wanted: Network, absent: list[Member]) -> Effect | None:
     """Return an effect if too few validators are working to produce the blocks that a vote requires."""
     stopped = [
         leaver for leaver in read_history(recorded_state).failed_leavers if not has_left(recorded_state, leaver.release)
     ]
     if not recorded_state.is_complete and recorded_state.completed is None and not recorded_state.listed.members:
         stopped += absent  # the first deployment never installed them, so no node has a block
-    voters = {voter.node for voter in list_voters(recorded_state, set())}
-    idle = [leaver.release for leaver in stopped if leaver.node in voters]
-    needed = quorum(len(voters), read_settings(recorded_state.founding).consensus)
-    if not idle or len(voters) - len(idle) >= needed:
+    producers = describe_producers(recorded_state, {leaver.node for leaver in stopped})
+    running = list_participants(producers, wanted)
+    names = ", ".join(member.release for member in producers.members if member not in running)
+    if not names or len(running) >= producers.needed:
         return None
-    names = ", ".join(idle)
+    needed = f"{producers.needed} of the {len(producers.members)} validators"
     sentence = (
-        f"voting requires new blocks, which need {needed} of the {len(voters)} validators, but these are down: {names}. "
+        f"voting requires new blocks, which need {needed}, but these are down: {names}. "
         "To keep the ledger, deploy the previous preset, wait until they are running, then deploy this one"
     )
     return make_effect("no-blocks-for-vote", names, sentence, "found", GENESIS)

@@ -79,7 +79,6 @@ class BesuHistory(ValidatorHistory):
     head: ChainHead | None = field(default=None, compare=False)
     min_rollout_seconds: int = field(default=0, compare=False)
     absent_leavers: tuple[Member, ...] = field(default=(), compare=False)
-    failed_leavers: tuple[Member, ...] = field(default=(), compare=False)
     #: the rules of an unconfirmed change that an interrupted run began, until the change expires; not stored
     interrupted_rules: ChainRules | None = field(default=None, compare=False)
 

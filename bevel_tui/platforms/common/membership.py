@@ -8,7 +8,7 @@ with the same name but a different key is an unknown member. Each platform descr
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass
 
 from bevel_tui.platforms import names_and_ports
@@ -90,6 +90,19 @@ class Membership:
 def list_nodes(network: Network, role: str = "") -> list[tuple[str, str]]:
     """Return (organization, release) for each release in a preset, optionally filtered by role."""
     return [(owner.name, node.name) for owner, node in names_and_ports.nodes(network) if role in ("", node.role)]
+
+
+def list_participants(
+    membership: Membership, network: Network, replaced: Collection[str] = (), absent: Collection[str] = ()
+) -> list[Member]:
+    """Return the members that take part in the change to `network`, because a running node has their key.
+
+    Every rule about a change of the voters counts these. The organizations in `replaced` get new keys, and those
+    in `absent` take no part in the run.
+    """
+    nodes = {node for node in list_nodes(network) if node[0] not in replaced}
+    running = [one for one in membership.members if one.runs_until_removed or (one.has_key and one.node in nodes)]
+    return [member for member in running if member.organization not in absent]
 
 
 def list_nodes_with_keys(recorded_state: PermanentFacts, role: str = "") -> list[tuple[str, str]]:

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
 from bevel_tui.platforms.common.history_hooks import HistoryHooks
+from bevel_tui.platforms.common.membership import Member
 from bevel_tui.platforms.common.organizations import founder, identify_release
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.ethereum.consensus_limits import count_validators
@@ -30,6 +31,8 @@ class ValidatorHistory:
     of_founder: int = 0
     voters: Mapping[str, int] = field(default_factory=dict)
     voting: Mapping[str, int] | None = None
+    #: the validators that this run would vote out, and that are installed but not ready; not stored
+    failed_leavers: tuple[Member, ...] = field(default=(), compare=False, kw_only=True)
 
 
 def _read_history(recorded_state: PermanentFacts | None) -> ValidatorHistory:
@@ -74,6 +77,11 @@ def count_voting(recorded_state: PermanentFacts) -> Mapping[str, int]:
     """Return, for each organization, the maximum number of its validators that may currently be active on the ledger."""
     recorded = _read_history(recorded_state).voting
     return _count_wanted(recorded_state.applied) if recorded is None or recorded_state.is_complete else recorded
+
+
+def list_failed_leavers(recorded_state: PermanentFacts) -> tuple[Member, ...]:
+    """Return the validators that have to be voted out, and are installed but not ready."""
+    return _read_history(recorded_state).failed_leavers
 
 
 def _count_wanted(network: Network) -> dict[str, int]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Container, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 
@@ -13,7 +13,7 @@ from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum.consensus_limits import quorum
-from bevel_tui.platforms.ethereum.history import count_voting
+from bevel_tui.platforms.ethereum.history import count_voting, list_failed_leavers
 from bevel_tui.platforms.ethereum.names import list_validators
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network, Organization
@@ -38,28 +38,13 @@ def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterato
     if first not in staying or not voters:  # without the founder, the ledger starts from scratch
         return
     count_needed = partial(quorum, consensus=read_settings(recorded_state.founding).consensus)
-    electorate = Membership(
-        service="the ledger",
-        role="validator",
-        members=voters,
-        needed=count_majority(len(voters)),
-        list_name=VALIDATORS,
-        count_needed=count_majority,
-        is_interim=True,
-        advice=VOTE_OUT_FIRST,
-        keeps_departed_members=False,
-        code="too-few-voters",
-        consent=VALIDATORS,
-    )
-    yield electorate
+    yield _describe_vote(voters, count_majority, VOTE_OUT_FIRST)
     # An interrupted run may already have voted the uninstalled validators out.
-    if recorded_state.is_complete and any(voter.node in recorded_state.uninstalled for voter in voters):
-        # Votes are cast in blocks, which the other validators must create without them.
-        producers = tuple(
-            Member(*voter.node) if voter.node in recorded_state.uninstalled else voter for voter in voters
+    uninstalled = recorded_state.uninstalled if recorded_state.is_complete else frozenset()
+    if recorded_state.absent or any(voter.node in uninstalled for voter in voters):
+        yield describe_producers(
+            recorded_state, uninstalled | {one.node for one in list_failed_leavers(recorded_state)}
         )
-        needed = count_needed(len(producers))
-        yield replace(electorate, members=producers, needed=needed, count_needed=count_needed, advice=_RESUME_FIRST)
     nodes = list_nodes(wanted, "validator")
     yield Membership(
         service="the ledger",
@@ -72,6 +57,32 @@ def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterato
         removed=tuple(voter for voter in voters if voter.node not in nodes),
         advice=_ADVICE,
         keeps_departed_members=False,
+    )
+
+
+def describe_producers(recorded_state: PermanentFacts, down: Container[tuple[str, str]]) -> Membership:
+    """Return the validators that create the blocks in which the votes are cast. Those in `down` are not running.
+
+    A leaving organization does not vote, but its validators create blocks until they are removed.
+    """
+    voters = tuple(replace(one, runs_until_removed=one.node not in down) for one in list_voters(recorded_state, set()))
+    count_needed = partial(quorum, consensus=read_settings(recorded_state.founding).consensus)
+    return _describe_vote(voters, count_needed, _RESUME_FIRST)
+
+
+def _describe_vote(voters: tuple[Member, ...], count_needed: Callable[[int], int], advice: str) -> Membership:
+    return Membership(
+        service="the ledger",
+        role="validator",
+        members=voters,
+        needed=count_needed(len(voters)),
+        list_name=VALIDATORS,
+        count_needed=count_needed,
+        is_interim=True,
+        advice=advice,
+        keeps_departed_members=False,
+        code="too-few-voters",
+        consent=VALIDATORS,
     )
 
 

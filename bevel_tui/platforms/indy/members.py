@@ -6,9 +6,10 @@ A node remains a member until its steward or a trustee demotes it, and Bevel has
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 
 from bevel_tui.platforms import names_and_ports
-from bevel_tui.platforms.common.membership import Member, Membership
+from bevel_tui.platforms.common.membership import Member, Membership, list_nodes_with_keys
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
@@ -43,7 +44,7 @@ def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterato
             (owner, place[2]), Member(owner, place[2], has_key=owner in with_keys or place not in listed)
         )
     needed = count_needed_stewards(len(members))
-    yield Membership(
+    pool = Membership(
         service="the pool",
         role="steward",
         members=tuple(members.values()),
@@ -52,6 +53,15 @@ def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterato
         count_needed=count_needed_stewards,
         advice=_ADVICE,
     )
+    yield pool
+    # A new steward is added by a transaction, which the present ones have to order.
+    former = set(list_nodes_with_keys(recorded_state))
+    present = tuple(
+        replace(member, runs_until_removed=member.has_key)
+        for member in pool.members
+        if member.node in former or not member.has_key
+    )
+    yield replace(pool, members=present, needed=count_needed_stewards(len(present)), is_interim=True)
 
 
 def find_key(

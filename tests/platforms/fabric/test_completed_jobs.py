@@ -3,7 +3,7 @@
 import pytest
 
 from bevel_tui.network.load import load
-from bevel_tui.plan.decide.removals.irreversible_stops import list_irreversible_stops
+from bevel_tui.plan.decide.absence.needed_organizations import map_step_needs
 from bevel_tui.plan.decide.steps.postponed_jobs import list_postponed_ids
 from tests.laws.cluster_model import ClusterModel
 from tests.operations.deploy.absence.outages import TRADE, edit
@@ -37,13 +37,14 @@ def test_only_an_uninstalled_and_unchanged_batch_update_waits_for_its_signer():
 @pytest.mark.parametrize(("version", "is_needed"), [("2.2.2", True), ("2.5.4", False)])
 def test_a_join_job_that_needs_the_founder_makes_a_stop_irreversible(version, is_needed):
     model, network = deploy(INSURER, ("platform.version", version), ("platform.chaincodes", []))
-    proposal = model.propose_without(network, "east")
-    effects = list_irreversible_stops(proposal, [one for one in proposal.plan.steps if one.organization == "insurer"])
-    sentence = (
-        "the stopped nodes cannot start again without cluster east, "
-        "because the Job of insurer/peer0-orders needs maker's nodes"
-    )
-    assert (sentence in [one.reason for one in effects if one.code == "no-resume"]) == is_needed
+    reason = "maker is needed because the Job of insurer/peer0-orders needs its nodes, unless --as leaves out insurer"
+    stop = model.propose_stop(network, "insurer")
+    sentence = f"the stopped nodes cannot start again without cluster east: {reason}"
+    assert (sentence in [one.reason for one in stop.effects if one.code == "no-resume"]) == is_needed
+    model.stop(network)
+    needs = map_step_needs(model.propose_without(network, "east")).get("west/insurer-net/peer0-orders", ())
+    assert [need.reason for need in needs] == [reason] * is_needed
+    assert not map_step_needs(model.propose(network, left_alone=("maker",)))
 
 
 def test_only_an_unchanged_approval_waits_for_the_orderer_that_its_job_uses():

@@ -6,10 +6,10 @@ only its ledger knows, such as signatures and votes (see `platforms.common.absen
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 
+from bevel_tui.network.membership import list_needed_voters
 from bevel_tui.network.pending_names import name_pending_steps
-from bevel_tui.network.services import list_services
 from bevel_tui.plan.changes import list_newly_closed
 from bevel_tui.plan.corrections import has_only_jobs
 from bevel_tui.plan.decide.absence.absent_steps import find_holder, is_absent_step
@@ -21,8 +21,9 @@ from bevel_tui.plan.observed.observed_state import select_each
 from bevel_tui.plan.ownership import facts_of
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.absence import make_need
+from bevel_tui.platforms.common.history_hooks import CompletedJobs
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
-from bevel_tui.platforms.common.quorums import Service
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import CERTIFICATE, IDENTITY, USER, Effect
 from bevel_tui.records.steps import DnsStep, HandoffStep, ReleaseStep, Step
 from bevel_tui.text.enumerations import join_names
@@ -42,7 +43,7 @@ def list_needs(proposal: PlannedProposal) -> list[Effect]:
         *_list_founding_needs(proposal),
         *_list_removal_needs(proposal),
         *_list_revocation_needs(proposal),
-        *_list_quorum_needs(proposal),
+        *(list_needed_voters(proposal.former_state, proposal.network) if proposal.former_state else ()),
         *_list_record_needs(proposal),
     ]
 
@@ -84,33 +85,6 @@ def _list_revocation_needs(proposal: PlannedProposal) -> Iterator[Effect]:
         prefixes = tuple(f"{kind}{name}/" for kind in (USER, IDENTITY, CERTIFICATE))
         if any(consent.startswith(prefixes) for consent in consents):
             yield make_need(name, "only its CA can revoke its certificates")
-
-
-def _list_quorum_needs(proposal: PlannedProposal) -> Iterator[Effect]:
-    """Yield a need if the voters change, and those that are present are not a quorum both before and afterwards."""
-    if proposal.former_state is None:
-        return
-    former = {one.channel: one for one in list_services(proposal.former_state.deployed) if one.kind == "consensus"}
-    for service in list_services(proposal.network):
-        if service.kind != "consensus" or service.channel not in former:
-            continue
-        former_ids = {node.id for node in former[service.channel].quorum.list_nodes()}
-        voters = list(service.quorum.list_nodes())
-        for node in voters:
-            if proposal.attendance.is_absent(node.organization) and node.id not in former_ids:
-                yield make_need(node.organization, f"this change adds its {node.role} {node.release}")
-        if former_ids != {node.id for node in voters}:
-            yield from _require_quorum(proposal, former[service.channel]) or _require_quorum(proposal, service)
-
-
-def _require_quorum(proposal: PlannedProposal, service: Service) -> list[Effect]:
-    voters = list(service.quorum.list_nodes())
-    present = [node for node in voters if not proposal.attendance.is_absent(node.organization)]
-    if service.quorum.is_met(present):
-        return []
-    needed = f"{service.quorum.needed} of {len(voters)} {voters[0].role}s"
-    reason = f"{service.name} needs {needed} for this change, and only {len(present)} would be present"
-    return [make_need(name, reason) for name in dict.fromkeys(one.organization for one in voters if one not in present)]
 
 
 def can_change_records(proposal: PlannedProposal) -> bool:
@@ -163,7 +137,22 @@ def map_step_needs(proposal: PlannedProposal) -> dict[str, tuple[Effect, ...]]:
             for step in releases:
                 reason = f"{_name_step(step)} needs the address of cluster {fact.cluster}"
                 needs.setdefault(step.id, []).append(make_need(name, reason))
+    for jobs in list_completed_jobs(proposal, list(select_releases(plan.steps))):
+        # the nodes of an organization that is merely left out may well be running
+        for name in () if jobs.can_wait else filter(proposal.attendance.is_silent, sorted(jobs.organizations)):
+            step = jobs.steps[0]
+            reason = f"the Job of {_name_step(step)} needs its nodes, unless --as leaves out {step.organization}"
+            needs.setdefault(step.id, []).append(make_need(name, reason))
     return {step_id: tuple(effects) for step_id, effects in needs.items()}
+
+
+def list_completed_jobs(proposal: PlannedProposal, releases: Sequence[ReleaseStep]) -> Sequence[CompletedJobs]:
+    """Return the Jobs among `releases` that the records show as done, and that may need other organizations."""
+    facts = proposal.former_state
+    kind = proposal.network.platform.type
+    if facts is None or facts.founding.platform.type != kind:
+        return ()
+    return platform(kind).history_hooks().list_completed_jobs(facts, proposal.network, releases)
 
 
 def _list_inputs(proposal: PlannedProposal, step: Step) -> list[Step]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
-from bevel_tui.network.model import Network
+from bevel_tui.plan.changes import PlannedChanges
 from bevel_tui.plan.decide.gate.gate_table import Refusal
 from bevel_tui.platforms.common.absence import ORGANIZATION_NEEDED
 from bevel_tui.records.errors import BevelError
@@ -12,16 +12,27 @@ from bevel_tui.text.enumerations import join_names
 
 
 def explain_absence(
-    error: BevelError, refusals: Iterable[Refusal], network: Network, away: Mapping[str, BevelError]
+    error: BevelError, refusals: Iterable[Refusal], changes: PlannedChanges, away: Mapping[str, BevelError]
 ) -> BevelError:
     """Return an error with the code and the remedy of a needed cluster that is away, or else `error` itself."""
     needs = [refusal.effect for refusal in refusals if refusal.effect.code == ORGANIZATION_NEEDED]
     names = {need.organization for need in needs}
-    needed = [one for one in network.organizations if one.name in names and one.cluster in away]
+    needed = [one for one in changes.network.organizations if one.name in names and one.cluster in away]
     if not needed:
         return error
     failure = away[needed[0].cluster]
     clusters = join_names(dict.fromkeys(f"cluster {one.cluster}" for one in needed))
     message = f"This run cannot be completed without {clusters}. Nothing was changed."
     details = (*dict.fromkeys(need.reason for need in needs), failure.message)
-    return BevelError(failure.code, message, details=details, remedy=failure.advice)
+    return BevelError(failure.code, message, details=details, remedy=failure.advice + _offer_rollback(changes, away))
+
+
+def _offer_rollback(changes: PlannedChanges, away: Iterable[str]) -> str:
+    """Return advice for a run that would continue an unfinished change, which may be all that needs the cluster."""
+    completed = changes.facts.completed if changes.facts else None
+    if completed is None or not changes.edits:
+        return ""
+    known = {cluster.name for cluster in completed.clusters}
+    options = "".join(f" --forget-cluster {name}" for name in away if name not in known)
+    advice = " To undo the unfinished change instead, deploy the previous preset"
+    return f"{advice} with:{options}" if options else f"{advice}."

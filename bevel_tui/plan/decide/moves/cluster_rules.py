@@ -148,6 +148,10 @@ def require_former_clusters(proposal: DraftProposal, recorded_state: PermanentFa
     """Raise BevelError if a cluster that the preset has dropped is unreachable but still has steps to remove."""
     running = proposal.running
     names = {cluster_of(step) for step in removals.steps} - running.clusters.keys() - proposal.attendance.lost_clusters
+    if not proposal.command.goal.runs_preset:  # `destroy --as` leaves the other organizations' clusters alone
+        organizations = recorded_state.applied.organizations
+        needed = {one.cluster for one in organizations if one.name not in proposal.other_names}
+        names -= {one.cluster for one in organizations} - needed
 
     def find_failure(name: str) -> BevelError | None:
         try:
@@ -159,11 +163,16 @@ def require_former_clusters(proposal: DraftProposal, recorded_state: PermanentFa
     if failures:
         first = next(iter(failures.values()))
         flags = " ".join(f"--forget-cluster {name}" for name in failures)
+        remedy = f"{first.remedy} If the cluster no longer exists, add: {flags}"
+        if failures.keys().isdisjoint(cluster.name for cluster in recorded_state.deployed.clusters):
+            remedy = (
+                f"{first.remedy} Only an unfinished change has added the cluster. To go on without it, add: {flags}"
+            )
         raise BevelError(
             first.code,
             first.message,
             details=(f"The network still has components in {', '.join(failures)}, which the preset does not list.",),
-            remedy=f"{first.remedy} If the cluster no longer exists, add: {flags}",
+            remedy=remedy,
         )
 
 

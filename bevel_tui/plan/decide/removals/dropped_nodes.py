@@ -21,16 +21,19 @@ from bevel_tui.text.enumerations import join_names
 def find_uninstalled_nodes(
     proposal: DraftProposal, recorded_state: PermanentFacts, former_steps: Sequence[Step]
 ) -> frozenset[tuple[str, str]]:
-    """Return the (organization, release) pairs that this operator's remaining organizations drop while uninstalled."""
+    """Return the (organization, release) pairs that the preset drops, and that are known not to be installed."""
     running = proposal.running
     dropped = set(list_nodes_with_keys(recorded_state)) - set(list_nodes(proposal.network))
-    steps = []
-    for organization in proposal.own_organizations:
-        for step in select_releases(former_steps, organization.name):
-            if (organization.name, step.release) in dropped and step.cluster in running.clusters:
-                steps.append(step)
-    uninstalled = select_each(lambda step: not _has_stateful_set(running, step), steps)
-    return frozenset((str(step.organization), step.release) for step in uninstalled)
+    own_names = {organization.name for organization in proposal.own_organizations}
+
+    def is_uninstalled(step: ReleaseStep) -> bool:
+        if step.cluster in proposal.attendance.lost_clusters:
+            return True
+        is_own = step.organization in own_names or proposal.attendance.is_leaving(step.organization)
+        return is_own and step.cluster in running.clusters and not _has_stateful_set(running, step)
+
+    steps = [step for step in select_releases(former_steps) if (step.organization, step.release) in dropped]
+    return frozenset((str(step.organization), step.release) for step in select_each(is_uninstalled, steps))
 
 
 def warn_about_dropped_nodes(proposal: PlannedProposal, removed: Sequence[Step]) -> list[Effect]:

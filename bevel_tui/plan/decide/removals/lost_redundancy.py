@@ -6,7 +6,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 
 from bevel_tui.network.fatal_losses import find_critical_clusters, list_critical_clusters
-from bevel_tui.network.membership import list_absent_members, list_memberships
+from bevel_tui.network.membership import list_absent_members, list_memberships, map_voters
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
@@ -42,8 +42,8 @@ def warn_about_critical_clusters(proposal: PlannedProposal) -> list[Effect]:
 
 def _describe_changed_voters(facts: PermanentFacts, wanted: Network) -> list[Effect]:
     """Describe the voters if there are fewer of them, or if other clusters' loss would stop the ledger than before."""
-    before = _list_voters(list_services(facts.deployed))
-    after = _list_voters(list_services(wanted))
+    before = map_voters(facts.deployed)
+    after = map_voters(wanted)
     if wanted.platform.joins_chain or not after or before.keys() == after.keys():
         return []
     has_same_clusters = {node.cluster for node in before.values()} == {node.cluster for node in after.values()}
@@ -53,17 +53,13 @@ def _describe_changed_voters(facts: PermanentFacts, wanted: Network) -> list[Eff
     return _describe_remaining_voters([_find_consensus(facts, wanted)], list_ledger_nodes(wanted))
 
 
-def _list_voters(services: Sequence[Service]) -> dict[str, LedgerNode]:
-    return {node.id: node for one in services if one.kind == "consensus" for node in one.quorum.list_nodes()}
-
-
 def _find_consensus(facts: PermanentFacts, wanted: Network) -> Service:
     """Return the consensus after a deployment, including the former voters that the ledger cannot remove."""
     listed = set()
     for membership in list_memberships(facts, wanted):
         if not membership.is_interim:
             listed |= {member.node for member in list_absent_members(membership, wanted)}
-    former = _list_voters(list_services(facts.deployed)).values()
+    former = map_voters(facts.deployed).values()
     nodes = [*list_ledger_nodes(wanted), *(node for node in former if (node.organization, node.release) in listed)]
     return next(service for service in list_services(wanted, nodes) if service.kind == "consensus")
 
@@ -76,7 +72,7 @@ def describe_stopped_voters(
     The nodes of the `unread` organizations are only assumed to run.
     """
     services = list_services(network)
-    voters = _list_voters(services).values()
+    voters = map_voters(network).values()
     stopping = {node for node in running if node.organization in leaving}
     if stopping.isdisjoint(voters):
         return []

@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
+from bevel_tui.plan.decide.absence.needed_organizations import list_completed_jobs
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.steps.peer_lists import find_peer_list_drift
 from bevel_tui.plan.step_queries import select_releases
-from bevel_tui.platforms.common.history_hooks import CompletedJobs
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.steps import ReleaseStep
 
@@ -20,15 +18,6 @@ def explain_rerun(proposal: PlannedProposal, step: ReleaseStep) -> str:
     if facts is not None and facts.founding.platform.type == kind:
         reason = platform(kind).history_hooks().explain_rerun(facts, proposal.network, step)
     return reason or _explain_stale_output(proposal, step) or find_peer_list_drift(proposal, step).repair
-
-
-def list_completed_jobs(proposal: PlannedProposal, releases: Sequence[ReleaseStep]) -> Sequence[CompletedJobs]:
-    """Return the Jobs among `releases` that the records show as done, and that may need other organizations."""
-    facts = proposal.former_state
-    kind = proposal.network.platform.type
-    if facts is None or facts.founding.platform.type != kind:
-        return ()
-    return platform(kind).history_hooks().list_completed_jobs(facts, proposal.network, releases)
 
 
 def _explain_stale_output(proposal: PlannedProposal, step: ReleaseStep) -> str:

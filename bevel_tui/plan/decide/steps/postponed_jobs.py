@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from bevel_tui.plan.decide.absence.needed_organizations import list_completed_jobs
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.proposal import ReviewedProposal
-from bevel_tui.plan.decide.steps.job_reruns import list_completed_jobs
 from bevel_tui.plan.decide.steps.returning_nodes import is_rewinding
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.events import Notice

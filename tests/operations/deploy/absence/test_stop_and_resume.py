@@ -148,8 +148,8 @@ async def test_a_stop_that_cannot_be_undone_needs_consent(deployed):
         await client.patch(genesis, {"data": {"orders-genesis_base64": None}})
     refusal = await stop(deployed, deployed.network, "carrier", exit_code=2)
     assert (
-        "the stopped nodes cannot start again without cluster east, "
-        "because their clusters have no copy of maker's ConfigMap orders-genesis"
+        "the stopped nodes cannot start again without cluster east: "
+        "maker is needed because no other cluster has a copy of its ConfigMap orders-genesis"
     ) in refusal.error
     assert refusal.remedy.endswith("--allow-destructive no-resume") and not await read_parts(deployed, "west")
     await stop(deployed, deployed.network, "carrier", allow_destructive=("no-resume",))
