@@ -16,6 +16,7 @@ from functools import partial
 from itertools import chain
 from typing import Any, TypeVar
 
+from bevel_tui.bug_reports import report_bug
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.caching_client import is_caching
 from bevel_tui.clusters.kube.server_clock import measure_skew
@@ -35,7 +36,7 @@ from bevel_tui.plan.decide.proposal import DraftProposal
 from bevel_tui.plan.observed.observed_state import NotObserved, ObjectList, ObservedState, OneObject, Question
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.records.errors import BevelError
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.tasks import gather_all, gather_or_stop, run_tasks
 
@@ -67,13 +68,27 @@ async def observe(
         try:
             rules(running)
         except NotObserved as missing:
-            questions = missing.questions
+            questions = _require_new_questions(missing, running)
             rules = missing.resume or rules
         except BevelError:  # raised again when the caller runs `decide`
             return running
         else:
             return running
         running = await read_answers(questions, running, clusters, readers or {})
+
+
+def _require_new_questions(missing: NotObserved, running: ObservedState) -> tuple[Question[Any], ...]:
+    """Return a rule's questions. Raise BevelError(INTERNAL) if one of them has been answered before.
+
+    Such a rule reads another state than the one that it was given, so no further round could satisfy it.
+    """
+    for question in missing.questions:
+        if question in running.answers:
+            message = (
+                f"Internal error: a rule repeated the query {type(question).__name__}, which was already answered."
+            )
+            raise BevelError(Code.INTERNAL, message, remedy=report_bug(missing).remedy)
+    return missing.questions
 
 
 async def _prefetch(
@@ -131,7 +146,7 @@ async def evaluate(
         try:
             return rule(running)
         except NotObserved as missing:
-            questions = missing.questions
+            questions = _require_new_questions(missing, running)
         running = await read_answers(questions, running, clusters, readers or {})
 
 

@@ -66,6 +66,7 @@ class Code(StrEnum):
     SANDBOX = "sandbox-failed"
     LOCAL = "local-clusters"
     INTERRUPTED = "interrupted"
+    INTERNAL = "internal-error"
 
 
 EXIT: dict[Code, ExitCode] = {
@@ -105,6 +106,7 @@ EXIT: dict[Code, ExitCode] = {
     Code.SANDBOX: ExitCode.FAILED,
     Code.LOCAL: ExitCode.CLUSTER,
     Code.INTERRUPTED: ExitCode.INTERRUPTED,
+    Code.INTERNAL: ExitCode.FAILED,
 }
 
 #: The default remedy for each code. An error can override it with a more specific one.
@@ -154,6 +156,7 @@ ADVICE: dict[Code, str | Remedy] = {
     Code.SANDBOX: "Run `bevel-tui sandbox up` separately and check its output.",
     Code.LOCAL: "Fix the cause, then run the same command again. See also https://kind.sigs.k8s.io/docs/user/known-issues/",
     Code.INTERRUPTED: "Run the same command again to continue.",
+    Code.INTERNAL: "This is a bug in bevel-tui; please report it.",
 }
 REMEDY: dict[Code, str] = {code: str(advice) for code, advice in ADVICE.items()}
 
