@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 from bevel_tui.platforms.common.membership import Membership, list_nodes, list_nodes_with_keys, list_permanent_members
+from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
-from bevel_tui.records.network import Network
+from bevel_tui.records.network import Network, Organization
 
+#: only a deployment changes the network parameters, so there is no list to read
+ROLES = ()
 _ADVICE = "states assigned to this notary become unusable; move them to another notary (NotaryChangeFlow) first"
 
 
@@ -23,3 +26,10 @@ def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterato
             advice=_ADVICE,
             subject=member.release,
         )
+
+
+def find_key(
+    organization: Organization, release: NamedRelease, namespace: str, secrets: Mapping[str, Mapping[str, bytes]]
+) -> str | None:
+    """Return None, because the records identify a notary by its release."""
+    return None

@@ -353,7 +353,7 @@ class EnrolmentModule(Protocol):
     #: part of the CA's error message for an unknown identity
     UNKNOWN: str
     #: node state in `RenewalResults` -> its description
-    STATES: Mapping[str, str]
+    STATES: dict[str, str]
 
     def identities(self, secrets: Iterable[MutableObject]) -> Identities:
         """Find the identities in a namespace's Secrets, as returned by the API. The result does not contain private

@@ -174,8 +174,9 @@ class Members(Protocol):
         """
         ...
 
-    #: the node roles that can appear in a list; only platforms with a `MemberReader` need this and `find_key`
-    ROLES: Collection[str]
+    @property
+    def ROLES(self) -> Collection[str]:  # noqa: N802
+        """The roles of the nodes that can appear in the lists that a `MemberReader` reads."""
 
     def find_key(
         self,

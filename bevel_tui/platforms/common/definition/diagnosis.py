@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Protocol, cast
 
@@ -59,10 +59,12 @@ class LedgerChecks(Protocol):
 class Certificates(Protocol):
     """The `certificates` module, which explains how to replace expiring certificates. All methods are pure."""
 
-    #: Secret entries that contain unused certificates
-    UNUSED: Collection[str]
     #: Secrets or their entries that contain certificates that cannot be renewed -> what happens when they expire
-    NOT_RENEWED: Mapping[str, str]
+    NOT_RENEWED: dict[str, str]
+
+    @property
+    def UNUSED(self) -> Collection[str]:  # noqa: N802
+        """The Secret entries that contain unused certificates."""
 
     def advise_renewal(self, secret: str, key: str, *, authority: bool, vault: bool) -> RenewalAdvice:
         """Explain how to replace the certificate stored under `key` in `secret`.

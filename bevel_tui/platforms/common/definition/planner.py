@@ -96,10 +96,12 @@ class NodeKeys(Protocol):
 
     #: the value of `KeysStep.keys`
     KIND: str
-    #: the data keys of the Secret
-    NAMES: Sequence[str]
     #: a command that users can run to create the same files
     TOOL: str
+
+    @property
+    def NAMES(self) -> Sequence[str]:  # noqa: N802
+        """The data keys of the Secret."""
 
     def make(self, password: str) -> dict[str, str]:
         """Generate new values for `NAMES`. `password` protects the account's key."""
@@ -109,8 +111,9 @@ class NodeKeys(Protocol):
 class ReleasePlanner(Protocol):
     """The interface shared by all modules that plan releases. All methods are pure."""
 
-    #: the behaviour of every chart that the module installs, by chart name
-    behaviours: Mapping[str, ChartBehaviour]
+    @property
+    def behaviours(self) -> Mapping[str, ChartBehaviour]:
+        """The behaviour of every chart that the module installs, by chart name."""
 
     def manifests(self, step: ReleaseStep) -> tuple[Object, ...]:
         """Return the simplified manifests for `step`. Raises KeyError if its chart belongs to another platform."""

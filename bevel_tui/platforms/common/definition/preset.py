@@ -79,7 +79,9 @@ class PresetMembers(PlatformNaming):
 class Rules(Protocol):
     """The `rules` module, with validation rules for presets that already conform to the model."""
 
-    RULES: Sequence[Callable[[Network], Iterator[PresetProblem]]]
+    @property
+    def RULES(self) -> Sequence[Callable[[Network], Iterator[PresetProblem]]]:  # noqa: N802
+        """The functions that each yield a preset's problems of one kind."""
 
 
 class Sources(Protocol):

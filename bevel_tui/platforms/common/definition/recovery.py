@@ -104,7 +104,7 @@ class PrivateDataReader(Protocol):
     #: the name of the ConfigMap with a node's variables, with ``{release}`` in it
     SETTINGS_MAP: str
     #: the variables with which a node catches up without waiting for private data
-    CATCH_UP_VARIABLES: Mapping[str, str]
+    CATCH_UP_VARIABLES: dict[str, str]
     #: the ones among them that set that wait, and the number of blocks whose data a node fetches at once
     WAIT_VARIABLE: str
     BATCH_VARIABLE: str

@@ -98,7 +98,7 @@ class Contracts(Protocol):
     """
 
     #: the request fields that the platform uses, apart from names, `arguments` and `organization`
-    OPTIONS: Collection[str]
+    OPTIONS: frozenset[str]
     #: the shell command that runs the client in the folder written by `bevel-tui connect`
     RUN_CLIENT: str
 

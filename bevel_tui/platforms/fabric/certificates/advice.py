@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-
 from bevel_tui.platforms.common.definition.diagnosis import RenewalAdvice
 
 UNUSED = ()
-NOT_RENEWED: Mapping[str, str] = {}
+NOT_RENEWED: dict[str, str] = {}
 _CA = RenewalAdvice(
     "Run `bevel-tui renew`, which keeps the CA's key, replaces the certificate in the channels, and renews the node "
     "certificates. Do not delete the Secret, because the chart would then create a new CA."

@@ -23,20 +23,31 @@ from bevel_tui.platforms.fabric.names import fabric_roles, has_system_channel, l
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView
 from bevel_tui.records.network import Network, Organization
 
-#: the `EnrolmentModule` functions that are re-exported from other modules
+#: the members of `EnrolmentModule`, many of which come from other modules
 __all__ = [
+    "CA_SECRET",
+    "PREPARES",
+    "STATES",
+    "UNKNOWN",
+    "authority",
+    "authority_workload",
     "build_ledger_job",
     "build_renewal_job",
     "build_revocation_job",
     "ca_admin_name",
     "changeable_channels",
     "identities",
+    "is_administrator_in_ledger",
     "list_users",
     "locate_password",
+    "name_ca_host",
     "name_user",
+    "node",
     "read_attributes",
     "read_ledger",
     "read_results",
+    "vault_entries",
+    "workload",
 ]
 
 PREPARES = "certificates-init"
