@@ -20,7 +20,7 @@ from bevel_tui import api
 from bevel_tui.cli.common import help_format
 from bevel_tui.cli.common import options as shared
 from bevel_tui.cli.common.confirmation import describe_contexts
-from bevel_tui.cli.common.effects_prompt import confirm_effects, needs_new_consent
+from bevel_tui.cli.common.effects_prompt import confirm_effects, needs_new_consent, spell_notes
 from bevel_tui.cli.common.options import can_show_screens, is_served
 from bevel_tui.cli.common.run_output import show_run, suggest_path_export, write_summary
 from bevel_tui.cli.common.run_settings import read_appearance
@@ -105,7 +105,7 @@ async def _run_deployment(preset: str, options: DeployArguments, given_options: 
             f"Deploy network {network.name} to {describe_contexts(network)}?",
             network,
             run_options,
-            notes=plan.notes,
+            notes=spell_notes(plan),
             is_wide=options.output == "wide",
             remedy="Add --yes to deploy without a prompt, or --sandbox to rehearse on simulated clusters.",
         )

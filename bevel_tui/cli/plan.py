@@ -11,7 +11,7 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.cli.common.effects_prompt import decide_plan_exit_code, print_preview
+from bevel_tui.cli.common.effects_prompt import decide_plan_exit_code, print_preview, spell_notes
 from bevel_tui.cli.output.text_stream import TextStream, fit_to_terminal, print_text
 from bevel_tui.garbage_collection import pause_garbage_collection
 from bevel_tui.records.commands import retry_command
@@ -121,6 +121,7 @@ def _print_plan(network: Network, output: str) -> None:
     from bevel_tui.plan import render
 
     deployment_plan = _build_plan(network)
+    deployment_plan = replace(deployment_plan, notes=spell_notes(deployment_plan))
     if output == "text":
         text = render.text(deployment_plan, [cluster.name for cluster in network.clusters])
     else:

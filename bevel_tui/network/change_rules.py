@@ -20,6 +20,7 @@ from bevel_tui.platforms.common.organizations import domain_of, founder, namespa
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import CHANNEL, GENESIS, Effect, Kind, format_value
+from bevel_tui.records.remedy import advise
 
 #: `Effect.code`: a founding member can move without a new ledger, by leaving and joining again
 MUST_REJOIN = "member-must-rejoin"
@@ -145,7 +146,7 @@ def _describe_new_founder(effect: Effect, wanted: Network) -> Effect:
     remedy = f"Change {_FOUNDER_PATH} back to {effect.before}."
     if any(organization.name == effect.before for organization in wanted.organizations):
         remedy = f"Move {effect.before} back to the top of `organizations`."
-    return replace(effect, code=FOUNDER_REPLACED, words={"remedy": remedy})
+    return replace(effect, code=FOUNDER_REPLACED, remedy=advise(remedy))
 
 
 def _find_moves(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:

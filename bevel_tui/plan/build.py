@@ -91,6 +91,7 @@ def build(network: Network, recorded_state: PermanentFacts | None = None) -> Pla
     declared += plan_checks(network, declared, by_cluster)
     declared = assign_operators(with_leaving, mark_release_forms(with_leaving, declared))
     gateway_facts = module.about(network)
+    advice = describe_bundles(network, declared)
     return Plan(
         network_name=network.name,
         platform=network.platform.type,
@@ -103,8 +104,9 @@ def build(network: Network, recorded_state: PermanentFacts | None = None) -> Pla
             *dict.fromkeys(map(str, find_collisions(placed_network, declared))),
             *record.list_notes(network),
             *(notice for notice in (record.notice, gateway_facts.notice) if notice),
-            *describe_bundles(network, declared),
+            *map(str, advice),
         ),
+        advice=advice,
     )
 
 

@@ -16,6 +16,7 @@ from functools import cached_property
 from operator import attrgetter
 
 from bevel_tui.plan import masked_json
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.steps import Endpoint, Step
 
 #: sort key for steps that are ready at the same time
@@ -121,6 +122,8 @@ class Plan:
     steps: tuple[Step, ...]
     endpoints: tuple[Endpoint, ...] = ()
     notes: tuple[str, ...] = ()
+    #: the notes that suggest a command, with that command as a value
+    advice: tuple[Remedy, ...] = ()
 
     @cached_property
     def id(self) -> str:

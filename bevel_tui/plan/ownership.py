@@ -20,6 +20,7 @@ from typing import Literal
 
 from bevel_tui.network.model import Network
 from bevel_tui.records.commands import next_command
+from bevel_tui.records.remedy import Remedy, advise
 from bevel_tui.records.steps import ClusterFact, HandoffStep, ReleaseStep, Step, find_placeholders
 from bevel_tui.text.enumerations import join_names
 
@@ -183,17 +184,19 @@ def facts_of(steps: Iterable[Step], clusters: Iterable[str]) -> dict[ClusterFact
     return releases_by_fact
 
 
-def describe_bundles(network: Network, steps: Iterable[Step]) -> tuple[str, ...]:
+def describe_bundles(network: Network, steps: Iterable[Step]) -> tuple[Remedy, ...]:
     """Return plan notes that describe the bundles this operator is waiting for or must export."""
     steps = tuple(steps)
     notes = []
     for name, content in _join_by_operator(_list_expected_content(network, steps)).items():
         notes.append(
-            f"This side waits for a bundle from {name} ({content}): {next_command('handoff import FILE').spell()}"
+            advise(f"This side waits for a bundle from {name} ({content}): ", next_command("handoff import FILE"))
         )
     for name, content in _join_by_operator(_list_owed_content(network, steps)).items():
         notes.append(
-            f"{name} waits for a bundle from this side ({content}): {next_command(f'handoff export --for {name}').spell()}"
+            advise(
+                f"{name} waits for a bundle from this side ({content}): ", next_command(f"handoff export --for {name}")
+            )
         )
     return tuple(notes)
 

@@ -13,6 +13,7 @@ from enum import Flag, auto
 from typing import Literal
 
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.steps import ObjectRef
 
 #: The gate refuses these kinds without consent:
@@ -169,8 +170,12 @@ class Effect:
     #: anything else that needs the objects or uses the keys
     users: tuple[str, ...] = ()
     facts: Fact = Fact.NONE
-    #: additional names and commands to insert into the gate's messages
+    #: additional names to insert into the gate's messages
     words: Mapping[str, str] = field(default_factory=dict, hash=False)
+    #: the advice that replaces ``{remedy}`` in the gate's remedies
+    remedy: Remedy = field(default_factory=Remedy)
+    #: advice with commands that follows the effect's sentence wherever that is shown
+    postscript: Remedy = field(default_factory=Remedy)
 
     @property
     def is_guarded(self) -> bool:
@@ -202,7 +207,8 @@ class Effect:
     def __str__(self) -> str:
         if self.path:
             return f"{self.path}: {self.before} -> {self.after}: {self.reason}"
-        return self.reason or self.subject
+        sentence = self.reason or self.subject
+        return f"{sentence}. {self.postscript.spell()}" if self.postscript else sentence
 
 
 @dataclass(frozen=True, slots=True)

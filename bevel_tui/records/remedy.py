@@ -7,7 +7,7 @@ Each stage of a diagnosis can add a candidate to a finding, and `choose_remedy` 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from enum import IntEnum
 from string import Formatter
@@ -123,6 +123,14 @@ def _split_named_commands(parts: Sequence[str | ShellCommand]) -> Iterator[str |
 def advise(*parts: str | ShellCommand) -> Remedy:
     """Return a remedy whose text contains commands."""
     return Remedy(parts)
+
+
+def join_advice(separator: str, items: Iterable[str | ShellCommand | Remedy]) -> Remedy:
+    """Like `str.join`, but the commands remain values."""
+    joined = Remedy()
+    for item in items:
+        joined = joined + separator + item if joined else joined + item
+    return joined
 
 
 def make_remedy(advice: str | Remedy, command: ShellCommand | None = None) -> Remedy:

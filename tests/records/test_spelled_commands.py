@@ -84,6 +84,13 @@ def test_no_refusal_spells_a_command():
     assert not COMMAND.search(str(table))
 
 
+def test_the_planner_does_not_read_the_command_line():
+    """Its commands remain values, so that equal arguments give an equal plan and equal effects."""
+    reads_command_line = re.compile(r"\.spell\b|\bget_invocation\b|\bretry_command\b")
+    paths = (SOURCE / "plan").rglob("*.py")
+    assert [path.name for path in paths if reads_command_line.search(path.read_text(encoding="utf-8"))] == []
+
+
 @pytest.mark.parametrize("folder", ["backup", "clusters", "explorer", "operations", "plan", "renewal"])
 def test_errors_do_not_render_a_command_without_the_options(folder):
     paths = (SOURCE / folder).rglob("*.py")

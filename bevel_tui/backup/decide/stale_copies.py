@@ -16,7 +16,7 @@ from bevel_tui.backup.decide.backup_source import (
     list_volume_origins,
     read_saved_records,
 )
-from bevel_tui.plan.decide.moves.placement_rules import describe_cluster_problem, format_cleanup_command
+from bevel_tui.plan.decide.moves.placement_rules import build_cleanup_command, describe_cluster_problem
 from bevel_tui.plan.decide.recovery.second_ledger import OLDER_VOLUME
 from bevel_tui.plan.observed import data_origins, fingerprints
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
@@ -25,6 +25,7 @@ from bevel_tui.records.commands import kubectl
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.labels import RESTORED, UNFINISHED
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.remedy import Remedy, advise
 from bevel_tui.text.shell import quoted
 
 
@@ -94,7 +95,7 @@ def _is_stale(backup: Backup, volume: SavedVolume, claim: KubeObject, site: Netw
 def _describe_stale_objects(backup: Backup, site: NetworkSite, objects: Sequence[KubeObject]) -> Iterable[Effect]:
     if not objects:
         return
-    remedy = _format_remedy(backup, site, objects)
+    remedy = _advise_on_stale_objects(backup, site, objects)
     problem = f"Context {quoted(site.context)} already has data of {backup.organization} that is not from this backup."
     for obj in objects:
         backup_time = data_origins.find_backup_time(obj)
@@ -105,11 +106,13 @@ def _describe_stale_objects(backup: Backup, site: NetworkSite, objects: Sequence
         yield describe_cluster_problem(backup.cluster, problem, reason, remedy, OLDER_VOLUME)
 
 
-def _format_remedy(backup: Backup, site: NetworkSite, objects: Sequence[KubeObject]) -> str:
+def _advise_on_stale_objects(backup: Backup, site: NetworkSite, objects: Sequence[KubeObject]) -> Remedy:
     consent = f"To keep that data and restore only what is missing, add: --allow-destructive {OLDER_VOLUME}"
     can_clean_up = site.cluster and not _is_live(backup, site) and not find_source(backup).is_at(site)
     if can_clean_up:
-        return f"Empty the cluster, then restore all of its organizations: {format_cleanup_command(site)}\n{consent}"
+        return advise(
+            "Empty the cluster, then restore all of its organizations: ", build_cleanup_command(site), f"\n{consent}"
+        )
     delete = kubectl(objects[0].namespace, f"delete {objects[0].kind.lower()} {' '.join(obj.name for obj in objects)}")
-    command = delete.for_context(site.context, site.kubeconfig).spell()
-    return f"{consent}\nIf nobody needs that data, stop its nodes, delete it and restore again: {command}"
+    command = delete.for_context(site.context, site.kubeconfig)
+    return advise(f"{consent}\nIf nobody needs that data, stop its nodes, delete it and restore again: ", command)

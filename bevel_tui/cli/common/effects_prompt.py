@@ -17,8 +17,15 @@ if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.model import Network
     from bevel_tui.operations.deploy.plan_diff import Preview
+    from bevel_tui.plan.graph import Plan
     from bevel_tui.records.effects import ShownEffects
     from bevel_tui.views.state import RunView
+
+
+def spell_notes(plan: Plan) -> tuple[str, ...]:
+    """Return a plan's notes, with the options of the running command in the commands that they suggest."""
+    spelled = {advice.text: advice.spell() for advice in plan.advice}
+    return tuple(spelled.get(note, note) for note in plan.notes)
 
 
 async def confirm_effects(

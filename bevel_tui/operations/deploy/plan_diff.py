@@ -370,7 +370,7 @@ async def _list_changes(proposal: Proposal, tools: StepTools) -> list[Change]:
     replace(proposal, refusals=tuple(blocking), rejection=None).enforce()
     changes = [*map(_describe_refusal, state_refusals), *_list_destructive_changes(proposal)]
     for missing in external_dns_credentials.find(proposal):
-        cause = f"{missing.cause}. {external_dns_credentials.advise([missing])}"
+        cause = f"{missing.cause}. {external_dns_credentials.advise_on_missing([missing]).spell()}"
         changes.append(Change(missing.step, "refuse", cause, "refuse"))
     changes += await _list_step_changes(proposal, tools, {refusal.effect.organization for refusal in state_refusals})
     for name, organizations in list_forgotten_clusters(proposal).items():
@@ -388,7 +388,7 @@ async def _list_changes(proposal: Proposal, tools: StepTools) -> list[Change]:
 async def _list_step_changes(proposal: Proposal, tools: StepTools, refused_names: Collection[object]) -> list[Change]:
     """Return the changes made by the plan's steps, skipping the organizations in `refused_names`."""
     replacements = [refusal for refusal in proposal.refusals if refusal.effect.action == "replace-release"]
-    remedies = {step_id: refusal.remedy for refusal in replacements for step_id in refusal.effect.steps}
+    remedies = {step_id: refusal.advice.spell() for refusal in replacements for step_id in refusal.effect.steps}
     changes = []
     for step in proposal.plan.steps:
         if step.organization in refused_names:
@@ -420,9 +420,9 @@ async def _describe_change(proposal: Proposal, tools: StepTools, step: Step, dec
     about = f"; {step.about}" if isinstance(step, ReleaseStep) and step.about else ""
     if decision.action == "none":
         return Change(step.id, "upgrade", f"its source will change{about}")
-    cause = decision.cause + about
     if decision.action == "refuse":
-        return Change(step.id, "refuse", cause, "refuse")
+        return Change(step.id, "refuse", decision.explanation.spell() + about, "refuse")
+    cause = decision.cause + about
     if decision.action in {"create", "install"}:
         return Change(step.id, decision.action, cause, "add")
     differences = await release_differences(proposal, tools, step, decision) if isinstance(step, ReleaseStep) else ()
@@ -434,7 +434,12 @@ def _describe_refusal(refusal: Refusal) -> Change:
     effect = refusal.effect
     place = f"{effect.cluster}/{effect.namespace}".rstrip("/")
     return Change(
-        place, "refuse", refusal.reason, "refuse", remedy=refusal.remedy, is_presumed=Fact.PRESUMED in effect.facts
+        place,
+        "refuse",
+        refusal.reason,
+        "refuse",
+        remedy=refusal.advice.spell(),
+        is_presumed=Fact.PRESUMED in effect.facts,
     )
 
 

@@ -147,7 +147,8 @@ async def list_failed_checks(proposal: Proposal, clusters: Mapping[str, Connecte
 
     Return an empty list while another run is changing the network.
     """
-    checks = describe_as_checks(proposal)
+    # as text, because the commands already name their context and kubeconfig, and must not be bound to others
+    checks = [check.with_advice(check.advice.spell()) for check in describe_as_checks(proposal)]
     with contextlib.suppress(ApiError):
         if checks and any(
             await gather_all(lease.is_held(each.client, proposal.network.name) for each in clusters.values())

@@ -13,6 +13,7 @@ from bevel_tui.plan.decide.start_rules.equal_copies import ChainTransfer
 from bevel_tui.plan.decide.start_rules.start_verdict import LedgerCopy, StartVerdict
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.release_revision import Record
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.steps import Correction, ReleaseStep, Step
 
 Action = Literal["none", "create", "update", "install", "upgrade", "adopt", "repair", "refuse"]
@@ -46,6 +47,11 @@ class Decision:
     def changes(self) -> bool:
         """Whether the step would write to the cluster."""
         return self.action not in {"none", "refuse"}
+
+    @property
+    def explanation(self) -> Remedy:
+        """The cause, followed by any advice."""
+        return f"{self.cause}. " + self.repair.advice if self.repair and self.repair.advice else Remedy(self.cause)
 
 
 NOTHING = Decision("none", "it matches the plan")

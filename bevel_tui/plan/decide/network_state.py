@@ -27,6 +27,7 @@ from bevel_tui.records.commands import kubectl
 from bevel_tui.records.effects import GENESIS, Effect, Fact
 from bevel_tui.records.labels import NETWORK, STOPPED, UNFINISHED, is_ours
 from bevel_tui.records.objects import KubeObject, Object, Workload
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 from bevel_tui.text.shell import quoted
 
@@ -79,7 +80,7 @@ def _describe_as_check(refusal: Refusal, network: str) -> CheckResult:
         code=code,
         evidence=(refusal.reason,),
         facts=facts,
-    ).with_advice(refusal.remedy)  # its commands already name the context and kubeconfig
+    ).with_advice(refusal.advice)
 
 
 def _list_refused_genesis(proposal: PlannedProposal) -> list[Effect]:
@@ -144,8 +145,8 @@ def _list_unfinished_uses(running: ObservedState, use: Effect, claims: Iterable[
     stopped = " ".join(f"statefulset/{node.name}" for node in map(Workload, sets) if node.replicas == 0)
     if stopped:
         scale = kubectl(use.namespace, f"scale --replicas=1 {stopped}")
-        command = scale.for_context(running.clusters[use.cluster].context).spell()
-        yield replace(use, action="use-unfinished", subject=stopped, words={"command": command})
+        command = scale.for_context(running.clusters[use.cluster].context)
+        yield replace(use, action="use-unfinished", subject=stopped, remedy=advise(command))
 
 
 def _is_recorded(proposal: PlannedProposal, organization: Organization) -> bool:

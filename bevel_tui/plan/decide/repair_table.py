@@ -15,10 +15,11 @@ outputs exist, because running it again could create a second genesis. `steps.re
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Literal, get_args
 
 from bevel_tui.records.release_revision import Record
+from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.steps import Expected
 
 #: the situations that are named after a Helm status
@@ -51,6 +52,8 @@ class Repair:
     forget: Forget = "none"
     uninstall: bool = False
     replaceable: bool = False
+    #: what the user can do about a refusal
+    advice: Remedy = field(default_factory=Remedy)
 
 
 #: for a release that another tool installed and that the user allows bevel-tui to replace

@@ -16,6 +16,7 @@ from bevel_tui.plan.decide.gate.loss_gate import evaluate, issue_permit, make_er
 from bevel_tui.plan.observed.fingerprints import Fingerprint, contradicts, take_fingerprint
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import KeysStep
 
 BETA = frozenset({"beta"})
@@ -72,15 +73,13 @@ def test_outcome_of_a_change_depends_on_its_facts_and_consent(
 def test_first_remedy_of_every_refusal_loses_no_data(row: GateRule) -> None:
     # a value for every placeholder in the table's messages
     words = dict.fromkeys(
-        ["former", "network", "context", "source", "command", "lack", "nodes", "spare", "secret", "release", "effect"],
+        ["former", "network", "context", "source", "lack", "nodes", "spare", "secret", "release", "effect"],
         "{x}",
-    ) | dict.fromkeys(
-        ["contexts", "others", "outcome", "problem", "remedy", "field", "fewer", "count", "kubectl"], "{x}"
-    )
-    verdict = Refusal(Effect(action=row.action, subject="{s}", name="beta", words=words), row)
+    ) | dict.fromkeys(["contexts", "others", "outcome", "problem", "field", "fewer", "count", "kubectl"], "{x}")
+    verdict = Refusal(Effect(action=row.action, subject="{s}", name="beta", words=words, remedy=advise("{x}")), row)
     first, refusal = verdict.list_remedies()[0], make_error([verdict])
-    assert first.cost is Cost.NOTHING and "--allow-destructive" not in first.text
-    assert refusal is not None and str(refusal.remedy).startswith(first.text)
+    assert first.cost is Cost.NOTHING and "--allow-destructive" not in first.advice.text
+    assert refusal is not None and str(refusal.remedy).startswith(first.advice.text)
 
 
 #: The first two ask to uninstall three steps and delete their data. The others keep the gateway, and the foreign data.

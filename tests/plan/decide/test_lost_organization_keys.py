@@ -22,7 +22,7 @@ from tests.operations.deploy.conftest import MemoryCluster
 
 
 def lost(kind: Any = "create-keys", **facts: Any) -> Effect:
-    words = dict.fromkeys(("network", "context", "lack", "secret", "release", "effect", "remedy"), "x")
+    words = dict.fromkeys(("network", "context", "lack", "secret", "release", "effect"), "x")
     return Effect(action=kind, words=words, **{"organization": "beta", "name": "beta", **facts})
 
 
@@ -61,12 +61,16 @@ def test_one_refusal_names_lost_organizations_and_destructive_changes() -> None:
 )
 def test_the_backup_is_named_before_the_loss(loss: Effect, way_on: str) -> None:
     (verdict,) = evaluate([loss])
-    assert verdict.remedy.index("bevel-tui restore") < verdict.remedy.index(way_on)
+    assert verdict.advice.text.index("bevel-tui restore") < verdict.advice.text.index(way_on)
 
 
 def test_a_new_ledger_is_offered_last() -> None:
     (verdict,) = evaluate([lost("begin-ledger", name=GENESIS)])
-    assert ["--allow-destructive genesis" in remedy.text for remedy in verdict.list_remedies()] == [False, False, True]
+    assert ["--allow-destructive genesis" in remedy.advice.text for remedy in verdict.list_remedies()] == [
+        False,
+        False,
+        True,
+    ]
 
 
 POOL = with_values(
@@ -89,7 +93,7 @@ POOL = with_values(
 def test_a_lost_steward_returns_under_another_name(lost_names: list[str], way_on: str) -> None:
     losses = [lost(organization=name, name=GENESIS) for name in lost_names]
     remedies = [
-        verdict.remedy
+        verdict.advice.text
         for verdict in evaluate(mark_listed(losses, RecordedState.of(build_network(POOL)), build_network(POOL)))
     ]
     assert all(way_on in remedy for remedy in remedies)

@@ -188,7 +188,7 @@ def _choose_hook_timeout(deadline: float | None, *, extendable: bool) -> int:
 
 def _describe_refusal(ctx: RunContext, step: ReleaseStep, decision: Decision) -> Result:
     context = ctx.access(step).context
-    message = f"bevel-tui will not change release {step.namespace}/{step.release}: {decision.cause}."
+    message = f"bevel-tui will not change release {step.namespace}/{step.release}: {decision.explanation.spell()}."
     if decision.repair is not TABLE["unknown", "none"]:
         return Result.failed(message, "Change the preset as shown, then run the same command again.")
     command = ShellCommand("helm", ("status", step.release), step.namespace).for_context(context)

@@ -13,7 +13,7 @@ from bevel_tui.clusters.operation import connect_cluster
 from bevel_tui.clusters.search_sites import list_site_readers
 from bevel_tui.plan.decide.moves.old_nodes import OldCluster
 from bevel_tui.plan.decide.moves.placement_rules import (
-    format_cleanup_command,
+    build_cleanup_command,
 )
 from bevel_tui.plan.decide.moves.replaced_clusters import find_moves
 from bevel_tui.plan.observed.cluster_identities import MOVED_TO, Home, format_successor
@@ -47,9 +47,7 @@ async def _retire(run: Run, old: OldCluster, successor: Home) -> None:
     except BevelError as error:
         run.warn(f"{subject} could not be marked as retired. {error.message}", cluster=old.name)
         return
-    text = (
-        f"{subject} is now marked as retired. Once the move has succeeded, empty it: {format_cleanup_command(old.site)}"
-    )
+    text = f"{subject} is now marked as retired. Once the move has succeeded, empty it: {build_cleanup_command(old.site).spell()}"
     run.emit(Notice(cluster=old.name, text=text, code="cluster-retired"))
 
 

@@ -13,7 +13,7 @@ from typing import Any, Literal, get_args
 from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command, next_command
 from bevel_tui.records.effects import Action, Effect, Fact, StateAction
 from bevel_tui.records.errors import Code
-from bevel_tui.records.remedy import Remedy
+from bevel_tui.records.remedy import Remedy, join_advice
 
 
 class Cost(IntEnum):
@@ -30,10 +30,6 @@ class GateRemedy:
 
     cost: Cost
     advice: Remedy
-
-    @property
-    def text(self) -> str:
-        return self.advice.spell()
 
 
 @dataclass(frozen=True, slots=True)
@@ -125,10 +121,10 @@ class Refusal:
         return self.effect.action in get_args(StateAction)
 
     @property
-    def remedy(self) -> str:
-        """All remedies, joined into one string."""
+    def advice(self) -> Remedy:
+        """All remedies, joined into one."""
         separator = "\n" if self.effect.action == "begin-ledger" else " "  # its remedies end with commands
-        return separator.join(remedy.text for remedy in self.list_remedies())
+        return join_advice(separator, (remedy.advice for remedy in self.list_remedies()))
 
     def list_remedies(self, permissions: Iterable[str] = ()) -> list[GateRemedy]:
         """Return the remedies, least destructive first.
@@ -148,6 +144,8 @@ class Refusal:
                 remedy += bevel_tui_command(ANY_PRESET, self.fill(words or ""))
             elif name == "run_for_all":
                 remedy += bevel_tui_command(self.effect.words["network"], words or "").without("--as", "-n")
+            elif name == "remedy":
+                remedy += self.effect.remedy
             elif name:
                 remedy += self.fill(f"{{{name}}}", permissions)
         return remedy

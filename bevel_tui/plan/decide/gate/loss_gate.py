@@ -15,7 +15,7 @@ from bevel_tui.kubernetes_objects.permit import Permit, Verb
 from bevel_tui.plan.decide.gate.gate_table import Refusal, load_rules
 from bevel_tui.records.effects import Action, ConsentNeededError, Effect
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.remedy import Remedy
+from bevel_tui.records.remedy import Remedy, join_advice
 
 #: maximum number of reasons listed in a refusal
 _MAX_REASONS = 20
@@ -120,10 +120,8 @@ def _join_remedies(refused: Sequence[Refusal], permissions: Sequence[str]) -> Re
         if refusal.row is changes[0].row:
             remedies += refusal.list_remedies(permissions)
     remedies.sort(key=lambda remedy: remedy.cost)
-    joined = Remedy()
-    for advice in {remedy.text: remedy.advice for remedy in remedies}.values():
-        joined += "\n" + advice if joined else advice
-    return joined
+    distinct = {remedy.advice.text: remedy.advice for remedy in remedies}
+    return join_advice("\n", distinct.values())
 
 
 def enforce(refusals: Iterable[Refusal]) -> None:
@@ -141,4 +139,4 @@ def list_kept_steps(refusals: Iterable[Refusal], outcomes: Collection[str] = ("k
 
 def describe_kept(refusals: Iterable[Refusal]) -> list[str]:
     """Return a warning for each change that is skipped."""
-    return [f"{refusal.reason} {refusal.remedy}".strip() for refusal in refusals if refusal.row.outcome == "keep"]
+    return [f"{refusal.reason} {refusal.advice}".strip() for refusal in refusals if refusal.row.outcome == "keep"]

@@ -51,6 +51,7 @@ from bevel_tui.records.commands import kubectl
 from bevel_tui.records.effects import GENESIS, Effect, Fact
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.release_revision import Record
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import HandoffStep, KeysStep, ObjectRef, PasswordsStep, Produced, ReleaseStep, Step
 from bevel_tui.text.shell import quoted
 
@@ -254,7 +255,7 @@ def _list_replaced_authority(
         return []
     cluster = proposal.running.clusters[organization.cluster]
     command = kubectl(lost.namespace, f"delete secret {secret}").for_context(cluster.context, cluster.kubeconfig)
-    lost = replace(lost, words={**lost.words, "secret": secret, "command": command.spell()})
+    lost = replace(lost, words={**lost.words, "secret": secret}, remedy=advise(command))
     return [_offer_to_continue(lost, "authority-replaced", secret)]
 
 

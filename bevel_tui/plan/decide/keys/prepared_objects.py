@@ -25,6 +25,7 @@ from bevel_tui.records.commands import kubectl
 from bevel_tui.records.effects import OBJECT_PREPARED, Effect, locate_in_cluster, make_effect
 from bevel_tui.records.labels import PREPARED, is_ours
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ObjectRef, PasswordsStep, Produced, ReleaseStep, Step
 
 
@@ -116,8 +117,8 @@ def review_prepared(proposal: PlannedProposal) -> PlannedProposal:
         if faults:
             cluster = proposal.running.clusters[prepared.step.cluster]
             delete = kubectl(ref.namespace, f"delete {ref.kind.lower()} {ref.name}")
-            words = {"command": delete.for_context(cluster.context, cluster.kubeconfig).spell()}
-            effect = replace(effect, action="use-prepared", kind="never", reason=f"{prepared}: {faults}", words=words)
+            remedy = advise(delete.for_context(cluster.context, cluster.kubeconfig))
+            effect = replace(effect, action="use-prepared", kind="never", reason=f"{prepared}: {faults}", remedy=remedy)
         effects.append(replace(effect, objects=(locate_in_cluster(prepared.step.cluster, ref),)))
     return keep_prepared(proposal, objects).add_effects(effects)
 

@@ -17,7 +17,7 @@ from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.gateways.other_networks import find_other_networks
 from bevel_tui.plan.decide.moves.cleanup_data import CleanupData, LastCopy
 from bevel_tui.plan.decide.moves.old_nodes import list_unstopped_nodes
-from bevel_tui.plan.decide.moves.placement_rules import format_backup_command
+from bevel_tui.plan.decide.moves.placement_rules import build_backup_command
 from bevel_tui.plan.decide.moves.replaced_clusters import select_other_sites
 from bevel_tui.plan.decide.proposal import Proposal, propose_plan
 from bevel_tui.plan.decide.removals import decide_removals
@@ -37,6 +37,7 @@ from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import LAST_COPY_DELETED, Notice
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.remedy import Remedy, advise, join_advice
 from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, Step
 from bevel_tui.text.shell import quoted
 
@@ -162,12 +163,14 @@ def _refuse_last_copies(data: CleanupData, last_copies: Sequence[LastCopy], comm
     refused = [copy for copy in last_copies if copy.owner not in command.allowed]
     if not refused:
         return
-    remedies = []
+    remedies: list[str | Remedy] = []
     if site.cluster not in data.live_sites:
         remedies.append(f"If cluster {site.cluster} has moved, use a kubeconfig that can also read the new cluster.")
     if site.is_deployed:
         remedies.append(
-            f"Back up this data, and restore any organization that has not moved yet: {format_backup_command(site)}"
+            advise(
+                "Back up this data, and restore any organization that has not moved yet: ", build_backup_command(site)
+            )
         )
     flags = " ".join(dict.fromkeys(f"--allow-destructive {copy.owner}" for copy in refused))
     remedies.append(f"If you have a backup or no longer need the data, add: {flags}")
@@ -175,7 +178,7 @@ def _refuse_last_copies(data: CleanupData, last_copies: Sequence[LastCopy], comm
         Code.DESTRUCTIVE,
         f"Context {quoted(site.context)} has data that the live network is not known to have. Nothing was changed.",
         details=tuple(f"{copy.owner} would lose {copy.description}" for copy in refused),
-        remedy="\n".join(remedies),
+        remedy=join_advice("\n", remedies),
     )
 
 
@@ -261,12 +264,12 @@ def _refuse_route_watchers(controllers: Sequence[ExternalDnsController], running
         if reads_routes and controller.first_option("policy", "sync") == "sync":
             observed = running.clusters[cluster]
             edit = kubectl(controller.namespace, f"edit deployment {controller.name}")
-            command = edit.for_context(observed.context, observed.kubeconfig).spell()
+            command = edit.for_context(observed.context, observed.kubeconfig)
             raise BevelError(
                 Code.DESTRUCTIVE,
                 f"external-dns {controller.full_name} would delete the DNS records of the routes that this command "
                 "removes. Nothing was changed.",
-                remedy=f"Uninstall it, or run it with --policy=upsert-only: {command}",
+                remedy=advise("Uninstall it, or run it with --policy=upsert-only: ", command),
             )
 
 

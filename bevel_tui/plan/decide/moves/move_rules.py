@@ -19,7 +19,7 @@ from bevel_tui.plan.decide.moves.old_nodes import (
     describe_silent_cluster,
     list_scaled_up,
 )
-from bevel_tui.plan.decide.moves.placement_rules import describe_cluster_problem, format_backup_command
+from bevel_tui.plan.decide.moves.placement_rules import build_backup_command, describe_cluster_problem
 from bevel_tui.plan.decide.moves.replaced_clusters import Move, find_moves
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.recovery.second_ledger import OLDER_VOLUME
@@ -30,6 +30,7 @@ from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import UNFINISHED
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.text.shell import quoted
 
@@ -171,8 +172,9 @@ def _describe_older_volume(volume: _OlderVolume) -> Effect:
         f"The old cluster in context {quoted(old.site.context)} may have newer data that no other node can supply."
     )
     reason = f"{volume.step.organization}/{volume.step.release} may lose {volume.contents}, because {volume.reason}"
-    remedy = (
-        f"To continue with the old cluster's data, back up its stopped nodes and restore that backup: {format_backup_command(old.site)}\n"
-        f"To continue with only the data in the new cluster, add: --allow-destructive {OLDER_VOLUME}"
+    remedy = advise(
+        "To continue with the old cluster's data, back up its stopped nodes and restore that backup: ",
+        build_backup_command(old.site),
+        f"\nTo continue with only the data in the new cluster, add: --allow-destructive {OLDER_VOLUME}",
     )
     return describe_cluster_problem(old.name, problem, reason, remedy, OLDER_VOLUME)

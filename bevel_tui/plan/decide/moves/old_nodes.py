@@ -19,6 +19,7 @@ from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import STOPPED
 from bevel_tui.records.objects import Pod, Workload
+from bevel_tui.records.remedy import Remedy, join_advice
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.text.shell import quoted
@@ -103,7 +104,7 @@ def list_scaled_up(cluster: str, site: NetworkSite, workloads: Sequence[Workload
         return []
     problem = f"Nodes of network {site.network} are still running in context {quoted(site.context)}."
     reason = f"these nodes have the network's keys, and are running or can start again: {join_names(nodes, most=6)}"
-    remedy = f"Two nodes must never run with the same keys. Stop the old ones: {_join_commands(site, commands)}"
+    remedy = "Two nodes must never run with the same keys. Stop the old ones: " + _join_commands(site, commands)
     return [describe_cluster_problem(cluster, problem, reason, remedy)]
 
 
@@ -124,11 +125,12 @@ def _list_remaining_pods(
     problem = f"Nodes of network {site.network} still have pods in context {quoted(site.context)}."
     reason = f"these pods may still be running with the network's keys: {join_names(remaining, most=6)}"
     remedy = (
-        f"Wait until the pods are gone: {_join_commands(site, commands)}\n"
-        f"If they remain because their Kubernetes nodes are dead, and will stay dead, add: --allow-destructive {OLD_NODES}"
+        "Wait until the pods are gone: "
+        + _join_commands(site, commands)
+        + f"\nIf they remain because their Kubernetes nodes are dead, and will stay dead, add: --allow-destructive {OLD_NODES}"
     )
     return [describe_cluster_problem(views[0].cluster, problem, reason, remedy, OLD_NODES)]
 
 
-def _join_commands(site: NetworkSite, commands: list[ShellCommand]) -> str:
-    return " && ".join(command.for_context(site.context, site.kubeconfig).spell() for command in commands)
+def _join_commands(site: NetworkSite, commands: list[ShellCommand]) -> Remedy:
+    return join_advice(" && ", (command.for_context(site.context, site.kubeconfig) for command in commands))

@@ -13,11 +13,12 @@ from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.placement import NetworkSite, SiteStanding, Standing
-from bevel_tui.records.commands import bevel_tui_command, kubectl
+from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.network_record import founding_name
+from bevel_tui.records.remedy import Remedy, advise, make_remedy
 from bevel_tui.text.shell import quoted
 
 
@@ -77,27 +78,31 @@ def describe_outsider(outsider: SiteStanding, sites: Iterable[NetworkSite] = ())
     assignment = quoted(f"{site.cluster}={site.context}")
     words = {
         "network": site.network,
+        "cluster": site.cluster,
         "context": quoted(site.context),
         "assignment": assignment,
-        "deploy": bevel_tui_command(site.network, f"deploy --context {assignment}{_format_kubeconfig(site)}").spell(),
-        "delete_record": delete_record.for_context(site.context, site.kubeconfig).spell(),
-        "cleanup": format_cleanup_command(site),
+        "deploy": bevel_tui_command(site.network, f"deploy --context {assignment}{_format_kubeconfig(site)}"),
+        "delete_record": delete_record.for_context(site.context, site.kubeconfig),
+        "cleanup": build_cleanup_command(site),
     }
     explanation = _CLEANED_UP if site.history.is_cleaned_up else _EXPLANATIONS[outsider.standing]
-    problem, remedy = (text.format(cluster=site.cluster, **words) for text in explanation)
+    problem = explanation.problem.format_map(words)
+    remedy = Remedy(explanation.remedy).fill(**words)
     return describe_cluster_problem(site.cluster, problem, _describe_mismatch(outsider, sites), remedy)
 
 
 def describe_outdated_source(outsider: SiteStanding) -> Effect:
     """Return the effect of backing up a cluster that the network has left, if the user has not asked for that."""
     effect = describe_outsider(outsider)
-    remedy = "To back up the live data, use the network's current preset and contexts."
+    remedy = advise("To back up the live data, use the network's current preset and contexts.")
     if not outsider.site.history.is_cleaned_up:
-        remedy += f"\nTo back up the old data in this cluster: {format_backup_command(outsider.site)}"
-    return replace(effect, words={**effect.words, "remedy": remedy})
+        remedy += advise("\nTo back up the old data in this cluster: ", build_backup_command(outsider.site))
+    return replace(effect, remedy=remedy)
 
 
-def describe_cluster_problem(cluster: str, problem: str, reason: str, remedy: str, consent: str = "") -> Effect:
+def describe_cluster_problem(
+    cluster: str, problem: str, reason: str, remedy: str | Remedy, consent: str = ""
+) -> Effect:
     """Return an effect that the loss gate refuses with the given texts, unless the user has allowed `consent`."""
     return Effect(
         action="use-cluster",
@@ -106,22 +111,23 @@ def describe_cluster_problem(cluster: str, problem: str, reason: str, remedy: st
         name=consent,
         consents=frozenset({consent} - {""}),
         facts=Fact.CONTRADICTS_RECORDS,
-        words={"problem": problem, "remedy": remedy},
+        words={"problem": problem},
+        remedy=make_remedy(remedy),
     )
 
 
-def format_backup_command(site: NetworkSite) -> str:
+def build_backup_command(site: NetworkSite) -> ShellCommand:
     """Return the command that backs up the keys and volumes in a cluster, even if it is retired."""
     organizations = site.stored_preset.organizations if site.stored_preset else ()
     # without --as, the backup would also restart the nodes in the other clusters
     selection = "".join(f" --as {org.name}" for org in organizations if org.managed and org.cluster == site.cluster)
     words = f"backup {_format_target(site)}{selection} --to PUBLIC-KEY --volumes copy"
-    return bevel_tui_command(site.network, words).spell()
+    return bevel_tui_command(site.network, words)
 
 
-def format_cleanup_command(site: NetworkSite) -> str:
+def build_cleanup_command(site: NetworkSite) -> ShellCommand:
     """Return the command that empties a retired or spare cluster."""
-    return bevel_tui_command(site.network, f"cleanup {_format_target(site)}").spell()
+    return bevel_tui_command(site.network, f"cleanup {_format_target(site)}")
 
 
 def _format_target(site: NetworkSite) -> str:

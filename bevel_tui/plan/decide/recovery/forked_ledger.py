@@ -31,6 +31,7 @@ from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.commands import CommandAccess, bevel_tui_command, kubectl
 from bevel_tui.records.effects import Effect
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.text.enumerations import join_names
 
@@ -154,7 +155,7 @@ def _describe_addition(proposal: PlannedProposal, nodes: list[LedgerNode], fork:
         cluster=first.cluster,
         namespace=first.namespace,
         organization=first.organization,
-        words={"remedy": bevel_tui_command(proposal.network.name, "diagnose").bind(access).spell()},
+        remedy=advise(bevel_tui_command(proposal.network.name, "diagnose").bind(access)),
     )
 
 
@@ -169,4 +170,4 @@ def _describe_resumption(
     start = kubectl(diverged.namespace, f"scale statefulset {list_ledger_sets(step)[0].name} --replicas=1")
     wait = kubectl(diverged.namespace, f"rollout status statefulset {list_ledger_sets(step)[0].name}")
     command = start.and_then(wait).for_context(proposal.running.clusters[diverged.cluster].context)
-    return replace(effect, words={"remedy": f"{command.spell()} && {effect.words['remedy']}"})
+    return replace(effect, remedy=advise(command, " && ") + effect.remedy)

@@ -15,6 +15,7 @@ from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.commands import STATUS, bevel_tui_command, kubectl
 from bevel_tui.records.effects import GENESIS, Effect, make_effect
+from bevel_tui.records.remedy import Remedy, advise, join_advice
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.text.shell import quoted
@@ -101,7 +102,6 @@ def _describe_danger(proposal: PlannedProposal, verdict: StartVerdict) -> Effect
     words = {
         "context": quoted(cluster.context),
         "kubeconfig": f" --kubeconfig {quoted(cluster.kubeconfig)}" if cluster.kubeconfig else "",
-        "remedy": _advise_on_holders(proposal, verdict),
     }
     return Effect(
         action="begin-ledger",
@@ -113,6 +113,7 @@ def _describe_danger(proposal: PlannedProposal, verdict: StartVerdict) -> Effect
         consents=frozenset({consent} - {""}),
         name=consent,
         words=words,
+        remedy=_advise_on_holders(proposal, verdict),
     )
 
 
@@ -167,17 +168,19 @@ def _describe_holder(holder: LedgerCopy) -> str:
     return f"{name} may be ahead ({'its height cannot be read' if holder.state == 'running' else 'it is not running'})"
 
 
-def _advise_on_holders(proposal: PlannedProposal, verdict: StartVerdict) -> str:
+def _advise_on_holders(proposal: PlannedProposal, verdict: StartVerdict) -> Remedy:
     """Return the advice that depends on who holds the newer blocks."""
     steps = {step.id: step for step in select_releases(proposal.former_steps)}
     own = [holder for holder in verdict.holders if holder.node.managed and not _is_unread_backup(holder)]
     foreign = [holder for holder in verdict.holders if not holder.node.managed]
     if verdict.danger in {"other-branch", "outdated-volume", "torn-log"}:
-        return "".join(_format_deletion(proposal, steps[holder.node.id]) for holder in own)
+        return join_advice("", (_advise_deletion(proposal, steps[holder.node.id]) for holder in own))
     has_sole_founder = any(voter.is_sole_founder for voter in verdict.returning)
     is_sole_validator = not verdict.is_raft and (len(verdict.voters) == 1 or has_sole_founder)
     if platform(proposal.network.platform.type).checks().recovery is None:
-        return f"Check in the logs of {_join_nodes(verdict.holders)} whether they have newer blocks, and back up their volumes."
+        return advise(
+            f"Check in the logs of {_join_nodes(verdict.holders)} whether they have newer blocks, and back up their volumes."
+        )
     if is_sole_validator:
         members = [holder for holder in own if holder not in verdict.voters]
         if members and verdict.danger == "former-quorum":  # any copy will do, and stopping a member halts nothing
@@ -188,42 +191,48 @@ def _advise_on_holders(proposal: PlannedProposal, verdict: StartVerdict) -> str:
         foreign = []
     elif verdict.danger == "unknown-height":
         own = [holder for holder in own if holder.block is None]
-    commands = "".join(_format_save_commands(proposal, steps[holder.node.id]) for holder in own)
+    commands = join_advice("", (_advise_saving(proposal, steps[holder.node.id]) for holder in own))
     if verdict.danger == "peer-ahead":
         if foreign:
             commands += f"\n  This run does not manage {_join_nodes(foreign)}. Ask their operators, or deploy without --as if they are yours."
         if not own:
             return commands
-        deletions = "".join(_format_deletion(proposal, steps[holder.node.id]) for holder in own)
-        return f"{commands}\nOnly when you have verified that copy, delete all of their claims:{deletions}"
-    advice = []
+        deletions = join_advice("", (_advise_deletion(proposal, steps[holder.node.id]) for holder in own))
+        return commands + "\nOnly when you have verified that copy, delete all of their claims:" + deletions
+    advice: list[str | Remedy] = []
     for voter in verdict.returning:
         step = steps[voter.node.id]
         is_obstacle = voter.volume != "restored" and (is_sole_validator or verdict.danger == "empty-quorum")
         if is_obstacle and proposal.running.claims_of(step):
             advice.append(
                 f"The new volume of {voter.node} is never overwritten. Unless you copied the chain into it, first save and delete it:"
-                f"{_format_save_commands(proposal, step)}{_format_deletion(proposal, step)}"
+                + _advise_saving(proposal, step)
+                + _advise_deletion(proposal, step)
             )
     silent = [holder for holder in own if holder.state == "running" and holder.block is None]
     if silent:
         advice.append(
-            f"Deploy again when `{STATUS.spell()}` gets a response from {_join_nodes(silent)}. You need permission for pods/portforward."
+            advise(
+                "Deploy again when `",
+                STATUS,
+                f"` gets a response from {_join_nodes(silent)}. You need permission for pods/portforward.",
+            )
         )
     if own and is_sole_validator:
         advice.append(
-            f"To keep the blocks of {_join_nodes(own)}, stop and save it. The next deployment copies them to the validator:{commands}"
+            f"To keep the blocks of {_join_nodes(own)}, stop and save it. The next deployment copies them to the validator:"
+            + commands
         )
     elif own and verdict.danger == "empty-quorum":
-        advice.append(f"Orderers cannot fetch blocks from peers. Save the blocks of {_join_nodes(own)}:{commands}")
+        advice.append(f"Orderers cannot fetch blocks from peers. Save the blocks of {_join_nodes(own)}:" + commands)
     elif own:
-        advice.append(f"Stop and save {_join_nodes(own)}, which also reads the heights, then deploy again:{commands}")
+        advice.append(f"Stop and save {_join_nodes(own)}, which also reads the heights, then deploy again:" + commands)
     for stage in verdict.stages:
         for voter in filter(stage.list_blocked, stage.voters):
             if voter.volume == "restored":
                 advice.append(
                     f"{voter.node} has to start first. With an empty volume, it can wait for the other orderers:"
-                    f"{_format_deletion(proposal, steps[voter.node.id])}"
+                    + _advise_deletion(proposal, steps[voter.node.id])
                 )
     if any(map(_is_unread_backup, verdict.copies)):
         advice.append("Run the restore again, which reads the heights of the restored volumes.")
@@ -241,31 +250,31 @@ def _advise_on_holders(proposal: PlannedProposal, verdict: StartVerdict) -> str:
         advice.append("If bevel-tui cannot copy the newest blocks, see docs/recovery.md#copy-the-chain-manually.")
     else:
         advice.append("See docs/recovery.md#if-the-recovery-stops for the steps.")
-    return "\n".join(advice)
+    return join_advice("\n", advice)
 
 
 def _is_unread_backup(copy: LedgerCopy) -> bool:
     return copy.is_returning and copy.volume == "restored" and copy.block is None
 
 
-def _format_deletion(proposal: PlannedProposal, step: ReleaseStep) -> str:
+def _advise_deletion(proposal: PlannedProposal, step: ReleaseStep) -> Remedy:
     cluster = proposal.running.clusters[step.cluster]
     claims = " ".join(ref.name for ref in proposal.running.claims_of(step))
     command = kubectl(step.namespace, f"delete pvc {claims}").for_context(cluster.context, cluster.kubeconfig)
-    return f"\n  {command.spell()}"
+    return advise("\n  ", command)
 
 
-def _format_save_commands(proposal: PlannedProposal, step: ReleaseStep) -> str:
+def _advise_saving(proposal: PlannedProposal, step: ReleaseStep) -> Remedy:
     """Return the commands that stop a node and save its volumes, each on a new line."""
     running = proposal.running
     cluster = running.clusters[step.cluster]
     workloads = running.namespace(step.cluster, step.namespace).stateful_sets
     stops = build_stop_commands(step.namespace, [one for one in workloads if one.ref in list_ledger_sets(step)])
     kubeconfig = f" --kubeconfig {quoted(cluster.kubeconfig)}" if cluster.kubeconfig else ""
-    commands = [stop.for_context(cluster.context, cluster.kubeconfig).spell() for stop in stops]
+    commands = [stop.for_context(cluster.context, cluster.kubeconfig) for stop in stops]
     backup = (
         f"backup --context {quoted(cluster.context)}{kubeconfig} --as {step.organization} "
         f"--release {step.release} --volumes copy --folder saved --to PUBLIC-KEY"
     )
-    commands.append(bevel_tui_command(proposal.network.name, backup).spell())
-    return "".join(f"\n  {command}" for command in commands)
+    commands.append(bevel_tui_command(proposal.network.name, backup))
+    return "\n  " + join_advice("\n  ", commands)

@@ -29,6 +29,7 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.commands import ShellCommand
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.release_revision import Record
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ReleaseStep
 
 #: paths of the values that a new release copies from an installed one in its namespace; `ExistingReleases` adds more
@@ -213,11 +214,11 @@ def _read_running_values(
     except ValueError as error:
         cluster = proposal.running.clusters[step.cluster]
         history = ShellCommand("helm", ("history", step.release), step.namespace)
-        command = history.for_context(cluster.context, cluster.kubeconfig).spell()
+        command = history.for_context(cluster.context, cluster.kubeconfig)
         raise BevelError(
             Code.STEP_FAILED,
             f"The values of release {step.namespace}/{step.release} cannot be read: {error}",
-            remedy=f"Check that Helm can read the release: {command}",
+            remedy=advise("Check that Helm can read the release: ", command),
         ) from None
 
 

@@ -14,9 +14,10 @@ from bevel_tui.plan.decide.proposal import DecidedProposal
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.platforms.common.step_ids import external_dns_id
 from bevel_tui.reachability.dns.external_dns import find_controllers
-from bevel_tui.records.commands import CommandAccess, kubectl
+from bevel_tui.records.commands import CommandAccess, ShellCommand, kubectl
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.gateways.external_dns_annotations import advise_credentials
+from bevel_tui.records.remedy import Remedy, join_advice
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 
@@ -30,7 +31,7 @@ class MissingCredentials:
     step: str
     cause: str
     key: str
-    command: str
+    command: ShellCommand
 
 
 def find(proposal: DecidedProposal) -> list[MissingCredentials]:
@@ -57,15 +58,13 @@ def _check_secret(running: ObservedState, step: ReleaseStep, name: str, key: str
         command = kubectl(None, f"create namespace {namespace}").and_then(command)
     problem = f"has no key {key}" if secret else "does not exist"
     cause = f"Secret {namespace}/{name} {problem} in cluster {step.cluster}"
-    return [
-        MissingCredentials(step.id, cause, key, command.bind(CommandAccess(access.context, access.kubeconfig)).spell())
-    ]
+    return [MissingCredentials(step.id, cause, key, command.bind(CommandAccess(access.context, access.kubeconfig)))]
 
 
-def advise(missing: list[MissingCredentials]) -> str:
+def advise_on_missing(missing: list[MissingCredentials]) -> Remedy:
     """Return the remedy for missing credentials, which must all be for the same DNS provider."""
-    commands = " && ".join(credentials.command for credentials in missing)
-    return f"Write the credentials to a file named {missing[0].key}. Run this command, then deploy again: {commands}"
+    commands = join_advice(" && ", (credentials.command for credentials in missing))
+    return f"Write the credentials to a file named {missing[0].key}. Run this command, then deploy again: " + commands
 
 
 def check_dns_credentials(proposal: DecidedProposal) -> DecidedProposal:
@@ -77,6 +76,6 @@ def check_dns_credentials(proposal: DecidedProposal) -> DecidedProposal:
         Code.SECRET_UNSET,
         "external-dns has no credentials (dns.external_dns.credentials). Nothing was changed.",
         details=tuple(credentials.cause for credentials in missing),
-        remedy=advise(missing),
+        remedy=advise_on_missing(missing),
     )
     return replace(proposal, rejection=error)

@@ -28,6 +28,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import is_ours
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.release_revision import Record
+from bevel_tui.records.remedy import Remedy, advise
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.text.shell import quoted
 
@@ -78,7 +79,7 @@ def _choose_for_foreign(proposal: ReviewedProposal, step: ReleaseStep, newest: R
         return TAKE_OVER
     installer = program or (f"network {newest.network}" if newest.network else "another tool")
     advice = _advise_reuse(proposal, step)
-    return Repair("refuse", f"{installer} installed it with Helm. {advice}", replaceable=replaceable)
+    return Repair("refuse", f"{installer} installed it with Helm", replaceable=replaceable, advice=advice)
 
 
 def _choose_for_unrecorded(proposal: ReviewedProposal, step: ReleaseStep) -> Repair | None:
@@ -97,7 +98,7 @@ def _choose_for_unrecorded(proposal: ReviewedProposal, step: ReleaseStep) -> Rep
         reason = _describe_unrecorded_workload(proposal, step, existing)
     else:
         reason = _describe_conflicting_gateway(proposal, step)
-    return Repair("refuse", f"{reason}. {_advise_reuse(proposal, step)}") if reason else None
+    return Repair("refuse", reason, advice=_advise_reuse(proposal, step)) if reason else None
 
 
 def _is_complete_crd_release(objects: Sequence[KubeObject], step: ReleaseStep) -> bool:
@@ -151,7 +152,10 @@ def check_foreign_releases(proposal: DecidedProposal) -> DecidedProposal:
         if decision.action == "refuse" and decision.repair is not TABLE["unknown", "none"]:
             permission = full_name(step) if decision.repair is not None and decision.repair.replaceable else ""
             subject = f"{full_name(step)}: {decision.cause}"
-            effects.append(Effect(action="replace-release", subject=subject, steps=(step.id,), name=permission))
+            advice = decision.repair.advice if decision.repair else Remedy()
+            effects.append(
+                Effect(action="replace-release", subject=subject, steps=(step.id,), name=permission, postscript=advice)
+            )
     return proposal.evaluate(effects)
 
 
@@ -205,27 +209,28 @@ def _find_running_gateways(proposal: ReviewedProposal, cluster: str) -> Sequence
 # ---------------------------------------------------------------- remedies
 
 
-def _advise_reuse(proposal: ReviewedProposal, step: ReleaseStep) -> str:
+def _advise_reuse(proposal: ReviewedProposal, step: ReleaseStep) -> Remedy:
     """Return advice on changing the preset to use the existing release, without a final full stop."""
     if step.id == external_dns_id(step.cluster):
-        return "To use that external-dns instance, remove dns.external_dns from the preset"
+        return advise("To use that external-dns instance, remove dns.external_dns from the preset")
     if step.origin == "ledger" or step.organization is not None:
         adopt = next_command(f"adopt --context {quoted(proposal.running.clusters[step.cluster].context)}")
-        return (
-            f"To manage that network, generate a preset for it: {adopt.spell()}. "
-            "To deploy a second network, use a different name for the organization"
+        return advise(
+            "To manage that network, generate a preset for it: ",
+            adopt,
+            ". To deploy a second network, use a different name for the organization",
         )
     names = [cluster.name for cluster in proposal.network.clusters]
     path = f"clusters[{names.index(step.cluster)}].existing_gateway"
     running = _find_running_gateways(proposal, step.cluster)
     if not running:
-        return f"To use that gateway, set {path} in the preset to the gateway's Service"
+        return advise(f"To use that gateway, set {path} in the preset to the gateway's Service")
     if not running[0].service:
-        return (
+        return advise(
             f"No Service exposes {running[0].namespace}/{running[0].workload} externally. To use that gateway, create a Service "
             f"of type LoadBalancer, and set {path} in the preset to that Service"
         )
-    return f"To use that gateway, set {path} in the preset to {running[0].setting}"
+    return advise(f"To use that gateway, set {path} in the preset to {running[0].setting}")
 
 
 # ---------------------------------------------------------------- inventory

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 
 from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
 from bevel_tui.plan.decide.decision import pair_releases
@@ -13,6 +14,7 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.effects import ALLOWLIST_DIFFERS, make_effect
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.text.enumerations import join_names
 
@@ -44,10 +46,12 @@ def warn_about_unknown_peers(proposal: DecidedProposal) -> DecidedProposal:
             continue
         cluster = proposal.running.clusters[step.cluster]
         edit = kubectl(step.namespace, f"edit configmap {drift.config_map}")
-        command = edit.for_context(cluster.context, cluster.kubeconfig).spell()
+        advice = advise("To remove them: ", edit.for_context(cluster.context, cluster.kubeconfig))
         text = (
             f"the allowlist of {step.organization} admits nodes that are not in the preset: "
-            f"{join_names(drift.unknown, most=4)}. To remove them: {command}"
+            f"{join_names(drift.unknown, most=4)}"
         )
-        effects.append(make_effect(ALLOWLIST_DIFFERS, str(step.organization), text, "warning"))
+        effects.append(
+            replace(make_effect(ALLOWLIST_DIFFERS, str(step.organization), text, "warning"), postscript=advice)
+        )
     return proposal.add_effects(effects)

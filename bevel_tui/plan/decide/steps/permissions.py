@@ -25,10 +25,11 @@ from bevel_tui.plan.observed.rbac import (
 )
 from bevel_tui.plan.removal_order import cluster_of, step_object
 from bevel_tui.plan.step_queries import list_rendered
-from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command
+from bevel_tui.records.commands import ANY_PRESET, ShellCommand, bevel_tui_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.labels import HOME
+from bevel_tui.records.remedy import join_advice
 from bevel_tui.records.steps import (
     AddressStep,
     CheckStep,
@@ -120,21 +121,21 @@ def check_deploy_permissions(proposal: DecidedProposal) -> DecidedProposal:
     reason to reject it, because the network works without those checks.
     """
     missing_permissions: list[str] = []
-    commands: list[str] = []
+    commands: list[ShellCommand] = []
     alternatives: dict[str, None] = {}
     changing = needed_permissions(proposal.plan.steps, proposal.decisions)
     for cluster, denied in _find_denied(proposal.running, changing).items():
         if denied:
             missing_permissions += [f"cluster {cluster}: {line}" for line in describe_needs(denied)]
-            commands.append(bevel_tui_command(ANY_PRESET, f"doctor --roles {cluster} > {cluster}-roles.yaml").spell())
+            commands.append(bevel_tui_command(ANY_PRESET, f"doctor --roles {cluster} > {cluster}-roles.yaml"))
             alternatives |= dict.fromkeys(_list_alternatives(proposal.network, cluster, denied))
     if missing_permissions:
-        remedy = f"Generate the roles and ask the cluster administrator to apply them: {' && '.join(commands)}"
+        remedy = "Generate the roles and ask the cluster administrator to apply them: " + join_advice(" && ", commands)
         error = BevelError(
             Code.ACCESS_DENIED,
             "You do not have the permissions required for this deployment. Nothing was changed.",
             details=tuple(missing_permissions),
-            remedy=" ".join((*alternatives, remedy)),
+            remedy=join_advice(" ", (*alternatives, remedy)),
         )
         return replace(proposal, rejection=error)
     if not changing or not proposal.command.checks_inside:

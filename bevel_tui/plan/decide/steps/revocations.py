@@ -19,6 +19,7 @@ from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.effects import CERTIFICATE, IDENTITY, USER, USER_STAYS, Effect, make_effect
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.remedy import advise
 
 
 def plan_revocations(proposal: DecidedProposal) -> tuple[DecidedProposal, dict[str, str]]:
@@ -85,8 +86,8 @@ def _list_effects(
             )
         elif user not in unfinished:
             revoke = bevel_tui_command(proposal.network.name, f"deploy --allow-destructive {consent}")
-            sentence += f". To revoke it, run: {revoke.spell()}"
-            yield make_effect(USER_STAYS, f"{name}/{user}", sentence, "warning", consent)
+            effect = make_effect(USER_STAYS, f"{name}/{user}", sentence, "warning", consent)
+            yield replace(effect, postscript=advise("To revoke it, run: ", revoke))
     identities, serials = list_requested_revocations(proposal, org, record)
     user_states.refuse_own(org, identities, serials)
     if identities or serials:
