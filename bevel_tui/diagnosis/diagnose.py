@@ -14,7 +14,7 @@ from bevel_tui.diagnosis.causes.change_symptoms import add_symptoms
 from bevel_tui.diagnosis.causes.circumstances import list_circumstance_finders
 from bevel_tui.diagnosis.causes.identical_changes import merge_identical_changes
 from bevel_tui.diagnosis.causes.more_evidence import add_evidence
-from bevel_tui.diagnosis.causes.outdated_log_lines import drop_lines, find_outdated_lines
+from bevel_tui.diagnosis.causes.outdated_log_lines import drop_expired_lines, drop_lines, find_outdated_lines
 from bevel_tui.diagnosis.causes.path_explanations import explain_paths
 from bevel_tui.diagnosis.causes.root_causes import escalate_warnings, link_causes, order_findings
 from bevel_tui.diagnosis.causes.server_errors import find_server_error
@@ -70,8 +70,8 @@ def _apply_rules(snapshot: Snapshot) -> list[FindingDraft]:
     findings: list[FindingDraft] = []
     for cluster in snapshot.clusters:
         pending = find_pending_objects(snapshot, cluster)
-        past_lines = find_outdated_lines(snapshot, cluster)
-        findings += _diagnose_cluster(cluster, pending, past_lines)
+        current = drop_expired_lines(snapshot, cluster)
+        findings += _diagnose_cluster(current, pending, find_outdated_lines(snapshot, current))
     findings += (finding for rule in MULTI_CLUSTER_RULES for finding in rule(snapshot))
     findings = [replace(f, severity="info") if is_transient(snapshot, f) else f for f in findings]
     findings = [one.add(explain_lost_cluster(snapshot, one)) for one in downgrade_rollout_crashes(findings)]
@@ -130,7 +130,7 @@ def _diagnose_cluster(
         return []
     from bevel_tui.diagnosis.remedies.remedies_from_objects import derive_remedy  # a healthy network does not need it
 
-    current = drop_lines(cluster, past_lines)
+    current = drop_lines(cluster, past_lines) if past_lines else cluster
     explained = []
     for finding in findings:
         draft = finding

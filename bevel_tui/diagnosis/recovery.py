@@ -161,7 +161,7 @@ def _is_symptom(snapshot: Snapshot, root: Finding) -> bool:
         workload = cluster.find(root.kind, root.namespace, root.name) if cluster else None
         return workload is not None and workload.spec.flag("replicas")
     codes = {*_PLACEHOLDERS, *list_codes("symptom"), *list_codes("lost-contact"), *list_codes("fails-in-rollout")}
-    return root.code in codes - {ROUNDS} or root.facts.claim == "no-leader"
+    return root.code in codes - {ROUNDS} or root.code == "FAB-LEADER"
 
 
 def find_change(snapshot: Snapshot, root: Finding) -> ChangedObject | None:

@@ -15,8 +15,6 @@ from bevel_tui.records.remedy import Basis, Remedy, choose_remedy, make_remedy
 from bevel_tui.records.trace import HopOutcome, PathTrace
 
 Severity = Literal["error", "warning", "info"]
-#: what a known log line implies about the current state, where the diagnosis can check that against other evidence
-LogClaim = Literal["no-leader", "no-space", "unresolved-name", "wrong-certificate", "other-genesis"]
 #: the code of a finding about a blocked link between clusters
 LINK_FINDING = "NET-LINK"
 
@@ -36,8 +34,6 @@ class Facts:
     job_step: str = ""
     #: whether the finding is about the log of a ready pod
     is_from_ready_pod: bool = False
-    #: what that log line implies
-    claim: LogClaim | None = None
     #: whether the first sentence mentions the ledger node
     names_node: bool = False
     #: the organization and release of the ledger node, if a root cause affects exactly one; set by `adapt_findings`

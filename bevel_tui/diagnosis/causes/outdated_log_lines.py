@@ -1,22 +1,23 @@
 """Discard log lines that are out of date.
 
-Processes log errors while they start, and errors remain in a log for minutes after a fix. A recognized line makes a
-specific claim, such as "there is no leader", and is discarded if a current measurement contradicts it. An unrecognized
-line could be about anything, so it is discarded if it predates the latest proof that its pod was working.
+Processes log errors while they start, and errors remain in a log for minutes after a fix. A line is therefore only
+evidence until its node is seen doing its share. A known line says that the node is failing, so it expires at once. A
+line that can be true of a working node, such as an unrecognized one, expires when it has stopped recurring.
 A line about another node is discarded if it predates that node's readiness, whoever logged it.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from math import inf
-from typing import NamedTuple
 
-from bevel_tui.diagnosis.causes.ledger_causes import belongs_to
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.health.shares import is_doing_share
+from bevel_tui.diagnosis.indexes import cache_in_snapshot
+from bevel_tui.diagnosis.knowledge.entries import Entry, load_table
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import LOST_BACKEND
 from bevel_tui.diagnosis.logs.log_lines import OLDEST, find_age
@@ -24,15 +25,86 @@ from bevel_tui.diagnosis.object_fields import age, list_claim_names
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.reachability.channel_health import LATENESS
 from bevel_tui.records.checks import split_target
-from bevel_tui.records.findings import FindingDraft, LogClaim
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
-#: age in seconds at which a log line is assumed to predate the checks (which have no timestamps) and the nodes'
-#: responses
-_BEFORE_CHECKS = 30.0
-_BEFORE_RESPONSES = 60.0
+#: Seconds after which a line has stopped recurring. Known lines get longer, because a watch reads them once a minute.
+_QUIET_SECONDS = 60.0
+_KNOWN_QUIET_SECONDS = 90.0
+#: age in seconds at which a line is assumed to predate the measurements, which have no timestamps
+_BEFORE_MEASUREMENTS = 30.0
 _NO_PEERS = LazyRegex(r"\b0 peers\b")
+
+
+def drop_expired_lines(snapshot: Snapshot, cluster: ClusterSnapshot) -> ClusterSnapshot:
+    """Return a cluster's snapshot without the known lines that have expired, so that no rule sees them.
+
+    An old line may still explain why a container has exited, so the logs of such containers are kept.
+    """
+    expired: set[tuple[str, str]] = set()
+    for key, log in cluster.logs.items():
+        namespace, name, container = key.split("/")
+        pod = cluster.find("Pod", namespace, name)
+        if pod and (pod.is_ready or any(one.name == container and one.is_ready for one in pod.statuses)):
+            lines = (line for line, entry in _match_lines(log) if _has_expired(snapshot, cluster, pod, line, entry))
+            expired.update((f"{namespace}/{name}", line) for line in lines)
+    return drop_lines(cluster, frozenset(expired)) if expired else cluster
+
+
+def _match_lines(log: Sequence[str]) -> Iterator[tuple[str, Entry]]:
+    for line in log:
+        folded = line.casefold()
+        for entry in load_table("running_logs"):
+            if entry.has_keyword(folded) and entry.search(line):
+                yield line, entry
+                break
+
+
+def _has_expired(snapshot: Snapshot, cluster: ClusterSnapshot, pod: Pod, line: str, entry: Entry) -> bool:
+    line_age = find_age(line, cluster.now) or 0.0
+    if entry.code == "PVC-FULL" and line_age >= _BEFORE_MEASUREMENTS and _has_free_space(cluster, pod):
+        return True
+    proof_age = _find_proof_age(snapshot, cluster, pod, entry) if pod.is_ready else inf
+    if proof_age == 0 or proof_age < line_age < OLDEST:
+        return True
+    return _predates_subjects(snapshot, cluster, (pod.namespace, pod.name), line)
+
+
+def _has_free_space(cluster: ClusterSnapshot, pod: Pod) -> bool:
+    """Return whether a pod's volumes were measured to have space. Its node may stay down for long after that."""
+    volumes = (cluster.measurements.volumes.get(f"{pod.namespace}/{claim}") for claim in list_claim_names(pod))
+    return {volume.is_full if volume else None for volume in volumes} == {False}
+
+
+def _find_proof_age(snapshot: Snapshot, cluster: ClusterSnapshot, pod: Pod, entry: Entry) -> float:
+    """Return the age in seconds above which a pod's lines of this kind have expired, or 0 if they all have."""
+    for network in snapshot.networks:
+        health = evaluate_health(snapshot, network)
+        is_own = pod.namespace in network.namespaces.get(cluster.cluster, ())
+        leaders = {channel.has_leader for channel in health.channels.values() if channel.voters}
+        if is_own and entry.is_shared and leaders == {True}:  # the line is about all voters, whoever logged it
+            return 0.0
+        state = _find_node(health, cluster, pod)
+        if state is not None and is_doing_share(health, state):
+            return _KNOWN_QUIET_SECONDS if entry.holds_while_working else 0.0
+        if state is not None and state.programs:
+            return min(_list_past_proofs(cluster, pod, state, entry), default=inf)
+    # Only the checks can show that a pod works if it cannot be queried, and they have no timestamps.
+    statuses = {result.status for result in snapshot.checks}
+    return _KNOWN_QUIET_SECONDS if "ok" in statuses and "failed" not in statuses else inf
+
+
+def _list_past_proofs(cluster: ClusterSnapshot, pod: Pod, state: NodeState, entry: Entry) -> Iterator[float]:
+    """Yield how many seconds ago a node that is failing now last worked, so that an old line hides no new fault."""
+    if not entry.holds_while_working:
+        yield from _list_block_ages([state])
+    if entry.severity != "warning":  # a warning does not keep a pod from becoming ready
+        yield age(cluster, pod.condition("Ready").changed_at) or inf
+
+
+def _find_node(health: Health, cluster: ClusterSnapshot, pod: Pod) -> NodeState | None:
+    place = (cluster.cluster, pod.namespace, pod.name)
+    return next((state for state in health.nodes if (state.cluster, state.node.namespace, state.pod) == place), None)
 
 
 def find_outdated_lines(snapshot: Snapshot, cluster: ClusterSnapshot) -> frozenset[tuple[str, str]]:
@@ -55,10 +127,9 @@ def find_outdated_lines(snapshot: Snapshot, cluster: ClusterSnapshot) -> frozens
     return frozenset(past_lines)
 
 
+@cache_in_snapshot
 def drop_lines(cluster: ClusterSnapshot, past_lines: frozenset[tuple[str, str]]) -> ClusterSnapshot:
-    """Return a cluster's snapshot without the lines from `find_outdated_lines`."""
-    if not past_lines:
-        return cluster
+    """Return a cluster's snapshot without some (``namespace/pod``, line) pairs."""
     logs = {}
     for key, log in cluster.logs.items():
         pod = key.rpartition("/")[0]
@@ -93,28 +164,22 @@ def _list_disproved_lines(health: Health, cluster: ClusterSnapshot, pod: Pod, lo
     """Yield the lines of a pod's log that later evidence contradicts.
 
     If the chain has stopped, its last block proves that things were working until then. If the pod's node is
-    responding, there are three more kinds of evidence: the time when it became ready, its peer count, and the response
-    itself. The response only counts if all of the broken links belong to other nodes.
+    responding, there are three more kinds of evidence: the time when it became ready, its peer count, and its share.
     """
-    proof_ages = list(_list_block_ages(health)) if health.is_consensus_down else []
-    for state in health.nodes:
-        if (state.node.namespace, state.pod) == (pod.namespace, pod.name) and state.has_answered:
-            proof_ages.append(age(cluster, pod.condition("Ready").changed_at))
-            if _is_unaffected_by_fault(health, state):
-                proof_ages.append(_BEFORE_RESPONSES)
-            if any(figures.peers for figures in state.figures):
-                yield from filter(_NO_PEERS.search, log)
+    proof_ages = list(_list_block_ages(health.nodes)) if health.is_consensus_down else []
+    state = _find_node(health, cluster, pod)
+    if state is not None and state.has_answered:
+        proof_ages.append(age(cluster, pod.condition("Ready").changed_at))
+        if is_doing_share(health, state):
+            proof_ages.append(_QUIET_SECONDS)
+        if any(figures.peers for figures in state.figures):
+            yield from filter(_NO_PEERS.search, log)
     yield from _list_older_lines(log, min(proof_ages, default=inf), cluster.now)
 
 
-def _list_block_ages(health: Health) -> Iterator[float]:
-    all_figures = (figures for state in health.nodes for figures in state.figures)
+def _list_block_ages(states: Sequence[NodeState]) -> Iterator[float]:
+    all_figures = (figures for state in states for figures in state.figures)
     return (figures.block_age + LATENESS for figures in all_figures if figures.block_age is not None)
-
-
-def _is_unaffected_by_fault(health: Health, state: NodeState) -> bool:
-    ends = {end.node for broken in health.broken_links for end in (broken.state, *broken.far_ends)}
-    return bool(ends) and state.node not in ends and not (health.stopped or health.is_split)
 
 
 def _list_older_lines(log: Sequence[str], seconds: float, now: float) -> Sequence[str]:
@@ -128,82 +193,3 @@ def _list_older_lines(log: Sequence[str], seconds: float, now: float) -> Sequenc
             return log[:number] if has_older_entry else ()
         has_older_entry = True
     return log if has_older_entry else ()
-
-
-class _RecognizedLine(NamedTuple):
-    """The log line that a finding is based on. `age` is in seconds, or None if the line has no timestamp."""
-
-    snapshot: Snapshot
-    cluster: ClusterSnapshot
-    finding: FindingDraft
-    age: float | None
-
-    @property
-    def is_older_than_checks(self) -> bool:
-        return self.age is not None and self.age >= _BEFORE_CHECKS
-
-    def has_passed(self, check_id: str) -> bool:
-        """Return whether a check passed for the hosts mentioned in the line, or for all hosts if it mentions none."""
-        hosts = self.finding.blames
-        results = [result for result in self.snapshot.checks if result.id == check_id]
-        results = [result for result in results if not hosts or f"Host//{split_target(result.target)[0]}" in hosts]
-        return {result.status for result in results} == {"ok"}
-
-
-def is_contradicted(snapshot: Snapshot, finding: FindingDraft) -> bool:
-    """Return whether a finding is based on a recognized log line that a current measurement contradicts."""
-    cluster = snapshot.cluster(finding.cluster)
-    claim = finding.facts.claim
-    is_logged = finding.facts.is_from_ready_pod and bool(finding.evidence)
-    author = (finding.namespace, finding.name)
-    if cluster and is_logged and all(_predates_subjects(snapshot, cluster, author, line) for line in finding.evidence):
-        return True
-    if cluster is None or claim is None:
-        return False
-    return _DISPROOFS[claim](_RecognizedLine(snapshot, cluster, finding, find_age(finding.evidence[0], cluster.now)))
-
-
-def _has_leaders(line: _RecognizedLine) -> bool:
-    networks = (network for network in line.snapshot.networks if belongs_to(network, line.finding))
-    channels = [one for network in networks for one in evaluate_health(line.snapshot, network).channels.values()]
-    return {channel.has_leader for channel in channels if channel.voters} == {True}
-
-
-def _has_space(line: _RecognizedLine) -> bool:
-    """Return whether the pod's volumes have free space again.
-
-    If they were not measured, assume that they do if the pod became ready after the line was logged.
-    """
-    pod = line.cluster.find("Pod", line.finding.namespace, line.finding.name) or Pod()
-    volumes = [line.cluster.measurements.volumes.get(f"{pod.namespace}/{claim}") for claim in list_claim_names(pod)]
-    if volumes and all(volumes):
-        return line.is_older_than_checks and not any(volume and volume.is_full for volume in volumes)
-    ready = pod.condition("Ready")
-    return ready.is_true and line.age is not None and age(line.cluster, ready.changed_at) < line.age < OLDEST
-
-
-def _resolves_name(line: _RecognizedLine) -> bool:
-    """Return whether the hostname resolves now and no check has failed.
-
-    A successful lookup is not enough, because pods may use different DNS servers than this machine, and some nodes only
-    resolve names at startup.
-    """
-    has_failed_check = any(result.status == "failed" for result in line.snapshot.checks)
-    return line.is_older_than_checks and not has_failed_check and line.has_passed("dns-resolves")
-
-
-def _serves_right_certificate(line: _RecognizedLine) -> bool:
-    return (line.age is None or line.is_older_than_checks) and line.has_passed("tls-handshake")
-
-
-def _has_same_genesis(line: _RecognizedLine) -> bool:
-    return line.is_older_than_checks and line.has_passed("ledger-agrees")
-
-
-_DISPROOFS: dict[LogClaim, Callable[[_RecognizedLine], bool]] = {
-    "no-leader": _has_leaders,
-    "no-space": _has_space,
-    "unresolved-name": _resolves_name,
-    "wrong-certificate": _serves_right_certificate,
-    "other-genesis": _has_same_genesis,
-}

@@ -17,7 +17,6 @@ from itertools import takewhile
 from bevel_tui.diagnosis.catalogue import BY_CODE, list_codes, rank_as_cause
 from bevel_tui.diagnosis.causes.ledger_causes import LedgerCauses, belongs_to, is_lost_contact, list_ledger_causes
 from bevel_tui.diagnosis.causes.log_relevance import add_other_logs, is_about_lost_backend, is_noise_for
-from bevel_tui.diagnosis.causes.outdated_log_lines import is_contradicted
 from bevel_tui.diagnosis.causes.shared_causes import is_on_failing_gateway
 from bevel_tui.diagnosis.causes.traced_causes import has_same_stop, is_ruled_out_by_trace, rank_traced
 from bevel_tui.diagnosis.finding import ClusterItem, has_no_remedy
@@ -72,14 +71,13 @@ def link_causes(snapshot: Snapshot, found: Iterable[FindingDraft]) -> tuple[Find
 def _select_current(graph: DependencyGraph, found: Iterable[FindingDraft]) -> dict[str, FindingDraft]:
     """Return the findings that still apply, by ID. These are dropped:
 
-    - log lines that a current measurement contradicts
     - unrecognized log lines, while a path is broken
     - a suspected hang, if the pod has a more specific problem
     """
     ledgers = list_ledger_causes(graph, {})
     present: dict[str, FindingDraft] = {}
     for finding in found:
-        if not is_contradicted(graph.snapshot, finding) and not any(one.is_unknown_log(finding) for one in ledgers):
+        if not any(one.is_unknown_log(finding) for one in ledgers):
             present.setdefault(finding.id, finding)
     if not present:  # a healthy network does not need the catalogue
         return present
@@ -444,7 +442,7 @@ def _is_ruled_out(candidate: FindingDraft, finding: FindingDraft) -> bool:
         return finding.kind == "Ledger" or finding.code in list_codes("wrong-response")
     if candidate.code == "ING-IGNORED":  # a gateway without the route still accepts connections and returns 404
         return is_unreached_backend(finding) or is_timed_out(finding)
-    if candidate.facts.claim == "no-leader" and finding.code == "NET-CLOSED":
+    if candidate.code == "FAB-LEADER" and finding.code == "NET-CLOSED":
         return True  # the connection never reached a node
     if finding.code == LOST_KEY and candidate.code in list_codes("no-endpoints"):
         return True  # the Service's pods are waiting for the deleted object

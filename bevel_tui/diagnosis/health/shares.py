@@ -39,6 +39,18 @@ def list_lapses(health: Health) -> Iterator[Lapse]:
             yield Lapse(state, reason)
 
 
+def is_doing_share(health: Health, state: NodeState) -> bool:
+    """Return whether a node is seen doing its share in a ledger that orders transactions.
+
+    That takes more than having no lapse. A fault in front of its gateway is not the node's, so it does not count.
+    """
+    is_ordering = {count.answer for count in health.verdict.quorums if count.service.kind == "consensus"} == {"yes"}
+    has_broken_link = any(link.state.node == state.node and not link.is_at_ingress for link in health.broken_links)
+    if not is_ordering or health.is_split or has_broken_link or not state.has_answered:
+        return False
+    return health.verdict.find(state.node).answer == "yes" and not _describe_stale_head(health, state)
+
+
 def list_contributors(health: Health, count: QuorumCount) -> frozenset[LedgerNode]:
     """Return the nodes that a service can still rely on. One that lags could not stand in for another."""
     channel = count.service.channel

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any
 
 from bevel_tui.diagnosis.knowledge.advice import compose_advice
 from bevel_tui.diagnosis.knowledge.files import expand_pattern, read_file
-from bevel_tui.records.findings import LogClaim, Severity
+from bevel_tui.records.findings import Severity
 from bevel_tui.records.remedy import Remedy, list_placeholders
 
 if TYPE_CHECKING:
@@ -61,8 +61,9 @@ class Entry:
     times: int = 1
     #: for logs of running containers: lowercase strings, one of which is part of every line that `match` or `over` finds
     keywords: Sequence[str] = ()
-    #: for logs of running containers: what the line implies. The finding is dropped if a measurement contradicts it
-    claim: LogClaim | None = None
+    #: for logs of running containers: whether the line can be true although the node does its share. It then counts
+    #: for as long as it recurs
+    holds_while_working: bool = False
     #: whether the problem is reported once per namespace instead of once per pod
     is_shared: bool = False
     #: set by the loader and the platforms, never in a TOML file

@@ -1,8 +1,8 @@
 """Detect problems in the logs of ready ledger nodes that the Kubernetes API does not show.
 
 Examples are a missing leader, a full disk, and peers with mismatched certificates or a different genesis block. Only
-the last few minutes of each log are read (see `operations.watch.container_logs`), so the problems are current. A
-problem is ignored if a later line shows that it has been resolved.
+the last few minutes of each log are read (see `operations.watch.container_logs`), and `causes.outdated_log_lines`
+removes the lines that have expired. A problem is also ignored if a later line shows that it has been resolved.
 """
 
 from __future__ import annotations
@@ -312,7 +312,6 @@ def _report_known_line(snapshot: ClusterSnapshot, pod: Pod, known: _KnownLine, i
             quotation=quotation or quote(extract_message(known.line)),
             problem=problem,
             is_from_ready_pod=pod.is_ready,
-            claim=entry.claim,
         ),
     )
     return finding.add(Clue(f"Its log shows: {shorten_line(quotation, _MAX_DETAIL_LENGTH)}" if quotation else ""))
