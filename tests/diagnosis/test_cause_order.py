@@ -104,11 +104,11 @@ def test_a_restart_quotes_the_last_error_before_it_and_not_a_later_one():
     assert root.facts.quotation.endswith("Cannot commit block to the ledger")
 
 
-@pytest.mark.parametrize(("restarts", "roots"), [(1, []), (2, [("LEDGER-RESTART", "warning")])])
-def test_a_node_that_works_again_is_only_reported_if_it_keeps_restarting(restarts, roots):
+@pytest.mark.parametrize("restarts", [1, 2])
+def test_a_node_that_works_again_after_a_long_run_is_not_reported(restarts):
     snapshot = restart_peer(restarts=restarts)
     healthy = take_small_snapshot()
     answers = [
         replace(one, start=f"None/{restarts}") if one.organization == "carrier" else one for one in healthy.answers
     ]
-    assert list_roots(replace(snapshot, ledgers=healthy.ledgers, answers=tuple(answers))) == roots
+    assert list_roots(replace(snapshot, ledgers=healthy.ledgers, answers=tuple(answers))) == []

@@ -105,8 +105,6 @@ def _report_node(
             had_started = state.state == "ready" and lifetime >= _STARTED_SECONDS
             if state.state == "down" or (had_started and is_unproven):
                 return _report_exit(cluster, state, pod, container)
-            if had_started and container.restarts > 1:  # it works, but only between restarts
-                return replace(_report_exit(cluster, state, pod, container), severity="warning")
     if state.state != "down":
         return None
     is_blocking = state.node.organization in health.blocked

@@ -1,6 +1,7 @@
 """Rules for failing containers (POD-*).
 
-Problems are detected from container states and pod conditions. Events are used only to explain them.
+Problems are detected from container states and pod conditions. Events are used only to explain them, and to count
+evictions. A failure that keeps recurring also counts while the pod is ready between two occurrences.
 """
 
 from __future__ import annotations
@@ -23,6 +24,7 @@ from bevel_tui.diagnosis.object_fields import (
     age,
     blame_node,
     find_container,
+    is_fresh,
     list_recent_events,
     quote,
     read_log,
@@ -78,6 +80,10 @@ _HARMLESS_REASONS = frozenset({"DNSConfigForming", "FailedToRetrieveImagePullSec
 _SIZED_BY_FILE_LIMIT = LazyRegex(r"haproxy|couchdb|mysql|rabbitmq")
 _STARTUP_SECONDS = 30.0
 _SIGKILL_EXIT_CODE = 137
+#: A recurring failure is over when the container has outlived its last run this many times over. Kills depend on the
+#: load, so they also need a minimum of quiet seconds, which crashes while waiting for another server do not.
+_QUIET_RUNS = 3
+_QUIET_AFTER_KILL = 120.0
 #: exit codes of processes that were killed before they could log an error: 128 plus the signal number [signal(7)]
 _SIGNALS = {
     132: "the CPU does not support one of its instructions (SIGILL)",
@@ -151,18 +157,38 @@ def _report_container(
     if was_refused or container.waiting.reason in {"RunContainerError", "StartError"}:
         message = ended.message or container.waiting.message  # a back-off message only describes the next attempt
         return report_message("start", snapshot, pod, message, f"Container {container.name} cannot be started")
-    fails_repeatedly = container.restarts >= TRIES and age(snapshot, ended.finished_at) < MAX_EVENT_AGE_SECONDS
-    if ended.reason == "OOMKilled" and (not container.is_ready or fails_repeatedly):
+    if ended.reason == "OOMKilled" and (
+        not container.is_ready or _is_between_failures(snapshot, container, was_killed=True)
+    ):
         return report_memory_kill(snapshot, pod, container)
     return _report_crash(snapshot, pod, container) if _keeps_crashing(snapshot, pod, container, tries) else None
 
 
 def _keeps_crashing(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus, tries: int) -> bool:
-    if not has_failed_last_run(container) or count_failures(container) < tries:
+    if container.running and container.is_ready:
+        is_failing = _is_between_failures(snapshot, container, was_killed=False)
+    else:
+        is_failing = has_failed_last_run(container) and count_failures(container) >= tries
+    # a kill by a probe is reported as POD-LIVENESS instead
+    return is_failing and (pod.phase != "Running" or _find_probe_kill(snapshot, pod) is None)
+
+
+def _is_between_failures(snapshot: ClusterSnapshot, container: ContainerStatus, *, was_killed: bool) -> bool:
+    """Return whether a container has failed twice in a row, and has not been quiet for long enough since.
+
+    Kubernetes only keeps the last run. If that was a long one, the failure before it is too old to count.
+    """
+    ended = container.last_terminated
+    if container.restarts < 2 or (lifetime := _measure_lifetime(snapshot, ended)) >= MAX_EVENT_AGE_SECONDS:
         return False
-    if pod.phase == "Running" and _find_probe_kill(snapshot, pod) is not None:
-        return False  # reported as POD-LIVENESS instead
-    return container.waiting.reason == "CrashLoopBackOff" or not (container.running and container.is_ready)
+    quiet_time = max(_QUIET_RUNS * lifetime, _QUIET_AFTER_KILL if was_killed else 0.0)
+    quiet_since = max(container.running.started_at or 0.0, ended.finished_at or 0.0)
+    return age(snapshot, quiet_since) < min(quiet_time, MAX_EVENT_AGE_SECONDS)
+
+
+def _measure_lifetime(snapshot: ClusterSnapshot, ended: ContainerState) -> float:
+    """Return for how many seconds a container ran. The result is negative if its start is unknown."""
+    return age(snapshot, ended.started_at) - age(snapshot, ended.finished_at)
 
 
 def _report_crash(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus) -> FindingDraft:
@@ -230,8 +256,7 @@ def report_memory_kill(snapshot: ClusterSnapshot, pod: Pod, status: ContainerSta
             "The container has no memory limit of its own, so check the Kubernetes node's memory. "
             "Set a memory request and limit that match the container's needs, or use larger nodes."
         )
-    lifetime = age(snapshot, ended.started_at) - age(snapshot, ended.finished_at)
-    if _SIZED_BY_FILE_LIMIT.search(status.image) and 0 <= lifetime < _STARTUP_SECONDS:
+    if _SIZED_BY_FILE_LIMIT.search(status.image) and 0 <= _measure_lifetime(snapshot, ended) < _STARTUP_SECONDS:
         remedy = load_advice("lower-file-limit") + " If that limit is already low, give the container more memory."
         arguments = ""
     command = kubectl(pod.namespace, arguments or f"describe pod {pod.name}")
@@ -244,7 +269,6 @@ def report_memory_kill(snapshot: ClusterSnapshot, pod: Pod, status: ContainerSta
         remedy,
         command=command,
         evidence=(f"exit code {ended.exit_code}, {status.restarts} restarts", f"limit {limit}" if limit else ""),
-        severity="warning" if status.is_ready else None,
     )
 
 
@@ -410,10 +434,8 @@ def _list_other_addresses(log: list[str], port: str) -> list[str]:
     return [] if has_port or any(map(is_error, log)) else addresses
 
 
-#: how long a restarted pod must be ready to count as recovered, and how many restarts still justify a warning after
-#: that
+#: how long a pod must be ready to count as recovered from a single restart
 _RECOVERY_SECONDS = 45.0
-_REPEATED_KILLS = 3
 
 
 @cluster_rule
@@ -426,11 +448,9 @@ def report_unready_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
         ready = pod.condition("Ready")
         kill = _find_probe_kill(snapshot, pod) if restarts else None
         if kill:
-            finding = _report_probe_kill(snapshot, pod, kill)
-            if not pod.is_ready or is_newly_ready(snapshot, pod, _RECOVERY_SECONDS):
-                yield finding
-            elif restarts >= _REPEATED_KILLS:
-                yield replace(finding, severity="warning", facts=replace(finding.facts, is_from_ready_pod=True))
+            is_recurring = any(_is_between_failures(snapshot, one, was_killed=True) for one in pod.all_statuses)
+            if is_recurring or not pod.is_ready or is_newly_ready(snapshot, pod, _RECOVERY_SECONDS):
+                yield _report_probe_kill(snapshot, pod, kill)
         elif ready.is_false:
             unready_for = age(snapshot, ready.changed_at)
             if unready_for >= UNREADY:
@@ -498,6 +518,19 @@ def report_removed_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
         overdue = age(snapshot, pod.meta.time("deletionTimestamp"))
         if overdue >= GONE:
             yield _report_terminating_pod(snapshot, pod, overdue)
+
+
+@cluster_rule
+def report_repeated_evictions(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[FindingDraft]:
+    """Report POD-EVICT for a ready pod if two of its predecessors were evicted recently. Only their events remain."""
+    evictions = [event for event in snapshot.of("Event") if (event.reason, event.type) == ("Evicted", "Warning")]
+    for pod in snapshot.of("Pod") if evictions else ():
+        owner = (pod.namespace, pod.owner.name)
+        own = (one for one in evictions if (one.subject.namespace, one.subject.name.rpartition("-")[0]) == owner)
+        messages = {event.subject.uid: event.message for event in own if is_fresh(snapshot, event)}
+        if pod.is_ready and len(messages) > 1:
+            effect = f"Pod {pod.name} is ready, but the {len(messages)} pods before it were evicted"
+            yield report_message("evict", snapshot, pod, messages.popitem()[1], effect)
 
 
 def _report_terminating_pod(snapshot: ClusterSnapshot, pod: Pod, overdue: float) -> FindingDraft:
