@@ -221,6 +221,15 @@ def test_a_watch_that_opens_after_a_future_block_sees_the_next_one_missing():
     assert [judge(replace(snapshot, taken=NOW + later), first).answer for later in (5, 100)] == ["unknown", "no"]
 
 
+def test_only_a_new_block_ends_the_outage_of_a_future_block():
+    stopped = judge(set_access(miss_block(observe("besu", -60)), OWNERS, skew=0))
+    caught_up = set_access(observe("besu", -3), OWNERS, skew=0)
+    waiting = judge(caught_up, judge(caught_up, stopped))
+    assert (waiting.answer, waiting.verdict.find_consensus().has_future_block) == ("no", True)
+    assert waiting.reason == "the latest block was dated in the future, and no block has followed it yet"
+    assert judge(set_figures(caught_up, height=24), waiting).answer == "yes"
+
+
 def test_enough_unresponsive_voters_must_still_be_connected():
     network = describe_network("besu", ("bank", "east", 4, 0))
     hung = [f"bank/validator-{number}" for number in (2, 3, 4)]

@@ -96,3 +96,10 @@ async def test_a_chain_whose_clocks_are_ahead_is_only_halted_after_its_pause() -
         )
         with pytest.raises(ProbeError, match="no new block"):
             await ask(10, 30)
+
+
+@pytest.mark.parametrize("clock_lead", [0, 900])
+async def test_a_block_is_not_awaited_for_much_longer_than_the_longest_pause(clock_lead) -> None:
+    async with chain(-70, -60, clock_lead=clock_lead) as ask:
+        with pytest.raises(ProbeError, match="no new block within 13 s"):
+            await ask(10, 10)

@@ -142,6 +142,8 @@ def _report_missing_peers(node: CheckResult, graph: _PeerGraph) -> CheckResult |
 MAX_CLOCK_SKEW = 5.0
 #: if the block period is at least this many seconds, check the latest block's age instead of waiting for a new one
 LONG_PERIOD_SECONDS = 30.0
+#: how many seconds the validators may need to agree on a block that is due, and to deliver it
+_DELIVERY_SECONDS = 2.0
 #: a chain that stopped with this many blocks or fewer has never really worked
 YOUNG_CHAIN_BLOCKS = 5
 #: the size in bytes of a request that carries a transaction. Small reads would not reveal a size limit or a link that
@@ -292,7 +294,9 @@ async def grows(target: Target, trust: Trust | None, *, over_tls: bool, period: 
     if age is not None and _is_recent_enough(first, age, period, pause):
         summary = f"blocks are being created: the latest block ({first}) is {max(age, 0.0):.0f} s old"
         return ProbeResult(summary, (*target.route, f"eth_blockNumber {first}", times), phases)
-    timeout_seconds = max(min(2 * period, LONG_PERIOD_SECONDS), _find_remaining_pause(first, age, pause)) + 1
+    # Whatever the clocks say, a block that has not come within one pause is not coming.
+    shortest_wait = min(2 * period, pause + _DELIVERY_SECONDS, LONG_PERIOD_SECONDS)
+    timeout_seconds = max(shortest_wait, _find_remaining_pause(first, age, pause)) + 1
     started = time.perf_counter()
     block = first
     while block <= first:

@@ -107,7 +107,8 @@ class ConsensusJudge:
         """
         evidence = self._evidence
         if self._block_age is None or not evidence.is_in_future(self._block_age):
-            return None
+            reason = "the latest block was dated in the future, and no block has followed it yet"
+            return Availability("no", reason) if self._is_awaiting_block() else None
         lead = _format_age(-self._block_age)
         if evidence.clock is None:
             reason = f"the latest block is {lead} ahead of this machine's clock, which may be wrong"
@@ -117,6 +118,13 @@ class ConsensusJudge:
         if evidence.joins_chain or not self._has_missed_block():
             return Availability("unknown", f"{symptom}, which is {lead} ahead of the clusters' clocks")
         return Availability("no", f"{symptom}, which is in the future, so writes can only resume in {lead}")
+
+    def _is_awaiting_block(self) -> bool:
+        """Return whether a future block stopped the chain. Only a new block ends that, not the clocks catching up."""
+        previous = self._previous
+        return bool(
+            previous and previous.has_future_block and (previous.answer, previous.height) == ("no", self._height)
+        )
 
     def _has_missed_block(self) -> bool:
         """Return whether a watch, a check or a transaction has waited in vain for the next block."""
