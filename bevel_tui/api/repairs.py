@@ -33,11 +33,10 @@ def list_repairs(snapshot: Snapshot, about: Subject, kubeconfig: str | None = No
 
 
 def _offer_deployment(snapshot: Snapshot, finding: Finding, kubeconfig: str | None) -> list[Action]:
-    from bevel_tui.diagnosis.rules.ledger_settings import find_setting_network
     from bevel_tui.operations.watch.repair_actions import offer_deployment
 
     for network in snapshot.networks:
-        if network.name == find_setting_network(finding):  # any of its clusters leads to the network
+        if network.name == finding.facts.network:  # any of its clusters leads to the network
             actions = offer_deployment(snapshot, next(iter(network.clusters), ""), None, kubeconfig)
             return [action for action in actions if action.network == network.name]
     return offer_deployment(snapshot, finding.cluster, finding.namespace, kubeconfig)

@@ -34,6 +34,8 @@ class Facts:
     job_step: str = ""
     #: whether the finding is about the log of a ready pod
     is_from_ready_pod: bool = False
+    #: the one network that the finding concerns, if no namespace tells and the snapshot may have several
+    network: str = ""
     #: whether the first sentence mentions the ledger node
     names_node: bool = False
     #: the organization and release of the ledger node, if a root cause affects exactly one; set by `adapt_findings`

@@ -29,12 +29,7 @@ from bevel_tui.diagnosis.rules.clock_skew import SKEW
 from bevel_tui.diagnosis.rules.cluster_resolvers import UPSTREAM
 from bevel_tui.diagnosis.rules.commit_delays import is_keeping_up
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, list_blamed_nodes, locate_finding, parse_key
-from bevel_tui.diagnosis.rules.ledger_settings import (
-    LEDGER_SETTING,
-    SETTING,
-    find_setting_network,
-    list_configuration_suspects,
-)
+from bevel_tui.diagnosis.rules.ledger_settings import LEDGER_SETTING, SETTING, list_configuration_suspects
 from bevel_tui.diagnosis.rules.manual_changes import list_suspects
 from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, is_pod_unreachable_from_gateway
 from bevel_tui.diagnosis.rules.reachability import choose_finding_code
@@ -53,8 +48,8 @@ _REQUEST_WINDOW_SECONDS = 900.0
 
 def belongs_to(network: NetworkFacts, finding: AnyFinding) -> bool:
     """Return whether a finding concerns a network's namespaces or the shared components of its clusters."""
-    if not finding.cluster:  # this machine concerns every network
-        return find_setting_network(finding) in ("", network.name)
+    if finding.facts.network or not finding.cluster:  # this machine concerns every network
+        return finding.facts.network in ("", network.name)
     is_shared = finding.namespace in {None, "kube-system"} and finding.cluster in network.clusters
     return is_shared or finding.namespace in network.namespaces.get(finding.cluster, ())
 

@@ -19,7 +19,7 @@ from bevel_tui.diagnosis.configuration.revoked_users import REVOCATION_LIST
 from bevel_tui.diagnosis.configuration.suspect_settings import SuspectSettings, list_suspect_settings
 from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
 from bevel_tui.records.commands import bevel_tui_command
-from bevel_tui.records.findings import AnyFinding, Facts, FindingDraft
+from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.ledger_configuration import AffectedStage
 from bevel_tui.records.remedy import Basis, Remedy
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
@@ -60,11 +60,6 @@ def list_configuration_suspects(
         if suspect.can_explain(stages, channel, contract, organization):
             ids.append(_report_suspect(snapshot, network, suspect).id)
     return ids
-
-
-def find_setting_network(finding: AnyFinding) -> str:
-    """Return the name of the network whose setting a finding is about, or an empty string for other findings."""
-    return finding.name.partition("/")[0] if finding.kind == SETTING else ""
 
 
 def summarize_differences(snapshot: Snapshot, network: NetworkFacts | None = None) -> str:
@@ -111,6 +106,7 @@ def _report_suspect(snapshot: Snapshot, network: NetworkFacts, suspect: SuspectS
         " ".join((f"{problem} ({clause})." if clause else f"{problem}.", *reasons)),
         _choose_remedy(network, suspect),
         facts=Facts(
+            network=network.name,
             problem=f"{problem}.",
             details=reasons,
             change=clause,

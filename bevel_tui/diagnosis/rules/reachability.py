@@ -9,7 +9,7 @@ from functools import partial
 
 from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.diagnosis.finding import ClusterItem, advise_rollback, snapshot_rule
-from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.evaluate import NETWORK_FACT, evaluate_health
 from bevel_tui.diagnosis.health.located_checks import locate_check
 from bevel_tui.diagnosis.knowledge.advice import KEEP_IDENTITY, NO_REMEDY, UNKNOWN
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
@@ -30,7 +30,7 @@ from bevel_tui.reachability.gateway_addresses import UNUSABLE_ADDRESS
 from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.commands import CHECK, ShellCommand, bevel_tui_command, kubectl
-from bevel_tui.records.findings import Clue, FindingDraft
+from bevel_tui.records.findings import Clue, Facts, FindingDraft
 from bevel_tui.records.remedy import Basis, Remedy, advise, make_remedy
 from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, PlannedEndpoint, Snapshot, object_key
 from bevel_tui.records.trace import LOST, UNCONNECTED
@@ -172,6 +172,7 @@ def _report_results(snapshot: Snapshot, code: str, subject: ClusterItem, results
         cause = f"{cause} {sentence}"
     elif code == "LEDGER-PEERS":
         remedy = remedy + " To test the connections from inside the clusters, run " + CHECK + "."
+    networks = {result.facts.get(NETWORK_FACT, "") for result in results}
     return subject.report(
         code,
         cause,
@@ -180,7 +181,7 @@ def _report_results(snapshot: Snapshot, code: str, subject: ClusterItem, results
         evidence=(*first.evidence, *more, *last_lines),
         severity=None if any(result.status == "failed" for result in results) else "warning",
         blames=_list_blames(subject),
-        facts=read_check_facts(first),
+        facts=replace(read_check_facts(first), network=networks.pop() if len(networks) == 1 else ""),
     )
 
 
@@ -464,7 +465,8 @@ def _report_node(
     command: ShellCommand | None = None,
 ) -> FindingDraft:
     cause = f"Node {node.organization}/{node.node} {clause}."
-    return _locate_ledger_node(node).report(code, cause, remedy, command=command, evidence=evidence)
+    facts = Facts(network=node.network)
+    return _locate_ledger_node(node).report(code, cause, remedy, command=command, evidence=evidence, facts=facts)
 
 
 def _report_missing_peers(nodes: list[LedgerMetrics]) -> Iterator[FindingDraft]:
@@ -503,7 +505,8 @@ def _report_halt(network: NetworkFacts, nodes: list[LedgerMetrics]) -> Iterator[
         cause = f"No block has been created for {pause:.0f} s: the latest block is {highest.height}."
         remedy = "Check the validators: more than two thirds of them must be running and connected to each other."
         evidence = [f"{node.node}: height {node.height}" for node in nodes[:5]]
-        yield _locate_ledger_node(highest).report("LEDGER-HEIGHT", cause, remedy, evidence=evidence)
+        facts = Facts(network=highest.network)
+        yield _locate_ledger_node(highest).report("LEDGER-HEIGHT", cause, remedy, evidence=evidence, facts=facts)
 
 
 def _report_lags(chain: ChannelHealth) -> Iterator[FindingDraft]:

@@ -6,10 +6,9 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from bevel_tui.diagnosis.health.evaluate import NETWORK_FACT
-from bevel_tui.diagnosis.rules.ledger_settings import find_setting_network
 from bevel_tui.diagnosis.rules.manual_changes import find_release_namespace
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
 
 
@@ -31,7 +30,7 @@ def select_network(snapshot: Snapshot, diagnosis: Diagnosis, name: str | None) -
         checks=_select_checks(snapshot, networks[0].name, other_hosts),
         ledgers=tuple(figures for figures in snapshot.ledgers if figures.network in {"", name}),
     )
-    return selection, _select_findings(diagnosis, networks[0].name, other_places, other_hosts)
+    return selection, _select_findings(diagnosis, networks[0].name, other_places)
 
 
 def find_network_name(snapshot: Snapshot, cluster: str, namespace: str | None) -> str | None:
@@ -47,14 +46,10 @@ def _select_checks(snapshot: Snapshot, name: str, other_hosts: set[str]) -> tupl
     )
 
 
-def _select_findings(
-    diagnosis: Diagnosis, name: str, other_places: set[tuple[str, str | None]], other_hosts: set[str]
-) -> Diagnosis:
+def _select_findings(diagnosis: Diagnosis, name: str, other_places: set[tuple[str, str | None]]) -> Diagnosis:
     kept_ids: set[str] = set()
     for finding in diagnosis.findings:
-        if find_setting_network(finding) not in ("", name):
-            continue
-        if (finding.cluster, finding.namespace) not in other_places and not _is_about(finding, other_hosts):
+        if finding.facts.network in ("", name) and (finding.cluster, finding.namespace) not in other_places:
             kept_ids.update(cause.id for cause in diagnosis.chain(finding))
     return Diagnosis(findings=tuple(finding for finding in diagnosis.findings if finding.id in kept_ids))
 
@@ -92,11 +87,6 @@ def _list_hosts(networks: Iterable[NetworkFacts]) -> set[str]:
         for endpoint in network.endpoints
         for host in (endpoint.host, _extract_host(endpoint.service), endpoint.gateway)
     }
-
-
-def _is_about(finding: Finding, hosts: set[str]) -> bool:
-    target = finding.name if finding.kind == "Host" else finding.facts.check_target
-    return bool(target) and _extract_host(target) in hosts
 
 
 def _extract_host(target: str) -> str:

@@ -61,7 +61,7 @@ async def test_a_new_incident_opens_the_page_once_the_user_is_idle():
 async def test_two_faults_are_both_named_with_their_places(size):
     async with open_dashboard(FakeWatch(two_faults()), size) as (pilot, _):
         shown = read_screen(pilot.app)
-        assert "2 causes. It is unknown whether one repair is enough." in shown
+        assert "2 causes. The ledger still works" in shown
         assert re.search(r"✗ 1 .*gateway in west", shown)
         assert "The gateway's Service in west selects no ready pod." in shown
         assert re.search(r"✗ 2 .*manufacturer/orderer-.* No Kubernetes node", shown)

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.findings import Diagnosis, Facts, Finding
+from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import ChangedObject, LedgerMetrics, NetworkFacts, PlannedEndpoint, Snapshot
 from bevel_tui.views.findings.finding_groups import describe_harmless_changes
 from bevel_tui.views.snapshots.one_network import select_network
@@ -53,10 +54,17 @@ def test_selected_network_is_shown_alone() -> None:
     assert not diagnosis.findings
 
 
-def test_failed_check_of_another_network_is_left_out() -> None:
-    facts = Facts(check_target="https://peer0.example.test:443")
-    stalled = finding("LEDGER-HEIGHT", "").model_copy(update={"kind": "Ledger"}).with_facts(facts)
-    assert not select_network(two_networks(), Diagnosis(findings=(stalled,)), "besu-two-clusters")[1].findings
+def test_findings_without_a_namespace_are_left_out_of_other_networks() -> None:
+    snapshot = two_networks()
+    failure = CheckResult(id="tcp-connect", cluster="east", target="192.0.2.1:30303", status="failed", summary="closed")
+    failure = failure.model_copy(update={"facts": {"network": "other"}})
+    lonely = tuple(LedgerMetrics("east", "supplychain", name, 9, 0, network="other") for name in ("node1", "node2"))
+    snapshot = replace(snapshot, checks=(*healthy().checks, failure), ledgers=(*healthy().ledgers, *lonely))
+    diagnosis = diagnose(snapshot)
+    assert {"NET-CLOSED", "LEDGER-PEERS"} <= {
+        one.code for one in select_network(snapshot, diagnosis, "other")[1].findings
+    }
+    assert not select_network(snapshot, diagnosis, "besu-two-clusters")[1].findings
 
 
 def test_a_manual_change_is_shown_only_for_its_own_network() -> None:
