@@ -16,20 +16,15 @@ from bevel_tui.platforms.common import service_names
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.network import BEVEL_DEFAULTS
 from bevel_tui.strict_yaml_parser import scalar
+from bevel_tui.text.yaml_documents import IndentingDumper, dump_document
 
 #: header used when there is no schema, since editors report an error if the schema file does not exist
 HEADER = "# A network for bevel-tui. To validate this file in your editor, run: bevel-tui schema > preset.schema.json"
 _ADVICE = "# Omitted fields have their defaults. After a change, see its effects: bevel-tui plan FILE --diff"
 
 
-class _PresetDumper(yaml.SafeDumper):
-    """A YAML dumper that indents lists, avoids aliases, and quotes strings that YAML 1.1 or 1.2 could misread."""
-
-    def ignore_aliases(self, data: object) -> bool:
-        return True
-
-    def increase_indent(self, flow: bool = False, indentless: bool = False) -> None:
-        super().increase_indent(flow, False)
+class _PresetDumper(IndentingDumper):
+    """A YAML dumper that quotes strings that YAML 1.1 or 1.2 could misread."""
 
 
 def _represent_text(dumper: _PresetDumper, value: str) -> yaml.ScalarNode:
@@ -68,7 +63,7 @@ def dump(network: Network, *, schema: str | None = None, folder: Path | None = N
     tree = to_tree(network, folder)
     keys = [field.alias or name for name, field in type(network).model_fields.items()]
     ordered = {key: tree[key] for key in keys if key in tree}
-    body = yaml.dump(ordered, Dumper=_PresetDumper, sort_keys=False, allow_unicode=True, width=1 << 16)
+    body = dump_document(ordered, _PresetDumper)
     return f"{HEADER if schema is None else f'# yaml-language-server: $schema={schema}'}\n{body}"
 
 

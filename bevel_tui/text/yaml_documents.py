@@ -7,14 +7,25 @@ from collections.abc import Iterable
 import yaml
 
 
-class _ExportDumper(yaml.SafeDumper):
+class PlainDumper(yaml.SafeDumper):
+    """A dumper that repeats a value instead of writing an anchor and an alias."""
+
     def ignore_aliases(self, data: object) -> bool:
+        """Never write an alias."""
         return True
 
 
-def dump_document(value: object) -> str:
+class IndentingDumper(PlainDumper):
+    """A dumper that also indents lists under their key, as people write them."""
+
+    def increase_indent(self, flow: bool = False, indentless: bool = False) -> None:
+        """Always indent."""
+        super().increase_indent(flow, False)
+
+
+def dump_document(value: object, dumper: type[PlainDumper] = PlainDumper) -> str:
     """Serialize a value as a single YAML document."""
-    text: str = yaml.dump(value, Dumper=_ExportDumper, sort_keys=False, allow_unicode=True, width=1 << 16)
+    text: str = yaml.dump(value, Dumper=dumper, sort_keys=False, allow_unicode=True, width=1 << 16)
     return text
 
 

@@ -11,6 +11,7 @@ import yaml
 
 from bevel_tui.cli.output.text_stream import print_text
 from bevel_tui.records.network import BEVEL_DEFAULTS
+from bevel_tui.text.yaml_documents import PlainDumper
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
@@ -18,10 +19,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.objects import Object
 
 
-class _ManifestDumper(yaml.SafeDumper):
-    def ignore_aliases(self, data: object) -> bool:
-        return True
-
+class _ManifestDumper(PlainDumper):
     def choose_scalar_style(self) -> str:
         """Use block style for multi-line text, which PyYAML would put on one line if it has tabs or trailing spaces."""
         text = str(getattr(self.event, "value", ""))

@@ -29,6 +29,7 @@ from bevel_tui.records.steps import HandoffStep, ObjectRef, ReleaseStep, Step
 from bevel_tui.strict_yaml_parser import YamlSyntaxError, read, scalar
 from bevel_tui.text import text_files
 from bevel_tui.text.json_trees import map_leaves
+from bevel_tui.text.yaml_documents import IndentingDumper
 
 #: maximum size of a bundle; both a ConfigMap and a chart that includes the content are limited to 1 MiB
 MAX_BYTES = 700_000
@@ -176,14 +177,8 @@ def _hash_json(value: object) -> str:
 # ---------------------------------------------------------------- writing
 
 
-class _BundleDumper(yaml.SafeDumper):
+class _BundleDumper(IndentingDumper):
     """A YAML dumper that writes multi-line strings in block style, so that bundles are readable."""
-
-    def ignore_aliases(self, data: object) -> bool:
-        return True
-
-    def increase_indent(self, flow: bool = False, indentless: bool = False) -> None:
-        super().increase_indent(flow, False)
 
 
 def _represent_text(dumper: _BundleDumper, value: str) -> yaml.ScalarNode:

@@ -20,6 +20,7 @@ from bevel_tui.platforms.common.interop.network_yaml import YamlWriting, format_
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath
+from bevel_tui.text.yaml_documents import PlainDumper, dump_document
 
 #: registries that Bevel's schema accepts
 _REGISTRY = re.compile(
@@ -49,7 +50,7 @@ def write_network_yaml(network: Network) -> Exported:
         for i in range(len(network.organizations))
     ]
     _note_lost_settings(writing)
-    text = yaml.dump({"network": body}, Dumper=_BevelYamlDumper, sort_keys=False, allow_unicode=True, width=1 << 16)
+    text = dump_document({"network": body}, _BevelYamlDumper)
     unique_losses: dict[tuple[YamlPath, str], PresetProblem] = {(p.path, p.message): p for p in writing.lost}
     return Exported(_HEAD + text, tuple(unique_losses.values()))
 
@@ -62,9 +63,8 @@ _HEAD = """\
 """
 
 
-class _BevelYamlDumper(yaml.SafeDumper):
-    def ignore_aliases(self, data: object) -> bool:
-        return True
+class _BevelYamlDumper(PlainDumper):
+    """A dumper with its own representations of strings and null."""
 
 
 def _quote_text(dumper: yaml.SafeDumper, value: str) -> yaml.ScalarNode:
