@@ -8,9 +8,10 @@ still running.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Awaitable, Iterable
+import math
+from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Iterable
 from contextlib import asynccontextmanager
-from typing import Any, TypeVar, overload
+from typing import Any, Generic, TypeVar, overload
 
 Result = TypeVar("Result")
 Second = TypeVar("Second")
@@ -79,3 +80,36 @@ async def gather_or_stop(*parts: Awaitable[Any]) -> tuple[object, ...]:
     """
     async with run_tasks(*parts) as tasks:
         return tuple(await asyncio.gather(*tasks))
+
+
+class SharedResults(Generic[Result]):
+    """Runs one piece of work per key, and reuses its result for `seconds` after it has finished."""
+
+    def __init__(self, seconds: float = math.inf) -> None:
+        self._seconds = seconds
+        self._tasks: dict[Hashable, asyncio.Future[Result]] = {}
+        self._finished_at: dict[Hashable, float] = {}
+
+    async def get(self, key: Hashable, work: Callable[[], Awaitable[Result]]) -> Result:
+        """Return a recent result, or else that of `work`. A caller that is cancelled leaves the work running."""
+        loop = asyncio.get_running_loop()
+
+        async def run() -> Result:
+            try:
+                return await work()
+            finally:
+                self._finished_at[key] = loop.time()
+
+        task = self._tasks.get(key)
+        if task is None or (task.done() and loop.time() - self._finished_at[key] >= self._seconds):
+            task = self._tasks[key] = asyncio.ensure_future(run())
+        return await asyncio.shield(task)
+
+    async def wait_for_all(self) -> None:
+        """Wait for the work that is running now, ignoring its errors."""
+        await gather_outcomes([asyncio.shield(task) for task in self._tasks.values()])
+
+    async def close(self) -> None:
+        """Cancel all work."""
+        await stop_tasks(*self._tasks.values())
+        self._tasks.clear()

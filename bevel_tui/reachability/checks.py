@@ -33,7 +33,7 @@ from bevel_tui.reachability.remedies import Remedies
 from bevel_tui.reachability.routes.broken_routes import ObjectChecks, ReadRoutes, report_as_consequence
 from bevel_tui.records.checks import FORWARDED_FACT, SERVICE_TYPE_FACT, SOURCE_RANGES_FACT, CheckResult, CheckStatus
 from bevel_tui.records.steps import AddressStep, Endpoint
-from bevel_tui.tasks import gather_or_stop, run_tasks, stop_tasks
+from bevel_tui.tasks import SharedResults, gather_or_stop, run_tasks
 
 #: waits until an endpoint's component has started or, given None, until all components in the cluster have started
 Ready = Callable[[Endpoint | None], Awaitable[None]]
@@ -152,7 +152,7 @@ class _ClusterChecks:
     uninstalled_ids: frozenset[str]
     objects: ObjectChecks = field(init=False)
     results: asyncio.Queue[CheckResult | None] = field(default_factory=asyncio.Queue)
-    _edges: dict[tuple[str, str], asyncio.Future[CheckOutcome]] = field(default_factory=dict)
+    _edges: SharedResults[CheckOutcome] = field(default_factory=SharedResults)
 
     async def all(self, endpoints: Sequence[Endpoint]) -> None:
         """Check every endpoint, then put None on the queue, even if an unexpected exception was raised."""
@@ -160,7 +160,7 @@ class _ClusterChecks:
             await gather_or_stop(*map(self._check_endpoint, endpoints))
         finally:
             self.results.put_nowait(None)
-            await stop_tasks(*self._edges.values())
+            await self._edges.close()
 
     # ------------------------------------------------------------ the edges of one endpoint
 
@@ -383,7 +383,7 @@ class _ClusterChecks:
         """
         if needs is not None and not needs.passed:
             return await self._report_skipped(check, target, needs.words)
-        return await self._run_once(check, target, lambda: self._check_until_settled(check, target, attempt))
+        return await self._edges.get((check, target), lambda: self._check_until_settled(check, target, attempt))
 
     async def _report_skipped(self, check: str, target: str, reason: str) -> CheckOutcome:
         async def skip() -> CheckOutcome:
@@ -391,12 +391,7 @@ class _ClusterChecks:
             self._report_verdict(check, target, CheckOutcome("skipped", words))
             return CheckOutcome("skipped", reason)
 
-        return await self._run_once(check, target, skip)
-
-    async def _run_once(self, check: str, target: str, work: Callable[[], Awaitable[CheckOutcome]]) -> CheckOutcome:
-        if (check, target) not in self._edges:
-            self._edges[check, target] = asyncio.ensure_future(work())
-        return await asyncio.shield(self._edges[check, target])
+        return await self._edges.get((check, target), skip)
 
     async def _check_until_settled(
         self, check: str, target: str, attempt: Callable[[], Awaitable[CheckOutcome]]

@@ -19,7 +19,6 @@ from bevel_tui.operations.deploy.links.link_tester import LinkTester
 from bevel_tui.operations.deploy.probe.check_step import is_served_by
 from bevel_tui.operations.deploy.run.gateway_endpoints import list_gateway_endpoints, list_own_endpoints
 from bevel_tui.operations.deploy.run.run_context import RunContext
-from bevel_tui.operations.deploy.run.shared_results import SharedResults
 from bevel_tui.operations.deploy.run.stall_diagnosis import StallDiagnosis
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.step_queries import add_needed_ids, map_needs, select_releases
@@ -30,7 +29,7 @@ from bevel_tui.records.events import FindingRaised
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import AddressStep, DnsStep, Endpoint, ReleaseStep
-from bevel_tui.tasks import gather_or_stop
+from bevel_tui.tasks import SharedResults, gather_or_stop
 
 #: How long the search may delay a failed step's result, in seconds.
 _TIMEOUT_SECONDS = 90.0

@@ -17,7 +17,6 @@ from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.links.gateway_reading import HTTPS_PORT, GatewayReading, read_gateway
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
-from bevel_tui.operations.deploy.run.shared_results import SharedResults
 from bevel_tui.plan.graph import Plan
 from bevel_tui.reachability.links.evaluate_link import Link, evaluate_link
 from bevel_tui.reachability.links.link_results import make_link_result
@@ -29,7 +28,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import LinksTested
 from bevel_tui.records.steps import Endpoint
-from bevel_tui.tasks import gather_all
+from bevel_tui.tasks import SharedResults, gather_all
 
 #: For how many seconds the steps of all clusters share a reading of a gateway, and a test from this machine.
 _SHARED_SECONDS = 2.0

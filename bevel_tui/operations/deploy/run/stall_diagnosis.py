@@ -11,11 +11,11 @@ from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.diagnosis.explanation.model import CauseList
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.backend_interface import Diagnoser
-from bevel_tui.operations.deploy.run.shared_results import SharedResults
 from bevel_tui.operations.deploy.run.step_results import Progress
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import LINK_FINDING, Diagnosis, Finding
 from bevel_tui.records.steps import Step
+from bevel_tui.tasks import SharedResults
 
 #: For how many seconds stalled steps share a diagnosis.
 _SHARED_SECONDS = 10.0
