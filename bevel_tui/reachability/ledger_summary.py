@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterable, Sequence
 from bevel_tui.reachability.ledger_probes import PRIVATE_TRANSACTION, TRANSACTION
 from bevel_tui.records.checks import STATED_FACT, CheckResult, split_target
 from bevel_tui.records.steps import Endpoint
+from bevel_tui.text.enumerations import join_names
 
 WORKS = "ledger-works"
 STOPPED_CONSENTER = "ledger-stopped-consenter"
@@ -79,9 +80,8 @@ def _describe_problems(
     cause = f"{_name_node(first.target, endpoints)}: {first.summary}"
     unresponsive = sorted(node.target for node in nodes if node.status != "ok" and node.target.startswith("http"))
     if first.code == "ledger-halted" and unresponsive:
-        more = f" and {len(unresponsive) - 3} more" if len(unresponsive) > 3 else ""
         verb = "is" if len(unresponsive) == 1 else "are"
-        cause = f"no blocks are being created, and {', '.join(unresponsive[:3])}{more} {verb} not responding"
+        cause = f"no blocks are being created, and {join_names(unresponsive, most=3)} {verb} not responding"
     summary = f"a check failed: {cause}" if first.status == "failed" else f"a check has a warning: {cause}"
     if (first.code, first.status) == (STOPPED_CONSENTER, "warning"):  # the target is only the node that reports it
         summary = first.summary

@@ -9,10 +9,11 @@ from collections.abc import Iterable, Mapping
 from datetime import UTC, datetime, timedelta
 
 from cryptography import x509
-from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
+
+from bevel_tui.platforms.common.certificates.enrolment_records import is_issued_by
 
 _ATTRIBUTES = {
     "C": NameOID.COUNTRY_NAME,
@@ -181,16 +182,6 @@ def _build_certificate(
     return builder.sign(signer, hashes.SHA256()).public_bytes(serialization.Encoding.PEM)
 
 
-def names_of(pem: bytes) -> list[str]:
-    """Return the DNS names in a certificate's subject alternative names."""
-    certificate = x509.load_pem_x509_certificate(pem)
-    try:
-        extension = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName)
-    except x509.ExtensionNotFound:
-        return []
-    return extension.value.get_values_for_type(x509.DNSName)
-
-
 def common_name_of(pem: bytes) -> str:
     """Return the common name in a certificate's subject, or an empty string if there is none."""
     common_names = x509.load_pem_x509_certificate(pem).subject.get_attributes_for_oid(NameOID.COMMON_NAME)
@@ -204,12 +195,4 @@ def signed_by(pem: bytes, trust: bytes) -> bool:
         anchors = x509.load_pem_x509_certificates(trust)
     except ValueError:
         return False
-    for anchor in anchors:
-        if certificate == anchor:
-            return True
-        try:
-            certificate.verify_directly_issued_by(anchor)
-        except (InvalidSignature, ValueError, TypeError):
-            continue
-        return True
-    return False
+    return any(certificate == anchor or is_issued_by(certificate, anchor) for anchor in anchors)

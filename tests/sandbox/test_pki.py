@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from cryptography import x509
 
+from bevel_tui.platforms.common.certificates.enrolment_records import read_dns_names
 from bevel_tui.sandbox import ledger_certificates as pki
 
 
@@ -22,7 +23,7 @@ def test_an_issued_certificate_belongs_to_its_authority_only() -> None:
     ca, key = pki.create_authority(pki.make_subject("/O=A", "ca.a"), ["ca.a"])
     other, _ = pki.create_authority(pki.make_subject("/O=A", "ca.a"), ["ca.a"])
     certificate, _ = pki.issue_certificate(pki.make_subject("", "node"), ["node.a", "node.a.example.com"], ca, key)
-    assert pki.names_of(certificate) == ["node.a", "node.a.example.com"]
+    assert list(read_dns_names(certificate)) == ["node.a", "node.a.example.com"]
     assert pki.signed_by(certificate, other + ca)
     assert pki.signed_by(ca, ca)
     assert not pki.signed_by(certificate, other)

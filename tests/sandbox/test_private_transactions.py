@@ -9,7 +9,8 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.sandbox.ledger_certificates import common_name_of, names_of, self_signed
+from bevel_tui.platforms.common.certificates.enrolment_records import read_dns_names
+from bevel_tui.sandbox.ledger_certificates import common_name_of, self_signed
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from tests.sandbox.conftest import PlanRunner, start_plan_runner
@@ -88,7 +89,7 @@ async def test_managers_that_do_not_know_each_other_are_named(tmp_path: Path, mo
         client: Any = run.box.clients[run.contexts["west"]]
         secret = ref("Secret", "carrier-quo", "tls-tls-certs")
         old = base64.b64decode((await client.get(secret))["data"]["tls.crt"])
-        pair = zip(("tls.crt", "tls.key"), self_signed(common_name_of(old), names_of(old)), strict=True)
+        pair = zip(("tls.crt", "tls.key"), self_signed(common_name_of(old), read_dns_names(old)), strict=True)
         await client.patch(secret, {"data": {name: base64.b64encode(pem).decode() for name, pem in pair}})
         for number in (0, 1):
             await restarted(run, "west", "carrier-quo", f"tessera-member-carrier-{number}-0")

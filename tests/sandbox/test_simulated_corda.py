@@ -14,8 +14,9 @@ import pytest
 from cryptography import x509
 
 from bevel_tui.explorer.read_ledger import follow_ledger
+from bevel_tui.platforms.common.certificates.enrolment_records import read_dns_names
 from bevel_tui.records.ledger import LedgerQuery, NodeHeight
-from bevel_tui.sandbox.ledger_certificates import create_authority, make_subject, names_of, self_signed
+from bevel_tui.sandbox.ledger_certificates import create_authority, make_subject, self_signed
 from bevel_tui.sandbox.ledgers.corda.services import CACHE_SECONDS, Zones, find_root_certificate, key_store
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
 from tests.virtual_clock import in_virtual_time
@@ -100,7 +101,7 @@ async def test_the_whole_network(open_plan_runner: Any) -> None:
         assert x509.load_pem_x509_certificate(root).subject.rfc4514_string().startswith("C=US,L=New York,O=DLT,OU=DLT")
         for what in ("doorman", "nms"):
             served = (await secret(run, EAST, f"{what}-tls-certs", NS))["tls.crt"]
-            assert names_of(served) == [f"supplychain-{what}.east.example.test"]
+            assert list(read_dns_names(served)) == [f"supplychain-{what}.east.example.test"]
             left = x509.load_pem_x509_certificate(served).not_valid_after_utc - datetime.now(UTC)
             assert left > timedelta(days=1000), "not the 30 days of the chart"
             # what was handed on is the certificate, without its key
@@ -339,7 +340,7 @@ async def test_the_whole_enterprise_network(open_plan_runner: Any) -> None:
         assert handed == {"network-root-truststore.jks": own["network-root-truststore.jks"]}
         for what in ("doorman", "nms"):
             served = await secret(run, EAST, f"{what}-tls-certs", ENT)
-            assert names_of(served["tls.crt"]) == [f"cenm-{what}.east.example.test"]
+            assert list(read_dns_names(served["tls.crt"])) == [f"cenm-{what}.east.example.test"]
             assert await secret(run, WEST, f"{what}-tls-certs", MAKER_ENT) == {"tls.crt": served["tls.crt"]}
         assert set(await secret(run, WEST, f"{NODE}-certs", MAKER_ENT)) == {
             "nodekeystore.jks", "sslkeystore.jks", "truststore.jks",

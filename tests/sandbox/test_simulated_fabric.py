@@ -8,7 +8,8 @@ from typing import Any
 
 from cryptography import x509
 
-from bevel_tui.sandbox.ledger_certificates import names_of, signed_by
+from bevel_tui.platforms.common.certificates.enrolment_records import read_dns_names
+from bevel_tui.sandbox.ledger_certificates import signed_by
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.sandbox.deployed_plan import with_deployed_plan
 from tests.virtual_clock import in_virtual_time
@@ -39,10 +40,10 @@ async def data(run: Any, cluster: str, kind: str, name: str, namespace: str = NS
 @with_deployed_plan("fabric-two-clusters")
 async def test_certificates_are_what_the_charts_say(run: Any) -> None:
     ca = await data(run, EAST, "Secret", "fabric-ca-server-certs")
-    assert names_of(ca["tls.crt"]) == [f"ca.{NS}.east.example.test"]
+    assert list(read_dns_names(ca["tls.crt"])) == [f"ca.{NS}.east.example.test"]
     tls = await data(run, EAST, "Secret", "orderer1-tls")
     assert set(tls) == {"cacrt", "servercrt", "serverkey"}
-    assert names_of(tls["servercrt"]) == [
+    assert list(read_dns_names(tls["servercrt"])) == [
         f"orderer1.{NS}",
         f"orderer1.{NS}.svc.cluster.local",
         "orderer1.supplychain.net",

@@ -5,12 +5,12 @@ This is the only module in the package that writes files.
 
 from __future__ import annotations
 
-import os
 import re
 from collections.abc import Mapping
 from pathlib import Path
 
 from bevel_tui.charts.chart_files import Tree, templates
+from bevel_tui.clusters.helm.child_process import write_private
 from bevel_tui.interop.export import argocd, flux, helmfile, prerequisites, readme
 from bevel_tui.interop.export.handoffs import render_script, slug
 from bevel_tui.interop.export.manual_steps import find_holds, list_manual_handoffs
@@ -100,8 +100,7 @@ def _write_file(path: Path, content: bytes, *, executable: bool = False, secret:
     path.parent.mkdir(parents=True, exist_ok=True)
     if secret:
         path.unlink(missing_ok=True)  # an existing file would keep its mode, and a symlink would be followed
-        with os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as file:
-            file.write(content)
+        write_private(path, content)
         return
     path.write_bytes(content)
     if executable:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bevel_tui.platforms.common.naming import NamedHost, NamedRelease, PortMap, ReleaseRole
-from bevel_tui.platforms.common.organizations import default_subject, domain_of, founder, namespace_of
+from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of, read_subject
 from bevel_tui.platforms.common.shared_names import LABEL, STATEFUL_SET, untruncated_name, with_preserved_names
 from bevel_tui.platforms.corda.settings import Corda, CordaEnterprise, CordaRoles
 from bevel_tui.records.fields import Subject
@@ -162,28 +162,23 @@ def _make_service_url(network: Network, service: str, enterprise_service: str) -
 # ---------------------------------------------------------------- legal names
 
 
-def subject_of(organization: Organization) -> Subject:
-    """Return the organization's X.500 name."""
-    return organization.subject or default_subject(organization.name)
-
-
 def legal_name(organization: Organization, release: NamedRelease) -> Subject:
     """Return a node's legal name, which must be unique in the network.
 
     The first node uses the organization's own name. Other nodes and notaries get their own organizational unit.
     """
     if release.role == "node" and release.index == 0:
-        return subject_of(organization)
+        return read_subject(organization)
     unit = "Notary" if release.role == "notary" else "Node"
     return with_organizational_unit(
-        subject_of(organization), unit if release.index == 0 else f"{unit} {release.index + 1}"
+        read_subject(organization), unit if release.index == 0 else f"{unit} {release.index + 1}"
     )
 
 
 def notary_service_name(organization: Organization, release: NamedRelease) -> Subject:
     """Return the service name that a notary signs with, which must differ from its legal name."""
     return with_organizational_unit(
-        subject_of(organization), "Notary Service" if release.index == 0 else f"Notary Service {release.index + 1}"
+        read_subject(organization), "Notary Service" if release.index == 0 else f"Notary Service {release.index + 1}"
     )
 
 

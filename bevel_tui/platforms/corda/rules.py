@@ -7,7 +7,7 @@ import unicodedata
 from collections.abc import Iterator
 
 from bevel_tui.platforms.common import shared_names
-from bevel_tui.platforms.common.organizations import founder
+from bevel_tui.platforms.common.organizations import founder, read_subject
 from bevel_tui.platforms.common.subject_limits import find_attribute_problem
 from bevel_tui.platforms.common.versions.supported_node_versions import (
     CANNOT_START,
@@ -74,7 +74,7 @@ def check_legal_names(network: Network) -> Iterator[PresetProblem]:
     owners_by_name: dict[str, str] = {}
     for i, organization in enumerate(network.organizations):
         path: YamlPath = ("organizations", i, "subject" if organization.subject else "name")
-        problem = find_name_problem(names.subject_of(organization))
+        problem = find_name_problem(read_subject(organization))
         if problem:
             yield error("legal-name", path, f"{problem}, so Corda would reject the nodes of {organization.name}")
             continue

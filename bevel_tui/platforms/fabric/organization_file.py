@@ -12,6 +12,7 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import Any, TypeVar
 
+from bevel_tui.platforms.common.certificates.enrolment_records import is_issued_by, parse_certificate
 from bevel_tui.platforms.common.partner_file import PartnerFile
 from bevel_tui.platforms.fabric.msp import CHANNEL_PARTS, Msp, MspPart
 
@@ -182,16 +183,7 @@ def _is_authority(pem: bytes) -> bool:
 
 
 def _is_issued_by(pem: bytes, issuers: Sequence[bytes]) -> bool:
-    from cryptography import x509
-    from cryptography.exceptions import InvalidSignature, UnsupportedAlgorithm
-
-    for issuer in issuers:
-        try:
-            x509.load_pem_x509_certificate(pem).verify_directly_issued_by(x509.load_pem_x509_certificate(issuer))
-        except (ValueError, TypeError, InvalidSignature, UnsupportedAlgorithm):
-            continue
-        return True
-    return False
+    return any(is_issued_by(parse_certificate(pem), parse_certificate(issuer)) for issuer in issuers)
 
 
 def _clean_node_units(units: dict[str, Any], authorities: Sequence[bytes]) -> dict[str, Any]:

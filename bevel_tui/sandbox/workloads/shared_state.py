@@ -13,10 +13,11 @@ from typing import Any, Literal, Protocol, TypeVar, cast
 
 from bevel_tui.charts.pod_behaviour import ServedPort
 from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.platforms.common.certificates.enrolment_records import read_dns_names
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.sandbox.apiserver.volume_files import VolumeFiles
 from bevel_tui.sandbox.clock import Clock
-from bevel_tui.sandbox.ledger_certificates import names_of, signed_by
+from bevel_tui.sandbox.ledger_certificates import signed_by
 from bevel_tui.sandbox.name_server import NameServer
 from bevel_tui.sandbox.workloads.active_faults import ActiveFaults
 from bevel_tui.sandbox.workloads.api_writes import ClusterWriter
@@ -98,7 +99,7 @@ class Component:
             return "tls: first record does not look like a TLS handshake"
         if not signed_by(self.certificate, trust):
             return "tls: failed to verify certificate: x509: certificate signed by unknown authority"
-        names = names_of(self.certificate)
+        names = read_dns_names(self.certificate)
         if host not in names:
             valid = ", ".join(names) or "any names"
             return f"tls: failed to verify certificate: x509: certificate is valid for {valid}, not {host}"

@@ -52,11 +52,6 @@ class RowTable(Table):
     BINDINGS: ClassVar[list[BindingType]] = [OPEN]
 
 
-def subject_of(finding: Finding) -> ScreenSubject:
-    """Return the object that a finding refers to."""
-    return ScreenSubject(finding.cluster, finding.kind, finding.namespace, finding.name)
-
-
 class SourceScreen(BaseScreen):
     """A screen that displays data from a `SnapshotSource`. Subclasses implement `draw` to show the latest snapshot."""
 

@@ -18,12 +18,13 @@ from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import Line, clean, glyph, style
 from bevel_tui.text.display.text_width import Canvas, wrap
-from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, SourceScreen, subject_of
+from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, SourceScreen
 from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.findings.finding_groups import describe_cause
 from bevel_tui.views.findings.problems import draw_problem
+from bevel_tui.views.situation.chains import get_subject
 from bevel_tui.views.snapshots.objects import ScreenSubject
 
 
@@ -78,7 +79,7 @@ class FindingScreen(SourceScreen):
 
     def selected_subject(self) -> ScreenSubject:
         """Return the object that the finding refers to."""
-        return subject_of(self.finding)
+        return get_subject(self.finding)
 
     def action_object(self) -> None:
         """Open the object that the finding refers to, if it can be displayed."""

@@ -13,7 +13,7 @@ from textual.widgets import Tree
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import clean, draw_sign, style, word
 from bevel_tui.ui.dashboard.action_dialog import offer_actions
-from bevel_tui.ui.dashboard.base_screen import INSPECT, SourceScreen, subject_of
+from bevel_tui.ui.dashboard.base_screen import INSPECT, SourceScreen
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.finding_tree import Findings
 from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS, ObjectScreen
@@ -21,6 +21,7 @@ from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.outline import Outline, OutlineBranch
 from bevel_tui.views.deployment.release_tree import ObjectRow, ReleaseRow, releases
+from bevel_tui.views.situation.chains import get_subject
 from bevel_tui.views.snapshots.objects import ScreenSubject
 from bevel_tui.views.snapshots.overview import OverviewPlace, belongs
 
@@ -94,7 +95,7 @@ class OrganizationScreen(SourceScreen):
         findings = self.query_one(Findings)
         node = self.query_one("#releases", Tree).cursor_node
         if findings.has_focus and findings.selected is not None:
-            return subject_of(findings.selected)
+            return get_subject(findings.selected)
         if node is None or node.data is None:
             return None
         subjects: list[ScreenSubject] = [child.data for child in node.children if child.data]

@@ -29,7 +29,7 @@ from bevel_tui.ui.dashboard.action_dialog import (
     offer_actions,
     offer_ending_run,
 )
-from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, subject_of
+from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT
 from bevel_tui.ui.dashboard.changes_tab import ChangesTab
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.dashboard_map import DashboardMap
@@ -60,6 +60,7 @@ from bevel_tui.views.dashboard.state_lines import draw_notes, draw_states
 from bevel_tui.views.deployment.open_items import draw_open_line
 from bevel_tui.views.drawing import DrawingPart
 from bevel_tui.views.network_drawings import describe_snapshot
+from bevel_tui.views.situation.chains import get_subject
 from bevel_tui.views.snapshots.objects import ScreenSubject
 from bevel_tui.views.snapshots.overview import ClusterRow, OrganizationRow
 
@@ -87,7 +88,7 @@ def _select_node(node: NodeRow) -> _Selection:
 def _select_change(change: ChangeEntry) -> _Selection:
     about = change.about
     if isinstance(about, Finding):
-        return _Selection(about, subject_of(about))
+        return _Selection(about, get_subject(about))
     if not about.cluster:
         return _Selection()
     return _Selection(about, about, (about.name, change.text))

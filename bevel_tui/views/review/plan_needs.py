@@ -5,10 +5,10 @@ from __future__ import annotations
 import functools
 import math
 import operator
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING
 
-from bevel_tui.records.gateways.node_ports import describe_forwarding
+from bevel_tui.records.gateways.node_ports import describe_forwarding, format_ports
 from bevel_tui.records.steps import AddressStep, DnsStep
 from bevel_tui.text.display.state_labels import Line, few, plural
 from bevel_tui.text.display.text_width import Canvas, wrap
@@ -30,19 +30,9 @@ def list_firewall_tasks(plan: Plan) -> list[str]:
     for opened in dict.fromkeys(ports.values()):
         names = [name for name in ports if ports[name] == opened]
         clusters = f"all {len(names)} clusters" if len(names) == len(ports) > 2 else few(names)
-        tasks.append(f"Open TCP {_format_ranges(opened)} in the firewall for {clusters}")
+        tasks.append(f"Open TCP {format_ports(opened)} in the firewall for {clusters}")
     node_ports = {endpoint.port for endpoint in plan.endpoints if endpoint.node_port}
-    return tasks or ([f"Open these node ports: {_format_ranges(node_ports)}"] if node_ports else [])
-
-
-def _format_ranges(ports: Iterable[int]) -> str:
-    runs: list[list[int]] = []
-    for port in sorted(ports):
-        if runs and port == runs[-1][-1] + 1:
-            runs[-1].append(port)
-        else:
-            runs.append([port])
-    return ", ".join(str(run[0]) if len(run) == 1 else f"{run[0]}-{run[-1]}" for run in runs)
+    return tasks or ([f"Open these node ports: {format_ports(node_ports)}"] if node_ports else [])
 
 
 def list_cluster_warnings(wanted: Mapping[str, Footprint], rows: Mapping[str, SurveyRow | None]) -> list[str]:

@@ -95,7 +95,7 @@ def _start_chain(snapshot: Snapshot, diagnosis: Diagnosis, cause: ExplainedCause
         sentence += f" This affects {describe_locations(roots)}."
     evidence = _list_cause_evidence(snapshot, diagnosis, roots, fix)
     link = ChainLink(
-        root.id, "cause", cause.role, sentence, _get_subject(root), evidence, root, root.trace, time, manual_change
+        root.id, "cause", cause.role, sentence, get_subject(root), evidence, root, root.trace, time, manual_change
     )
     return CausalChain(cause, (link,), fix)
 
@@ -109,7 +109,7 @@ def _list_cause_evidence(
         consequences = [finding for finding in consequences if finding.kind not in _SYMPTOM_KINDS]
     is_located = not root.cluster or root.kind in ("Cluster", "Ledger") or bool(root.facts.symptom)
     places = [] if is_located else [f"Location: {place}" for place in fix.places]
-    events = list_current_events(snapshot, _get_subject(root))
+    events = list_current_events(snapshot, get_subject(root))
     return (*fix.evidence, *events, *fix.details, *dict.fromkeys(one.cause for one in consequences), *places)
 
 
@@ -127,7 +127,7 @@ def _follow_cause(
     if effects:
         first = effects[0]
         yield ChainLink(
-            "effect", "effect", first.severity, get_short_cause(first), _get_subject(first), _quote(effects), first
+            "effect", "effect", first.severity, get_short_cause(first), get_subject(first), _quote(effects), first
         )
     is_repetition = root.facts.names_node or (root.kind == "Ledger" and root.code != OUTAGE)
     has_symptom = not all(node.is_latent for node in nodes)
@@ -259,7 +259,8 @@ def _name_victims(health: Health, situation: Situation) -> tuple[str, str]:
     return "unknown", "It is unknown whether clients can send transactions."
 
 
-def _get_subject(finding: Finding) -> ScreenSubject:
+def get_subject(finding: Finding) -> ScreenSubject:
+    """Return the object that a finding is about."""
     return ScreenSubject(finding.cluster, finding.kind, finding.namespace, finding.name)
 
 

@@ -37,6 +37,7 @@ from bevel_tui.records.commands import CommandAccess
 from bevel_tui.records.objects import Object, Pod, Workload
 from bevel_tui.records.problem import Problem
 from bevel_tui.tasks import gather_all
+from bevel_tui.text.enumerations import join_names
 
 DRY_RUN_NAMESPACE = "default"
 #: The maximum number of concurrent requests per namespace.
@@ -214,8 +215,7 @@ class DryRun:
             why = "a ResourceQuota requires resource requests or limits that are not set"
             remedy = f"{limit_range.text} To create the LimitRange, run: {limit_range.command.bind(access).spell()}"
         subjects = list(dict.fromkeys(denial.subject for denial in (worst, *denials)))
-        more = f" and {len(subjects) - _MAX_LISTED_OBJECTS} more" if len(subjects) > _MAX_LISTED_OBJECTS else ""
-        cause = f"{', '.join(subjects[:_MAX_LISTED_OBJECTS])}{more} cannot create pods in namespace {namespace}: {why}"
+        cause = f"{join_names(subjects, most=_MAX_LISTED_OBJECTS)} cannot create pods in namespace {namespace}: {why}"
         return make_problem(code, cause, remedy, is_certain=worst.is_certain).at_step(self.cluster, worst.step)
 
 

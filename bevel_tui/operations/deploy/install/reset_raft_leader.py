@@ -9,7 +9,7 @@ transactions.
 from __future__ import annotations
 
 from bevel_tui.clusters.nodes.node_control import delete_pods, read_pods, wait_until_working
-from bevel_tui.clusters.nodes.node_pods import NodePods
+from bevel_tui.operations.deploy.probe.round_timeouts import describe_voter
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.decision import OrderersWithLostBlocks
@@ -50,7 +50,7 @@ async def restart_other_nodes(ctx: RunContext, nodes: OrderersWithLostBlocks, st
                 return failure
         ctx.schedule.is_leader_reset = True
         for crashed in nodes.crashed:  # otherwise it would stay in back-off for minutes
-            await delete_pods(ctx.access(crashed), await read_pods(_find_pods(ctx, crashed)))
+            await delete_pods(ctx.access(crashed), await read_pods(describe_voter(ctx, crashed)))
     return None
 
 
@@ -60,13 +60,9 @@ def _is_returning(nodes: OrderersWithLostBlocks, step: ReleaseStep) -> bool:
     return step in nodes.returning or not sets.isdisjoint(step.stores_in)
 
 
-def _find_pods(ctx: RunContext, step: ReleaseStep) -> NodePods:
-    return NodePods.of_release(ctx.access(step), ctx.network, step, list_consensus_sets(step))
-
-
 async def _restart_node(ctx: RunContext, step: ReleaseStep, other_node: ReleaseStep, names: str) -> Result | None:
     """Restart a node and wait until it has rejoined consensus."""
-    node = _find_pods(ctx, other_node)
+    node = describe_voter(ctx, other_node)
     pods = await read_pods(node)
     if not pods:
         return None

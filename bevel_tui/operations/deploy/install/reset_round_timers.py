@@ -10,7 +10,7 @@ from __future__ import annotations
 from bevel_tui.clusters.nodes.node_control import read_pods
 from bevel_tui.clusters.nodes.node_pods import has_started
 from bevel_tui.operations.deploy.probe.round_timeouts import (
-    describe_validator,
+    describe_voter,
     list_validators,
     restart_validators,
     wait_until,
@@ -55,5 +55,5 @@ async def resume_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
 
 async def _has_logged_block(ctx: RunContext, validator: ReleaseStep) -> bool:
     """Return whether a newly started validator has received or produced a block."""
-    node = describe_validator(ctx, validator)
+    node = describe_voter(ctx, validator)
     return any([await has_started(node, pod, waited=0.0) for pod in await read_pods(node)])

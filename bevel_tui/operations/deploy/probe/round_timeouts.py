@@ -100,7 +100,7 @@ async def restart_validators(
                 result="all validators restarted to reset their round timeouts",
             )
         )
-        await gather_all(_delete_pods(describe_validator(ctx, node)) for node in validators)
+        await gather_all(_delete_pods(describe_voter(ctx, node)) for node in validators)
         ctx.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=("the validators to produce a block",)))
         await wait_until(ctx, has_blocks, _TIMEOUT_SECONDS)
 
@@ -109,9 +109,9 @@ async def _delete_pods(node: NodePods) -> None:
     await delete_pods(node.access, await read_pods(node))
 
 
-def describe_validator(ctx: RunContext, validator: ReleaseStep) -> NodePods:
-    """Return the `NodePods` for one of this operator's validators."""
-    return NodePods.of_release(ctx.access(validator), ctx.network, validator, list_consensus_sets(validator))
+def describe_voter(ctx: RunContext, voter: ReleaseStep) -> NodePods:
+    """Return the `NodePods` for one of this operator's validators or orderers."""
+    return NodePods.of_release(ctx.access(voter), ctx.network, voter, list_consensus_sets(voter))
 
 
 async def wait_until(ctx: RunContext, is_reached: Callable[[], Awaitable[bool]], seconds: float) -> bool:

@@ -151,7 +151,7 @@ def is_self_signed(certificate: Certificate) -> bool:
 
     Comparing subject and issuer is not enough, because Corda's database has the same name as its CA.
     """
-    return _is_issued_by(certificate, certificate)
+    return is_issued_by(certificate, certificate)
 
 
 def leads_to_root(pem: bytes) -> bool:
@@ -163,7 +163,7 @@ def leads_to_root(pem: bytes) -> bool:
     except ValueError:
         return False
     while not is_self_signed(current):
-        issuers = [other for other in others if _is_issued_by(current, other)]
+        issuers = [other for other in others if is_issued_by(current, other)]
         if not issuers:
             return False
         current = max(issuers, key=is_self_signed)  # a root may also be cross-signed
@@ -171,12 +171,13 @@ def leads_to_root(pem: bytes) -> bool:
     return True
 
 
-def _is_issued_by(certificate: Certificate, issuer: Certificate) -> bool:
-    from cryptography.exceptions import InvalidSignature
+def is_issued_by(certificate: Certificate, issuer: Certificate) -> bool:
+    """Return whether `issuer` has signed a certificate."""
+    from cryptography.exceptions import InvalidSignature, UnsupportedAlgorithm
 
     try:
         certificate.verify_directly_issued_by(issuer)
-    except (InvalidSignature, TypeError, ValueError):
+    except (InvalidSignature, UnsupportedAlgorithm, TypeError, ValueError):
         return False
     return True
 

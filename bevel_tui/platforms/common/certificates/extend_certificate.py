@@ -13,7 +13,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.hazmat.primitives.serialization import Encoding
 
-from bevel_tui.platforms.common.certificates.enrolment_records import is_authority, is_self_signed
+from bevel_tui.platforms.common.certificates.enrolment_records import is_authority, is_issued_by, is_self_signed
 
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives import hashes
@@ -65,13 +65,9 @@ class ExtendedCertificate:
 
     def signed(self, signature: bytes) -> bytes:
         """Return the certificate (PEM) with this signature. Raises ValueError if the signature is not the issuer's."""
-        from cryptography.exceptions import InvalidSignature
-
         certificate = self._build(signature)
-        try:
-            certificate.verify_directly_issued_by(certificate if self._issuer is self._old else self._issuer)
-        except (InvalidSignature, TypeError):
-            raise ValueError("the issuer did not sign it") from None
+        if not is_issued_by(certificate, certificate if self._issuer is self._old else self._issuer):
+            raise ValueError("the issuer did not sign it")
         return certificate.public_bytes(Encoding.PEM)
 
     def _build(self, signature: bytes) -> x509.Certificate:

@@ -18,6 +18,7 @@ from bevel_tui.reachability.probe_pod.script import NO_TOOL, HostProbe
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command, kubectl
 from bevel_tui.records.steps import Endpoint
+from bevel_tui.text.enumerations import join_names
 
 MANAGERS = "ledger-managers"
 
@@ -141,7 +142,6 @@ def _report_unknown_managers(
     manager: Manager, missing: Sequence[Manager], certificate_names: Mapping[str, Sequence[str]]
 ) -> CheckResult:
     names = [f"{missing_manager.endpoint.url} ({missing_manager.endpoint.organization})" for missing_manager in missing]
-    more = f" and {len(names) - 3} more" if len(names) > 3 else ""
     unnamed = _find_uncertified_hosts((manager, *missing), certificate_names)
     renewal = bevel_tui_command(ANY_PRESET, "renew") if unnamed else None
     return CheckResult(
@@ -149,7 +149,7 @@ def _report_unknown_managers(
         cluster=manager.endpoint.cluster,
         target=manager.endpoint.url,
         status="failed",
-        summary=f"the transaction manager is not connected to {', '.join(names[:3])}{more}",
+        summary=f"the transaction manager is not connected to {join_names(names, most=3)}",
         code="ledger-unknown-manager",
         evidence=(
             *(f"missing: {name}" for name in names),

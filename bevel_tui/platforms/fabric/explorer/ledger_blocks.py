@@ -11,14 +11,13 @@ import functools
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from datetime import datetime
 from typing import NamedTuple
 
 from bevel_tui.platforms.common.certificates.enrolment_records import parse_certificate, subject_values
 from bevel_tui.platforms.fabric.messages.block_format import VALIDATION_CODES, hash_header
 from bevel_tui.protobuf import read_bytes, read_fields, read_text
 from bevel_tui.records.ledger import DetailValue, LedgerBlock, LedgerTransaction
-from bevel_tui.records.objects import JsonView
+from bevel_tui.records.objects import JsonView, parse_time
 
 #: the header type of a configuration transaction [fabric-protos: common/common.proto, HeaderType]
 _CONFIG = 1
@@ -89,7 +88,7 @@ def _make_block(
         channel=str(part["channel"]),
         number=number,
         hash=hash_header(number, previous, data),
-        time=_read_time(entries[-1].text("time")) if entries else None,
+        time=parse_time(entries[-1].text("time")) if entries else None,
         proposer=orderer.name.partition(".")[0],
         organization=organizations.get(orderer.msp, ""),
         transactions=transactions,
@@ -190,10 +189,6 @@ def _decode_truncated(text: str) -> bytes:
 def _clean_text(text: str) -> str:
     """Replace the null bytes that separate the parts of a composite key with spaces."""
     return text.strip("\0").replace("\0", " ")
-
-
-def _read_time(text: str) -> float | None:
-    return datetime.fromisoformat(text).timestamp() if text else None
 
 
 def _describe_identity(identity: CertificateOwner, organizations: Mapping[str, str]) -> str:

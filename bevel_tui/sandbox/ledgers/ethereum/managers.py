@@ -17,9 +17,10 @@ from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import urlsplit
 
+from bevel_tui.platforms.common.certificates.enrolment_records import read_dns_names
 from bevel_tui.platforms.ethereum.signing import decode
 from bevel_tui.records.objects import Object
-from bevel_tui.sandbox.ledger_certificates import common_name_of, names_of
+from bevel_tui.sandbox.ledger_certificates import common_name_of
 from bevel_tui.sandbox.workloads.connections import find_http_component
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.pod_requirements import get_container_command
@@ -110,7 +111,7 @@ def _find_receiver(world: World, manager: SimulatedManager, url: str) -> Compone
 
     def accepts(certificate: bytes) -> bool:
         first = accepted.setdefault((manager.uid, common_name_of(certificate)), certificate)
-        return host in names_of(certificate) and first == certificate
+        return host in read_dns_names(certificate) and first == certificate
 
     return find_http_component(world, manager.site, manager.namespace, url, accepts)
 
