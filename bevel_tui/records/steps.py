@@ -603,8 +603,6 @@ class CheckStep(Step):
     domain: str | None = None
 
 
-AnyStep = NamespaceStep | SecretStep | KeysStep | ReleaseStep | HandoffStep | AddressStep | DnsStep | CheckStep
-
 KIND_OF: dict[type, StepKind] = {
     NamespaceStep: "namespace",
     SecretStep: "secret",

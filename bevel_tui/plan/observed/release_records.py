@@ -34,8 +34,6 @@ SECRET_PREFIX = "sh.helm.release.v1."  # noqa: S105 - a name
 #: the value of the `DIGEST` label for an adopted release that keeps its values
 KEPT = "kept"
 
-#: the statuses of an operation that is still running or whose process died
-PENDING = frozenset({"pending-install", "pending-upgrade", "pending-rollback", "uninstalling"})
 
 #: labels that Helm sets itself; all others come from ``--labels``
 _OWN_LABELS = frozenset({"name", "owner", "status", "version", "createdAt", "modifiedAt"})
@@ -76,11 +74,6 @@ class ReleaseRecord:
     description: str = ""
     modified: str | None = None
     secret: str = ""
-
-    @property
-    def pending(self) -> bool:
-        """Whether an operation is still running, or its process died before finishing."""
-        return self.status in PENDING
 
     def refs(self) -> tuple[ObjectRef, ...]:
         """Return references to the objects, with the namespaces exactly as they appear in the manifest.

@@ -21,17 +21,6 @@ def rank_effects(effects: Iterable[Effect]) -> list[tuple[str, str]]:
     return [(_choose_sign(effect), str(effect)) for effect in ranked]
 
 
-def list_effect_rows(preview: Preview) -> list[tuple[str, str]]:
-    """Return the ranked effects of a single edit. If nothing would change or restart, a row says so."""
-    if not preview.changes:
-        return [*(("!", warning) for warning in describe_unready_nodes(preview)), ("•", "nothing would change")]
-    rows = rank_effects(preview.effects)
-    has_steps = any(change.group != "refuse" for change in preview.changes)
-    if has_steps and not any(effect.code.startswith("nodes-") for effect in preview.effects):
-        rows.append(("•", "no nodes restart"))
-    return rows
-
-
 def describe_unready_nodes(preview: Preview) -> list[str]:
     """Return a warning about the nodes that are not ready, or an empty list if there are none."""
     if not preview.unready_nodes:

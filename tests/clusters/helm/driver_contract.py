@@ -321,7 +321,7 @@ async def test_a_killed_helm_leaves_a_pending_release_that_others_respect(site: 
         await running
     assert not list(children()), "no Helm is left behind"
     record = await site.record()
-    assert record is not None and record.pending
+    assert record is not None and record.status == "pending-install"
     for verb in ("install", "upgrade"):
         done = await site.run(verb, chart(site.folder))
         assert (done.ok, done.reason) == (False, "pending"), done

@@ -81,17 +81,11 @@ def test_decode() -> None:
         "Failed",
     )
     assert hook.manifest["metadata"]["name"] == "demo-hook"
-    assert not record.pending
     assert record.secret == "sh.helm.release.v1.demo.v3"
 
 
 def test_values_are_not_kept() -> None:
     assert "s3cret" not in repr(decode(secret())) and "chart default" not in repr(decode(secret()))
-
-
-@pytest.mark.parametrize("status", ["pending-install", "pending-upgrade", "pending-rollback", "uninstalling"])
-def test_pending(status: str) -> None:
-    assert decode(secret(info={"status": status})).pending
 
 
 def test_a_record_of_a_release_that_never_rendered() -> None:

@@ -26,7 +26,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import EVENTS
 from bevel_tui.records.labels import DIGEST
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
-from bevel_tui.views.review.effects import list_effect_rows
+from bevel_tui.views.review.effects import describe_unready_nodes
 from bevel_tui.views.run_parts import refused
 from tests.faults.catalogue import fault
 
@@ -207,7 +207,7 @@ async def test_next_run_replaces_a_pod_that_only_waits(harness: Any) -> None:
     await harness.run()
     healthy = await preview_deployment(harness.network, harness.plan, parts=harness.parts)
     assert healthy.unready_nodes == ()
-    assert list_effect_rows(healthy) == [("•", "nothing would change")]
+    assert (healthy.changes, describe_unready_nodes(healthy)) == ((), [])
 
     node = next(key for key in east.objects if key[1] == "StatefulSet")
     east.status(*node[1:], readyReplicas=0)
@@ -221,9 +221,8 @@ async def test_next_run_replaces_a_pod_that_only_waits(harness: Any) -> None:
     failing = await preview_deployment(harness.network, harness.plan, parts=harness.parts)
     assert failing.changes == ()
     assert failing.unready_nodes == ("alpha/validator-1",)
-    assert list_effect_rows(failing) == [
-        ("!", "alpha/validator-1 is not ready; deploy restarts failing pods and waits for them"),
-        ("•", "nothing would change"),
+    assert describe_unready_nodes(failing) == [
+        "alpha/validator-1 is not ready; deploy restarts failing pods and waits for them"
     ]
 
     run = asyncio.create_task(harness.run())

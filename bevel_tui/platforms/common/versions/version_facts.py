@@ -35,11 +35,6 @@ def split_version(text: str) -> Version:
     return tuple(map(int, text.split(".")))
 
 
-def has_releases(platform: str) -> bool:
-    """Return whether `versions.toml` tracks the platform's releases."""
-    return "maintained" in _load_facts().get(platform, {})
-
-
 def read_current(platform: str) -> str:
     """Return the version of a platform or other component that a new network gets, from the ``defaults`` table."""
     return str(_load_facts()["defaults"][platform]["version"])
