@@ -10,13 +10,13 @@ from pathlib import Path
 import pytest
 from cryptography import x509
 
+from bevel_tui.platforms.common.certificates.enrolment_records import read_dns_names
 from bevel_tui.platforms.common.certificates.extend_certificate import ExtendedCertificate
 from bevel_tui.platforms.common.certificates.signing_job import build_job, read_signatures
 from bevel_tui.sandbox.ledger_certificates import (
     create_authority,
     issue_certificate,
     make_subject,
-    names_of,
 )
 
 CA, CA_KEY = create_authority(make_subject("O=Org", "ca.org"), ["ca.org"], days=100, age=90)
@@ -63,4 +63,4 @@ def test_a_signature_of_another_key_is_refused() -> None:
 def test_missing_names_are_added_to_the_existing_ones(tmp_path: Path) -> None:
     wanted = ExtendedCertificate(LEAF, ENDS, names=["gateway.org", "member.org"])
     pem = wanted.signed(signatures(tmp_path, wanted, LEAF_KEY)[0])
-    assert names_of(pem) == ["gateway.org", "member.org"]
+    assert list(read_dns_names(pem)) == ["gateway.org", "member.org"]

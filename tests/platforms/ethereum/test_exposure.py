@@ -20,11 +20,12 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest
+from bevel_tui.platforms.common.certificates.enrolment_records import read_dns_names
 from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.ethereum.exposure import find_exposures
 from bevel_tui.platforms.ethereum.validator_votes import Candidate, plan_vote
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, SecretStep, SecretValue, find_placeholders
-from bevel_tui.sandbox.ledger_certificates import names_of, signed_by
+from bevel_tui.sandbox.ledger_certificates import signed_by
 from bevel_tui.sandbox.server_certificates import server_context
 from tests.platforms.ethereum.networks import with_open_defaults
 from tests.platforms.networks import NO_CA, besu, fabric, quorum
@@ -142,5 +143,5 @@ def test_exports_say_how_to_make_the_certificate() -> None:
     secret = json.loads(subprocess.run(["sh", "-c", f"{kubectl}; {command}"], capture_output=True, check=True).stdout)
     certificate, key = (base64.b64decode(secret["data"][name]) for name in ("tls.crt", "tls.key"))
     assert signed_by(certificate, certificate)
-    assert list(names_of(certificate)) == ["*.east.example.test"]
+    assert list(read_dns_names(certificate)) == ["*.east.example.test"]
     assert server_context(certificate, key)
