@@ -23,6 +23,7 @@ import dns.zone
 import pytest
 import trustme
 
+from bevel_tui.reachability.protocols.peer_ports import INVALID_HANDSHAKE
 from tests.virtual_clock import VirtualLoop
 
 Misbehaviour = Callable[[dns.message.Message], bytes | None]
@@ -291,7 +292,8 @@ class Gateway:
     async def _raw(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         with contextlib.suppress(ConnectionError):
             if not self.hangs_up:
-                while (await reader.read(4096))[:1] not in (b"", b"\x16"):  # a node rejects an invalid RLPx handshake
+                # A node rejects an invalid RLPx handshake, whereas a real TLS handshake gets no response here.
+                while (await reader.read(4096))[:16] not in (b"", INVALID_HANDSHAKE[:16]):
                     pass
         writer.close()
 
