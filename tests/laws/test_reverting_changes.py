@@ -146,7 +146,7 @@ def travel(before, after):
         return None
     if there is None or list_volume_obstacles(there):
         return None
-    announced = announce_permanent_changes(there)
+    announced = there.add(announce_permanent_changes(there))
     assert [each.name for each in announced.effects if each.is_guarded] == [
         each.name for each in there.effects if each.is_guarded
     ]

@@ -101,8 +101,8 @@ def test_a_new_value_behind_the_same_reference_names_who_keeps_the_old_one():
     proposal = propose_without_gamma("besu", [use_token("A")], [use_token("A")])
     secret_ids = [step.id for step in proposal.plan.steps if isinstance(step, SecretStep) and step.managed]
     rotated = replace(proposal, decisions=dict.fromkeys(secret_ids, Decision("update", "")))
-    assert warn_about_old_secrets(proposal) == []
-    assert list_sentences(warn_about_old_secrets(rotated)) == [
+    assert warn_about_old_secrets(proposal).effects == []
+    assert list_sentences(warn_about_old_secrets(rotated).effects) == [
         "gamma keeps its previous value of Secret bevel-rpc-token until a deployment includes it"
     ]
 

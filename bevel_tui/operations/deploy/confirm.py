@@ -11,7 +11,8 @@ from bevel_tui.operations.deploy.readers.step_readers import list_step_readers
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.consent import require_consent
-from bevel_tui.plan.decide.effects.step_effects import add_step_effects
+from bevel_tui.plan.decide.effects.permanence.way_back import announce_permanent_changes
+from bevel_tui.plan.decide.effects.step_effects import describe_steps
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.adopted_release_values import list_kept_secrets
 from bevel_tui.plan.decide.steps.step_actions import choose_actions
@@ -58,7 +59,8 @@ async def confirm_steps(ctx: RunContext) -> None:
         return
 
     def check_effects(current: Proposal) -> None:
-        with_effects, _ = add_step_effects(current)
+        with_effects = current.add(describe_steps(current))
+        with_effects = with_effects.add(announce_permanent_changes(with_effects))
         with_effects.enforce()
         require_consent(with_effects)
 

@@ -2,25 +2,28 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
-from typing import Any, Concatenate, ParamSpec, TypeVar, cast
 
 from bevel_tui.kubernetes_objects.permit import Permit
 from bevel_tui.plan.decide.absence.missed_changes import warn_about_old_secrets
-from bevel_tui.plan.decide.absence.missing_nodes import check_missing_nodes, list_upgrades_in_place
+from bevel_tui.plan.decide.absence.missing_nodes import check_missing_nodes, exempt_upgrades_in_place
 from bevel_tui.plan.decide.absence.needed_organizations import require_step_needs, require_useful_run
-from bevel_tui.plan.decide.decision import ReturningNodes
-from bevel_tui.plan.decide.effects.step_effects import add_step_effects
+from bevel_tui.plan.decide.effects.permanence.way_back import announce_permanent_changes
+from bevel_tui.plan.decide.effects.step_effects import describe_steps
 from bevel_tui.plan.decide.gateways.auto_domains import check_missing_addresses
 from bevel_tui.plan.decide.gateways.node_ports import check_gateway_node_ports
-from bevel_tui.plan.decide.proposal import NO_NODE_WORK, DecidedProposal, NodeWork, Proposal, ReviewedProposal
+from bevel_tui.plan.decide.proposal import (
+    Additions,
+    Proposal,
+    ReviewedProposal,
+)
 from bevel_tui.plan.decide.steps.admission import check_admission
-from bevel_tui.plan.decide.steps.catching_up_peers import list_catch_up_repairs, plan_catch_ups
+from bevel_tui.plan.decide.steps.catching_up_peers import plan_catch_up_repairs, plan_catch_ups
 from bevel_tui.plan.decide.steps.external_dns_credentials import check_dns_credentials
 from bevel_tui.plan.decide.steps.foreign_releases import check_foreign_releases
-from bevel_tui.plan.decide.steps.lost_objects import list_repairs
+from bevel_tui.plan.decide.steps.lost_objects import plan_repairs
 from bevel_tui.plan.decide.steps.object_actions import list_terminating
 from bevel_tui.plan.decide.steps.peer_lists import warn_about_unknown_peers
 from bevel_tui.plan.decide.steps.permissions import check_deploy_permissions
@@ -31,116 +34,88 @@ from bevel_tui.plan.decide.steps.step_actions import choose_actions
 from bevel_tui.plan.decide.volumes.storage_formats import check_storage_formats
 from bevel_tui.plan.observed.observed_state import NotObserved, ObservedState
 from bevel_tui.records.events import Notice
-from bevel_tui.records.problem import Problem
 
-Stage = TypeVar("Stage", bound=ReviewedProposal)
-Arguments = ParamSpec("Arguments")
-T = TypeVar("T")
+Rule = Callable[[Proposal], Additions]
 
-
-class _RuleCache:
-    """Runs each rule once, although a decision starts again whenever a rule needs another round of observation."""
-
-    def __init__(self, running: ObservedState, results: dict[object, Any]) -> None:
-        self._running = running
-        self._results = results
-
-    def apply(
-        self,
-        rule: Callable[Concatenate[Stage, Arguments], T],
-        proposal: Stage,
-        *args: Arguments.args,
-        **kwargs: Arguments.kwargs,
-    ) -> T:
-        """Return the rule's result from an earlier round, or else apply it to the newest observed state."""
-        if rule not in self._results:
-            self._results[rule] = rule(replace(proposal, running=self._running), *args, **kwargs)
-        return cast("T", self._results[rule])
+#: what the steps do to the nodes
+_NODE_RULES: tuple[Rule, ...] = (
+    describe_steps,
+    announce_permanent_changes,
+    plan_catch_ups,
+    check_storage_formats,
+    plan_revocations,
+    check_missing_nodes,
+    exempt_upgrades_in_place,
+)
+#: Whether the clusters would accept the steps, and what is left to do. An execution that is already refused skips both.
+_EXECUTION_RULES: tuple[Rule, ...] = (check_deploy_permissions, check_missing_addresses)
+_FINAL_RULES: tuple[Rule, ...] = (
+    check_gateway_node_ports,
+    check_dns_credentials,
+    check_admission,
+    plan_catch_up_repairs,
+    plan_repairs,
+    require_useful_run,
+)
 
 
-def decide_steps(proposal: ReviewedProposal) -> Proposal:
+def decide_steps(reviewed: ReviewedProposal) -> Proposal:
     """Add each step's action, and the resulting effects and refusals, as far as the command's scope requires.
 
     Raise BevelError if a step cannot be decided.
     """
+    proposal = reviewed.conclude()
     command = proposal.command
     if command.scope == "plan" or _should_stop(proposal):
-        return proposal.conclude()
+        return proposal
     if command.scope == "execution" and not command.has_waited:
         terminating = list_terminating(proposal)
         if terminating:
-            return replace(proposal.conclude(), terminating=tuple(terminating))
-    return _resume(proposal, {}, proposal.running)
+            return replace(proposal, terminating=tuple(terminating))
+    return _apply_rules(_select_rules(proposal), proposal, proposal.running)
 
 
-def _resume(proposal: ReviewedProposal, results: dict[object, Any], running: ObservedState) -> Proposal:
-    try:
-        return _apply_rules(proposal, _RuleCache(running, results))
-    except NotObserved as missing:
-        missing.resume = partial(_resume, proposal, results)
-        raise
+def _select_rules(proposal: ReviewedProposal) -> list[Rule]:
+    """Return the rules that apply to a deployment, in the order in which they build on each other."""
+    rules: list[Rule] = [_decide_actions, warn_about_old_secrets, warn_about_unknown_peers]
+    if any(refusal.is_about_state for refusal in proposal.refusals):  # no node can start
+        rules += [require_step_needs]
+    else:
+        rules += [plan_returns, require_step_needs, check_foreign_releases]
+        if proposal.command.plan is None:  # a plan supplied by the caller has no recorded state to compare with
+            rules += _NODE_RULES
+    if proposal.command.scope == "execution":
+        rules += _EXECUTION_RULES
+    return [*rules, *_FINAL_RULES]
 
 
-def _apply_rules(reviewed: ReviewedProposal, rules: _RuleCache) -> Proposal:
-    can_start_nodes = not any(refusal.is_about_state for refusal in reviewed.refusals)
-    decisions, skipped = rules.apply(choose_actions, reviewed, {})
-    returning, starts = rules.apply(plan_returns, reviewed, decisions) if can_start_nodes else (ReturningNodes(), [])
-
-    decided = reviewed.as_decided(decisions, skipped, returning)
-    decided = _warn_about_skipped(rules.apply(require_step_needs, decided))
-    decided = decided.add_notices(announce_postponed(decided, decisions))
-    decided = decided.add_effects(warn_about_old_secrets(decided))
-    decided = rules.apply(warn_about_unknown_peers, decided).add_effects(starts)
-
-    nodes = NO_NODE_WORK
-    if can_start_nodes:
-        decided = check_foreign_releases(decided)
-        if reviewed.command.plan is None:  # a plan supplied by the caller has no recorded state to compare with
-            decided, nodes = _plan_node_work(decided, rules)
-
-    decided, obstacles = _check_feasibility(decided, rules)
-    repairs: dict[str, str] = {}
-    if not _should_stop(decided):
-        repairs = list_catch_up_repairs(decided, nodes.catch_ups) | rules.apply(list_repairs, decided)
-    return _finish(rules.apply(require_useful_run, decided.as_complete(nodes, repairs, obstacles)))
-
-
-def _plan_node_work(proposal: DecidedProposal, rules: _RuleCache) -> tuple[DecidedProposal, NodeWork]:
-    proposal, changes = rules.apply(add_step_effects, proposal)
-    proposal, catch_ups = rules.apply(plan_catch_ups, proposal)
-    proposal = rules.apply(check_storage_formats, proposal)
-    proposal, revoking = rules.apply(plan_revocations, proposal)
-    proposal, pausing_ids = rules.apply(check_missing_nodes, proposal, changes)
-    unguarded_ids = frozenset(list_upgrades_in_place(proposal, changes) | pausing_ids)
-    return proposal, NodeWork(changes=changes, unguarded_ids=unguarded_ids, catch_ups=catch_ups, revoking=revoking)
-
-
-def _check_feasibility(proposal: DecidedProposal, rules: _RuleCache) -> tuple[DecidedProposal, tuple[Problem, ...]]:
-    """Reject what the clusters would reject, and return the obstacles to admission."""
-    checks = [check_deploy_permissions, check_missing_addresses] if proposal.command.scope == "execution" else []
-    for check in (*checks, check_gateway_node_ports, check_dns_credentials):
-        if not _should_stop(proposal):
-            proposal = rules.apply(check, proposal)
-    if _should_stop(proposal):
-        return proposal, ()
-    return rules.apply(check_admission, proposal)
+def _apply_rules(rules: Sequence[Rule], proposal: Proposal, running: ObservedState) -> Proposal:
+    """Apply each rule to the newest state. If one needs another round of observation, the decision resumes with it."""
+    proposal = replace(proposal, running=running)
+    for position, rule in enumerate(rules):
+        if rule in (*_EXECUTION_RULES, *_FINAL_RULES) and _should_stop(proposal):
+            break
+        try:
+            proposal = proposal.add(rule(proposal))
+        except NotObserved as missing:
+            missing.resume = partial(_apply_rules, rules[position:], proposal)
+            raise
+    answers = {question: answer for question, answer in running.answers.items() if not question.is_large}
+    permit = proposal.permit if proposal.error is None else Permit()
+    return replace(proposal, running=replace(running, answers=answers), permit=permit)
 
 
 def _should_stop(proposal: ReviewedProposal) -> bool:
     return proposal.command.scope == "execution" and proposal.error is not None
 
 
-def _warn_about_skipped(proposal: DecidedProposal) -> DecidedProposal:
-    skipped = dict.fromkeys(str(step.organization) for step in proposal.plan.steps if step.id in proposal.skipped)
-    names = [name for name in skipped if name not in proposal.pending]
-    if not names:
-        return proposal
-    text = f"This run skips {', '.join(names)}, where a deployment without --as would make changes."
-    return proposal.add_notices([Notice(level="warning", text=text, code="others-differ")])
-
-
-def _finish(proposal: Proposal) -> Proposal:
-    running = proposal.running
-    answers = {question: answer for question, answer in running.answers.items() if not question.is_large}
-    permit = proposal.permit if proposal.error is None else Permit()
-    return replace(proposal, running=replace(running, answers=answers), permit=permit)
+def _decide_actions(proposal: ReviewedProposal) -> Additions:
+    """Choose each step's action, and say which steps the run leaves out."""
+    decisions, skipped = choose_actions(proposal, {})
+    notices = announce_postponed(proposal, decisions)
+    left_out = dict.fromkeys(str(step.organization) for step in proposal.plan.steps if step.id in skipped)
+    names = [name for name in left_out if name not in proposal.pending]
+    if names:
+        text = f"This run skips {', '.join(names)}, where a deployment without --as would make changes."
+        notices.insert(0, Notice(level="warning", text=text, code="others-differ"))
+    return Additions(decisions=decisions, skipped=skipped, notices=notices)

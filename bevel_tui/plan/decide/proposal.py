@@ -6,8 +6,8 @@
     DecidedProposal    + each step's action
     Proposal           + what these actions do to the nodes
 
-A rule's parameter has the earliest stage with everything that it reads, so mypy rejects a rule that runs too early.
-Only the fields that many rules add to have defaults.
+A rule's parameter has the earliest stage with everything that it reads, so mypy rejects a rule that runs before the
+review too early. The last two stages start empty, and the rules in `decide_steps` fill them by returning `Additions`.
 """
 
 from __future__ import annotations
@@ -247,17 +247,9 @@ class ReviewedProposal(PlannedProposal):
     #: the IDs of the last deployment's steps whose results exist in the clusters
     existing_ids: frozenset[str]
 
-    def as_decided(
-        self, decisions: Mapping[str, Decision], skipped: frozenset[str], returning: ReturningNodes
-    ) -> DecidedProposal:
-        """Return the next stage. A step whose Jobs have lost their results is not ready."""
-        marked = returning.lost.mark_unready(decisions)
-        known = _copy_fields(self, ReviewedProposal)
-        return DecidedProposal(**known, decisions=marked, skipped=skipped, returning=returning)
-
     def conclude(self) -> Proposal:
-        """Return the result of a decision that ends here, without an action for any step."""
-        return self.as_decided({}, frozenset(), ReturningNodes()).as_complete(NO_NODE_WORK, {}, ())
+        """Return the last stage, without an action for any step."""
+        return Proposal(**_copy_fields(self, ReviewedProposal))
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -265,16 +257,40 @@ class NodeWork:
     """What a deployment's steps do to the nodes, and the work that this adds to the run."""
 
     #: the nodes that the steps start, change or remove
-    changes: tuple[NodeChange, ...]
+    changes: tuple[NodeChange, ...] = ()
     #: the IDs of the nodes that the stop rule must not hold back, because their pods stay or the user accepts a pause
-    unguarded_ids: frozenset[str]
+    unguarded_ids: frozenset[str] = frozenset()
     #: the peers that catch up on channels with private data, by step ID
-    catch_ups: Mapping[str, CatchUp]
+    catch_ups: Mapping[str, CatchUp] = field(default_factory=dict)
     #: the cluster of each organization that revokes certificates or checks its revocation lists
-    revoking: Mapping[str, str]
+    revoking: Mapping[str, str] = field(default_factory=dict)
+
+    def __add__(self, other: NodeWork) -> NodeWork:
+        return NodeWork(
+            changes=self.changes + other.changes,
+            unguarded_ids=self.unguarded_ids | other.unguarded_ids,
+            catch_ups={**self.catch_ups, **other.catch_ups},
+            revoking={**self.revoking, **other.revoking},
+        )
 
 
-NO_NODE_WORK = NodeWork(changes=(), unguarded_ids=frozenset(), catch_ups={}, revoking={})
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Additions:
+    """What one rule adds to the `Proposal` fields of the same names. It contains no observed state."""
+
+    effects: Sequence[Effect] = ()
+    #: effects for the loss gate, which become refusals unless they are allowed
+    gated_effects: Sequence[Effect] = ()
+    #: the earlier rules' effects in new words, unless they keep theirs
+    reworded_effects: Sequence[Effect] = ()
+    notices: Sequence[Notice] = ()
+    rejection: BevelError | None = None
+    decisions: Mapping[str, Decision] = field(default_factory=dict, repr=False)
+    skipped: frozenset[str] = frozenset()
+    returning: ReturningNodes | None = None
+    nodes: NodeWork = field(default_factory=NodeWork)
+    repairs: Mapping[str, str] = field(default_factory=dict)
+    obstacles: Sequence[Problem] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -282,28 +298,38 @@ class DecidedProposal(ReviewedProposal):
     """A deployment whose steps have been compared with the clusters."""
 
     #: each step's action, by step ID
-    decisions: Mapping[str, Decision] = field(repr=False)
+    decisions: Mapping[str, Decision] = field(default_factory=dict, repr=False)
     #: the IDs of the steps that would change something, but whose organizations are excluded by ``--as``
-    skipped: frozenset[str]
-    returning: ReturningNodes
-
-    def as_complete(self, nodes: NodeWork, repairs: Mapping[str, str], obstacles: tuple[Problem, ...]) -> Proposal:
-        """Return the last stage."""
-        known = _copy_fields(self, DecidedProposal)
-        return Proposal(**known, nodes=nodes, repairs=repairs, obstacles=obstacles, terminating=())
+    skipped: frozenset[str] = frozenset()
+    returning: ReturningNodes = field(default_factory=ReturningNodes)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Proposal(DecidedProposal):
     """What a command would do, and any reasons to refuse it. Call `enforce` before executing anything."""
 
-    nodes: NodeWork
+    nodes: NodeWork = field(default_factory=NodeWork)
     #: why an otherwise unchanged release needs a repair, by step ID
-    repairs: Mapping[str, str]
+    repairs: Mapping[str, str] = field(default_factory=dict)
     #: the problems that the clusters' admission would cause
-    obstacles: tuple[Problem, ...]
+    obstacles: tuple[Problem, ...] = ()
     #: the namespaces that are being deleted. Their contents are unreliable, so the steps have not been decided yet
-    terminating: tuple[NamespaceStep, ...]
+    terminating: tuple[NamespaceStep, ...] = ()
+
+    def add(self, additions: Additions) -> Proposal:
+        """Return a copy with a rule's additions."""
+        return replace(
+            self.evaluate(additions.gated_effects),
+            effects=(*(additions.reworded_effects or self.effects), *additions.effects),
+            notices=(*self.notices, *additions.notices),
+            rejection=additions.rejection or self.rejection,
+            decisions={**self.decisions, **additions.decisions},
+            skipped=self.skipped | additions.skipped,
+            returning=additions.returning or self.returning,
+            nodes=self.nodes + additions.nodes,
+            repairs={**self.repairs, **additions.repairs},
+            obstacles=(*self.obstacles, *additions.obstacles),
+        )
 
 
 def propose_plan(command: Command, running: ObservedState, network: Network, plan: Plan) -> PlannedProposal:

@@ -17,7 +17,7 @@ from bevel_tui.plan.change_list.proposal_rows import list_change_rows
 from bevel_tui.plan.changes import has_changed
 from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.decision import Decision
-from bevel_tui.plan.decide.proposal import NO_NODE_WORK, NOT_DEPLOYED, propose_plan
+from bevel_tui.plan.decide.proposal import NOT_DEPLOYED, NodeWork, propose_plan
 from bevel_tui.plan.decide.removals.lost_redundancy import warn_about_critical_clusters
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.step_queries import select_releases
@@ -46,7 +46,7 @@ def propose_change(before, after):
             nodes.append(NodeChange(step.id, step.organization, step.release, roles[step.id], node_action))
     proposal = propose_plan(Command("deploy"), ObservedState(after.name), after, plan).conclude()
     last = replace(NOT_DEPLOYED, record=record, steps=tuple(former.values()))
-    node_work = replace(NO_NODE_WORK, changes=tuple(nodes))
+    node_work = NodeWork(changes=tuple(nodes))
     return replace(proposal, last=last, changes=proposal.compare_with(last), decisions=decisions, nodes=node_work)
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from functools import partial
 
 from bevel_tui.clusters.observe import apply_rule
@@ -36,7 +35,7 @@ async def examine_clusters(network: Network, options: RunOptions) -> list[Answer
 
 async def _examine_proposal(proposal: Proposal, tools: StepTools) -> list[Answer]:
     answers = []
-    error = (await apply_rule(check_deploy_permissions, replace(proposal, rejection=None), tools.clusters)).rejection
+    error = (await apply_rule(check_deploy_permissions, proposal, tools.clusters)).rejection
     if error:
         summary = "; ".join(error.details) or error.message
         answers.append(_answer(subject="permissions", status="failed", summary=summary, remedy=error.remedy))

@@ -16,7 +16,7 @@ from bevel_tui.network.permanent_facts import Facts
 from bevel_tui.plan.changes import PlannedChanges
 from bevel_tui.plan.decide.absence.absent_steps import find_holder, is_absent_step
 from bevel_tui.plan.decide.decision import NOTHING
-from bevel_tui.plan.decide.proposal import DecidedProposal, DraftProposal, PlannedProposal
+from bevel_tui.plan.decide.proposal import Additions, DecidedProposal, DraftProposal, PlannedProposal
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.pending_restrictions import describe_open_access, is_restricted
 from bevel_tui.records.effects import CHANGES_PENDING, RESTRICTION_PENDING, Effect, make_effect
@@ -117,7 +117,7 @@ def _list_pending_restrictions(proposal: PlannedProposal) -> list[Effect]:
     return effects
 
 
-def warn_about_old_secrets(proposal: DecidedProposal) -> list[Effect]:
+def warn_about_old_secrets(proposal: DecidedProposal) -> Additions:
     """Name the absent organizations that miss a new password or token. Plans only hold references, so none shows that."""
     secrets = [step for step in proposal.changes.plan.steps if isinstance(step, SecretStep)]
     updated: set[SecretValue] = set()
@@ -131,7 +131,7 @@ def warn_about_old_secrets(proposal: DecidedProposal) -> list[Effect]:
         if is_unrecorded and any(value in updated for _, value in step.data):
             sentence = f"{name} keeps its previous value of Secret {step.name} until a deployment includes it"
             effects.append(make_effect(RESTRICTION_PENDING, name, sentence, "warning"))
-    return effects
+    return Additions(effects=effects)
 
 
 def _describe_pending(proposal: PlannedProposal, name: str, step_ids: Sequence[str]) -> Effect:

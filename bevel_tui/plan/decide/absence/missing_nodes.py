@@ -6,17 +6,16 @@ the run would bring back.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from bevel_tui.network import stop_rule
 from bevel_tui.network.model import Network
-from bevel_tui.network.node_effects import NodeChange
 from bevel_tui.network.services import list_ledger_nodes
 from bevel_tui.network.stop_rule import QuorumShortfall, State
 from bevel_tui.plan.corrections import has_only_jobs
 from bevel_tui.plan.decide.decision import NOTHING, may_change, pair_releases
-from bevel_tui.plan.decide.proposal import DecidedProposal
+from bevel_tui.plan.decide.proposal import Additions, DecidedProposal, NodeWork, Proposal
 from bevel_tui.plan.observed.observed_state import Question
 from bevel_tui.platforms.common.absence import make_need
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
@@ -43,41 +42,43 @@ class NodeStatesOf(Question[ServiceStates]):
     steps: tuple[Step, ...] = field(compare=False, repr=False)
 
 
-def check_missing_nodes(proposal: DecidedProposal, nodes: Sequence[NodeChange]) -> tuple[DecidedProposal, set[str]]:
+def check_missing_nodes(proposal: Proposal) -> Additions:
     """Refuse steps that cannot succeed while nodes are missing, and require consent for restarts that stop a service.
 
-    Also return the IDs of the nodes with such restarts.
+    The stop rule does not hold such restarts back.
     """
     facts = proposal.former_state
     if facts is None or not proposal.last.is_installed or proposal.error is not None:
-        return proposal, set()
+        return Additions()
     # after a failed run, the edit may be what brings the nodes back
     is_edit = facts.is_complete and bool(proposal.changes.steps)
-    restarting_ids = {node.step for node in nodes if node.action in ("restart", "may-restart")}
+    restarting_ids = {node.step for node in proposal.nodes.changes if node.action in ("restart", "may-restart")}
     down = list(_list_down_organizations(proposal)) if is_edit else []
     if down:
-        return proposal.evaluate(down), set()
+        return Additions(gated_effects=down)
     may_be_cut_off = is_edit and len(proposal.running.clusters) > 1
     gone = {str(step.organization) for step in proposal.former_steps if step.is_gone}
     if not (may_be_cut_off or ((proposal.attendance.absent_names or gone) and (is_edit or restarting_ids))):
-        return proposal, set()
+        return Additions()
     states = proposal.running.answer(NodeStatesOf(facts.deployed, proposal.former_steps))
     cut_off = list_cut_off_names(states) if is_edit else set()
     stalled = [*_list_stalled_jobs(proposal, cut_off), *(_list_halt_needs(proposal, states) if is_edit else ())]
     if stalled:
-        return proposal.evaluate(stalled), set()
+        return Additions(gated_effects=stalled)
     shortfalls = find_lasting_shortfalls(states, restarting_ids, {*proposal.attendance.absent_names, *cut_off})
     # a forgotten cluster's voters count until they are removed, which happens after the restarts
     voting = {service: own_states for service, own_states in states.items() if service.kind == "consensus"}
     shortfalls |= find_lasting_shortfalls(voting, restarting_ids, gone)
     effects = describe_pauses(shortfalls)
-    return proposal.add_effects(effects).evaluate(effects), {node.id for node in shortfalls}
+    nodes = NodeWork(unguarded_ids=frozenset(node.id for node in shortfalls))
+    return Additions(effects=effects, gated_effects=effects, nodes=nodes)
 
 
-def list_upgrades_in_place(proposal: DecidedProposal, nodes: Sequence[NodeChange]) -> set[str]:
-    """Return the IDs of the upgrades that keep a node's pod, such as for a new user, and so need no node to spare."""
-    kept_ids = {node.step for node in nodes if node.action == "keep"}
-    return {step_id for step_id in kept_ids if proposal.decisions[step_id].action == "upgrade"}
+def exempt_upgrades_in_place(proposal: Proposal) -> Additions:
+    """Exempt the upgrades that keep a node's pod, such as for a new user, from the stop rule."""
+    kept_ids = {node.step for node in proposal.nodes.changes if node.action == "keep"}
+    upgraded_ids = frozenset(step_id for step_id in kept_ids if proposal.decisions[step_id].action == "upgrade")
+    return Additions(nodes=NodeWork(unguarded_ids=upgraded_ids))
 
 
 def list_cut_off_names(states: ServiceStates) -> set[str]:

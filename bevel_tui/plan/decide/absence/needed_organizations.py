@@ -16,7 +16,7 @@ from bevel_tui.plan.decide.absence.absent_steps import find_holder, is_absent_st
 from bevel_tui.plan.decide.absence.stored_handoffs import find_stored_content, is_sender_away
 from bevel_tui.plan.decide.decision import NOTHING, may_change
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
-from bevel_tui.plan.decide.proposal import DecidedProposal, PlannedProposal, Proposal
+from bevel_tui.plan.decide.proposal import Additions, DecidedProposal, PlannedProposal, Proposal
 from bevel_tui.plan.observed.observed_state import select_each
 from bevel_tui.plan.ownership import facts_of
 from bevel_tui.plan.step_queries import list_rendered, select_releases
@@ -181,10 +181,10 @@ def _drop_job_settings(values: object) -> object:
     return {key: value for key, value in kept.items() if value != {}}
 
 
-def require_step_needs(proposal: DecidedProposal) -> DecidedProposal:
+def require_step_needs(proposal: DecidedProposal) -> Additions:
     """Refuse the run if a step that changes something depends on an absent organization."""
     if not proposal.attendance.absent_names:
-        return proposal
+        return Additions()
     changing_ids = {step_id for step_id, decision in proposal.decisions.items() if may_change(decision)}
     needs = [need for step_id, own in map_step_needs(proposal).items() if step_id in changing_ids for need in own]
     handoffs = [
@@ -193,7 +193,7 @@ def require_step_needs(proposal: DecidedProposal) -> DecidedProposal:
     for step in select_each(lambda handoff: _is_unavailable(proposal, handoff), handoffs):
         reason = f"no other cluster has a copy of its {step.source.kind} {step.source.name}"
         needs.append(make_need(str(step.organization), reason))
-    return proposal.evaluate({need.organization: need for need in reversed(needs)}.values())
+    return Additions(gated_effects=list({need.organization: need for need in reversed(needs)}.values()))
 
 
 def _is_unavailable(proposal: DecidedProposal, step: HandoffStep) -> bool:
@@ -206,15 +206,15 @@ def _is_unavailable(proposal: DecidedProposal, step: HandoffStep) -> bool:
     return is_needed and find_stored_content(proposal, step) is None
 
 
-def require_useful_run(proposal: Proposal) -> Proposal:
+def require_useful_run(proposal: Proposal) -> Additions:
     """Refuse the run if only the clusters that are away could have anything to do."""
     attendance = proposal.attendance
     facts = proposal.former_state
     if not attendance.away_clusters or facts is None or proposal.error is not None:
-        return proposal
+        return Additions()
     has_work = any(map(may_change, proposal.decisions.values())) or proposal.removed or proposal.repairs
     if has_work or proposal.nodes.revoking or not facts.is_complete or proposal.running.pending_checks:
-        return proposal
+        return Additions()
     needs = []
     for name in attendance.away_names:
         step_ids = proposal.pending.get(name, ())
@@ -225,4 +225,4 @@ def require_useful_run(proposal: Proposal) -> Proposal:
             needs.append(make_need(name, f"only it has changes to make: {changes}"))
         elif is_silent and not proposal.pending:
             needs.append(make_need(name, "the other organizations have nothing to change"))
-    return proposal.evaluate(needs)
+    return Additions(gated_effects=needs)

@@ -14,11 +14,10 @@ from bevel_tui.plan.decide.effects.applied_objects import list_applied_changes
 from bevel_tui.plan.decide.effects.object_change import ObjectChange, order_by_cluster, replaces_pods, starts_pods
 from bevel_tui.plan.decide.effects.object_effects import find_lost_change, list_object_effects, list_restart_effects
 from bevel_tui.plan.decide.effects.permanence.grown_volumes import announce_grown_volumes
-from bevel_tui.plan.decide.effects.permanence.way_back import announce_permanent_changes
 from bevel_tui.plan.decide.effects.removed_objects import list_removed_changes
 from bevel_tui.plan.decide.keys.reissued_certificates import announce_reissues
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
-from bevel_tui.plan.decide.proposal import DecidedProposal
+from bevel_tui.plan.decide.proposal import Additions, DecidedProposal, NodeWork
 from bevel_tui.plan.decide.steps.manual_changes import list_changes
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView
 from bevel_tui.plan.observed.node_roles import plan_stop_lanes
@@ -35,11 +34,8 @@ from bevel_tui.records.snapshot import ChangedObject
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
 
-def add_step_effects(proposal: DecidedProposal) -> tuple[DecidedProposal, tuple[NodeChange, ...]]:
-    """Add the effects of the decided steps, any refusals, and a notice for each manual change that is kept.
-
-    Also return the nodes that the steps start, change or remove.
-    """
+def describe_steps(proposal: DecidedProposal) -> Additions:
+    """Return the effects of the decided steps, the nodes that they change, and a notice for each kept manual change."""
     manual_changes = _find_manual_changes(proposal)
     changes = collect_each(lambda rule: rule(proposal), (list_applied_changes, list_removed_changes))
     changes = order_by_cluster(changes, proposal.network)
@@ -48,9 +44,8 @@ def add_step_effects(proposal: DecidedProposal) -> tuple[DecidedProposal, tuple[
     for step in select_releases(proposal.plan.steps):
         effects += announce_reissues(proposal, step)
     effects += announce_grown_volumes(proposal.running, _list_releases_with_kept_data(proposal))
-    notices = _describe_retained_changes(manual_changes, changes)
-    proposal = proposal.add_effects(effects).add_notices(notices).evaluate(effects)
-    return announce_permanent_changes(proposal), tuple(nodes)
+    notices = list(_describe_retained_changes(manual_changes, changes))
+    return Additions(effects=effects, gated_effects=effects, notices=notices, nodes=NodeWork(changes=tuple(nodes)))
 
 
 def _list_releases_with_kept_data(proposal: DecidedProposal) -> list[ReleaseStep]:

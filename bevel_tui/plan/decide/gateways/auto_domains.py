@@ -8,14 +8,13 @@ installs it first.
 from __future__ import annotations
 
 from collections.abc import Container, Iterable, Sequence
-from dataclasses import replace
 from ipaddress import IPv4Address
 from typing import NoReturn
 
 from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import set_undecided_domains, use_recorded_domains
-from bevel_tui.plan.decide.proposal import DecidedProposal
+from bevel_tui.plan.decide.proposal import Additions, DecidedProposal
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.gateway_service import find_gateway_service
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
@@ -150,18 +149,18 @@ def select_gateway_steps(steps: tuple[Step, ...], clusters: tuple[str, ...]) -> 
     return tuple(step for step in steps if step.id in needed_ids)
 
 
-def check_missing_addresses(proposal: DecidedProposal) -> DecidedProposal:
+def check_missing_addresses(proposal: DecidedProposal) -> Additions:
     """Reject the proposal if it needs the address of a gateway that another operator installs."""
     gateways = _list_gateways(proposal.plan.steps, find_undecided(proposal.plan))
     foreign = [step.cluster for step in gateways if not step.managed]
     if not foreign:
-        return proposal
+        return Additions()
     error = BevelError(
         Code.GATEWAY_ADDRESS,
         f"Another operator installs the gateway in cluster {', '.join(foreign)}, so its address is unknown here.",
         remedy="Agree on a domain for each cluster, and set it in every operator's preset: clusters[].domain.",
     )
-    return replace(proposal, rejection=error)
+    return Additions(rejection=error)
 
 
 def _list_gateways(steps: Iterable[Step], clusters: Container[str]) -> list[AddressStep]:

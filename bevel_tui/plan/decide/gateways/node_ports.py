@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from bevel_tui.plan.decide.gateways.shared_gateways import find_source_ranges
 from bevel_tui.plan.decide.neighbour_networks import Neighbour, OtherNetworks
-from bevel_tui.plan.decide.proposal import DecidedProposal
+from bevel_tui.plan.decide.proposal import Additions, DecidedProposal
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.effects import make_effect
 from bevel_tui.records.errors import BevelError, Code
@@ -20,7 +20,7 @@ from bevel_tui.text import address_names
 from bevel_tui.text.name_syntax import is_ip
 
 
-def check_gateway_node_ports(proposal: DecidedProposal) -> DecidedProposal:
+def check_gateway_node_ports(proposal: DecidedProposal) -> Additions:
     """Add a warning for each gateway with new node ports, since traffic has to be forwarded to them.
 
     Raise BevelError(GATEWAY_SHARED) if a node port is already in use.
@@ -39,7 +39,7 @@ def check_gateway_node_ports(proposal: DecidedProposal) -> DecidedProposal:
             pods = proposal.running.list_if_allowed(step.cluster, "v1", "Pod", step.service.namespace)
             text = describe_forwarding(replace(step, node_ports=added), list_machines(step, gateway, nodes, pods))
             effects.append(make_effect("forward-ports", step.cluster, text, "warning"))
-    return proposal.add_effects(effects)
+    return Additions(effects=effects)
 
 
 def refuse_taken_node_ports(step: AddressStep, services: Iterable[Object]) -> None:

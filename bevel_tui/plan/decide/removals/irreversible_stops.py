@@ -99,7 +99,7 @@ def _list_needs(resumption: Proposal, other_names: Sequence[str]) -> list[Effect
             and not resumption.running.revisions(step)
         ):
             decisions[step.id] = Decision("install", "it is stopped")
-    refusals = require_step_needs(replace(resumption, decisions=decisions)).refusals
+    refusals = resumption.add(require_step_needs(replace(resumption, decisions=decisions))).refusals
     return [refusal.effect for refusal in refusals if refusal.effect.code == ORGANIZATION_NEEDED]
 
 

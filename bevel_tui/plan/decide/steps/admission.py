@@ -6,10 +6,10 @@ Admission policies can only be evaluated by the clusters, so the result is part 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
 from bevel_tui.plan.decide.obstacle import format_obstacle
-from bevel_tui.plan.decide.proposal import DecidedProposal
+from bevel_tui.plan.decide.proposal import Additions, DecidedProposal
 from bevel_tui.plan.observed.observed_state import Question
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
@@ -24,8 +24,8 @@ class AdmissionTrial(Question[Sequence[Problem]]):
     proposal: DecidedProposal = field(compare=False, repr=False)
 
 
-def check_admission(proposal: DecidedProposal) -> tuple[DecidedProposal, tuple[Problem, ...]]:
-    """Return the updated proposal, and the problems that admission would cause.
+def check_admission(proposal: DecidedProposal) -> Additions:
+    """Return the problems that admission would cause.
 
     The proposal is rejected if any problem is certain. Uncertain problems become warnings.
     """
@@ -35,23 +35,22 @@ def check_admission(proposal: DecidedProposal) -> tuple[DecidedProposal, tuple[P
         if proposal.command.scope != "execution":
             raise
         # Helm's error may quote a password, which can only be masked using the decisions
-        return replace(proposal, rejection=error), ()
+        return Additions(rejection=error)
     warnings = [
         Notice(level="warning", cluster=each.cluster, text=format_obstacle(each), code=each.code)
         for each in obstacles
         if not each.is_certain
     ]
-    proposal = proposal.add_notices(warnings)
     certain = [obstacle for obstacle in obstacles if obstacle.is_certain]
     if not certain:
-        return proposal, tuple(obstacles)
+        return Additions(notices=warnings, obstacles=obstacles)
     rejection = BevelError(
         Code.NOT_ADMITTED,
         "The clusters would reject part of this deployment.",
         details=tuple(_describe_obstacles(certain)),
         remedy="\n".join(dict.fromkeys(each.remedy for each in certain)),
     )
-    return replace(proposal, rejection=rejection), tuple(obstacles)
+    return Additions(notices=warnings, obstacles=obstacles, rejection=rejection)
 
 
 def _describe_obstacles(obstacles: Sequence[Problem]) -> Iterator[str]:

@@ -14,7 +14,7 @@ from typing import Literal
 from bevel_tui.network.private_gaps import AT_STAKE
 from bevel_tui.network.services import list_ledger_nodes, list_private_stores
 from bevel_tui.network.stop_rule import list_pauses
-from bevel_tui.plan.decide.proposal import DecidedProposal
+from bevel_tui.plan.decide.proposal import Additions, DecidedProposal, NodeWork, Proposal
 from bevel_tui.plan.decide.recovery.node_participation import is_stopped, is_taking_part
 from bevel_tui.plan.observed import fingerprints
 from bevel_tui.plan.observed.catch_up_records import CatchUp, CatchUpRecord, read_record
@@ -51,39 +51,39 @@ class _Peer:
     heights: Mapping[str, int] = field(default_factory=dict)
 
 
-def plan_catch_ups(proposal: DecidedProposal) -> tuple[DecidedProposal, dict[str, CatchUp]]:
+def plan_catch_ups(proposal: DecidedProposal) -> Additions:
     """Find the peers that start behind the others or have yet to finish catching up, and add the effects of that."""
     facts = proposal.former_state
     if facts is None:
-        return proposal, {}
+        return Additions()
     stores = list_private_stores(proposal.network)
     reader = platform(proposal.network.platform.type).private_data_reader() if stores else None
     if reader is None:
-        return proposal, {}
+        return Additions()
     former_stores = list_private_stores(facts.deployed)
     former_titles = {store.title for store in former_stores if not store.is_implicit}
     members = {node for store in stores if store.title in former_titles for node in store.holders}
     if not members:
-        return proposal, {}
+        return Additions()
     peers = _describe_peers(proposal, stores)
     has_run = facts.is_complete or facts.completed is not None or any(peer.backup for peer in peers.values())
     candidates = [peer for node, peer in peers.items() if has_run and node in members and _is_managed(proposal, peer)]
     behind = [peer for peer in candidates if _is_behind(proposal, peer, peers, stores)]
     planned = apply_to_each(lambda peer: _plan_catch_up(proposal, reader, peer, is_behind=peer in behind), candidates)
     catch_ups = {catch_up.step.id: catch_up for catch_up in planned if catch_up is not None}
-    decisions = dict(proposal.decisions)
-    for step_id in catch_ups:
-        decisions[step_id] = replace(decisions[step_id], ready=False)
+    decisions = {step_id: replace(proposal.decisions[step_id], ready=False) for step_id in catch_ups}
     losers = {peer.node: peer for peer in behind if peer.volume != "kept"}
     effects = [*_announce_restarts(proposal, catch_ups), *_announce_stakes(former_stores, peers, losers)]
     new_effects = [effect for effect in effects if effect not in proposal.effects]
-    return replace(proposal, decisions=decisions).add_effects(new_effects), catch_ups
+    return Additions(effects=new_effects, decisions=decisions, nodes=NodeWork(catch_ups=catch_ups))
 
 
-def list_catch_up_repairs(proposal: DecidedProposal, catch_ups: Mapping[str, CatchUp]) -> dict[str, str]:
-    """Return why the run has work to do on peers whose releases are unchanged, by step ID."""
-    unchanged_ids = [step_id for step_id in catch_ups if not proposal.decisions[step_id].changes]
-    return dict.fromkeys(unchanged_ids, "it has not finished catching up on a channel with private data")
+def plan_catch_up_repairs(proposal: Proposal) -> Additions:
+    """Return why the run has work to do on peers whose releases are unchanged."""
+    unchanged_ids = [step_id for step_id in proposal.nodes.catch_ups if not proposal.decisions[step_id].changes]
+    return Additions(
+        repairs=dict.fromkeys(unchanged_ids, "it has not finished catching up on a channel with private data")
+    )
 
 
 def _describe_peers(proposal: DecidedProposal, stores: Sequence[PrivateStore]) -> dict[LedgerNode, _Peer]:

@@ -6,11 +6,11 @@ it.
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from bevel_tui.gateways import external_dns
 from bevel_tui.plan.decide.decision import pair_releases
-from bevel_tui.plan.decide.proposal import DecidedProposal
+from bevel_tui.plan.decide.proposal import Additions, DecidedProposal
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.platforms.common.step_ids import external_dns_id
 from bevel_tui.reachability.dns.external_dns import find_controllers
@@ -67,15 +67,15 @@ def advise_on_missing(missing: list[MissingCredentials]) -> Remedy:
     return f"Write the credentials to a file named {missing[0].key}. Run this command, then deploy again: " + commands
 
 
-def check_dns_credentials(proposal: DecidedProposal) -> DecidedProposal:
+def check_dns_credentials(proposal: DecidedProposal) -> Additions:
     """Reject the proposal if an external-dns instance cannot start because its credentials are missing."""
     missing = find(proposal)
     if not missing:
-        return proposal
+        return Additions()
     error = BevelError(
         Code.SECRET_UNSET,
         "external-dns has no credentials (dns.external_dns.credentials). Nothing was changed.",
         details=tuple(credentials.cause for credentials in missing),
         remedy=advise_on_missing(missing),
     )
-    return replace(proposal, rejection=error)
+    return Additions(rejection=error)

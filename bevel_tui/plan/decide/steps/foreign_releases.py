@@ -14,7 +14,7 @@ from functools import partial
 from bevel_tui.gateways.detect_running import RunningGateway, running_gateways
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.decision import pair_releases
-from bevel_tui.plan.decide.proposal import DecidedProposal, ReviewedProposal
+from bevel_tui.plan.decide.proposal import Additions, DecidedProposal, ReviewedProposal
 from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, Repair, find_situation, hooks_of
 from bevel_tui.plan.decide.steps.gitops_releases import WORKLOADS, find_gitops_tool_of
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView
@@ -144,7 +144,7 @@ def defer_to_gitops(running: ObservedState, step: ReleaseStep, repair: Repair) -
     return Repair("refuse", f"{program} manages it: make this change in the Git repository that {program} syncs from")
 
 
-def check_foreign_releases(proposal: DecidedProposal) -> DecidedProposal:
+def check_foreign_releases(proposal: DecidedProposal) -> Additions:
     """Add a refusal for each release that the plan would change but that belongs to another tool."""
     effects = []
     for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
@@ -156,7 +156,7 @@ def check_foreign_releases(proposal: DecidedProposal) -> DecidedProposal:
             effects.append(
                 Effect(action="replace-release", subject=subject, steps=(step.id,), name=permission, postscript=advice)
             )
-    return proposal.evaluate(effects)
+    return Additions(gated_effects=effects)
 
 
 # ---------------------------------------------------------------- existing objects

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 from bevel_tui.plan.decide.decision import Decision, LostResults, pair_releases
 from bevel_tui.plan.decide.keys.reissued_certificates import list_reissued
-from bevel_tui.plan.decide.proposal import DecidedProposal, ReviewedProposal
+from bevel_tui.plan.decide.proposal import Additions, DecidedProposal, ReviewedProposal
 from bevel_tui.plan.decide.recovery.ledger_copies import read_completion_times
 from bevel_tui.plan.observed.handoff_copies import find_handoff_copy
 from bevel_tui.plan.observed.mounted_objects import MountedObject, find_mounted, list_necessary_keys, read_secret_data
@@ -105,8 +105,8 @@ def _find_newest_claim(claims: Iterable[Object], stateful_set: ObjectRef) -> str
     return max((claim.meta.text("creationTimestamp") for claim in own_claims), default="")
 
 
-def list_repairs(proposal: DecidedProposal) -> dict[str, str]:
-    """Return the reason why each otherwise unchanged release needs a repair, by step ID."""
+def plan_repairs(proposal: DecidedProposal) -> Additions:
+    """Return the reason why each otherwise unchanged release needs a repair."""
     decisions = proposal.decisions
     lost = proposal.returning.lost
     repairs = {
@@ -115,7 +115,7 @@ def list_repairs(proposal: DecidedProposal) -> dict[str, str]:
     }
     steps = [step for step in _list_unchanged(proposal, decisions) if not decisions[step.id].ready]
     reasons = pair_each(lambda step: _describe_deleted(proposal, step), steps)
-    return repairs | {step.id: reason for step, reason in reasons if reason}
+    return Additions(repairs=repairs | {step.id: reason for step, reason in reasons if reason})
 
 
 def _describe_deleted(proposal: ReviewedProposal, step: ReleaseStep) -> str:

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
 from bevel_tui.plan.decide.decision import pair_releases
-from bevel_tui.plan.decide.proposal import DecidedProposal, PlannedProposal
+from bevel_tui.plan.decide.proposal import Additions, DecidedProposal, PlannedProposal
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.peer_lists import PeerListDrift
 from bevel_tui.platforms.registry import platform
@@ -37,7 +37,7 @@ def find_peer_list_drift(proposal: PlannedProposal, step: ReleaseStep) -> PeerLi
     return PeerListDrift() if is_running else drift
 
 
-def warn_about_unknown_peers(proposal: DecidedProposal) -> DecidedProposal:
+def warn_about_unknown_peers(proposal: DecidedProposal) -> Additions:
     """Warn about the allowlists' entries that a deployment keeps, because someone may have added them on purpose."""
     effects = []
     for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
@@ -54,4 +54,4 @@ def warn_about_unknown_peers(proposal: DecidedProposal) -> DecidedProposal:
         effects.append(
             replace(make_effect(ALLOWLIST_DIFFERS, str(step.organization), text, "warning"), postscript=advice)
         )
-    return proposal.add_effects(effects)
+    return Additions(effects=effects)

@@ -7,14 +7,13 @@ query.
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import replace
 from itertools import product
 
 from bevel_tui.kubernetes_objects.kinds import known_resource
 from bevel_tui.network.model import Network
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.decision import Decision, will_change
-from bevel_tui.plan.decide.proposal import DecidedProposal
+from bevel_tui.plan.decide.proposal import Additions, DecidedProposal
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each
 from bevel_tui.plan.observed.rbac import (
     MissingPermissions,
@@ -114,7 +113,7 @@ def _permissions_on(ref: ObjectRef, verbs: Iterable[str]) -> Iterator[Permission
     yield from (Permission(namespace, group, plural, verb) for verb in verbs)
 
 
-def check_deploy_permissions(proposal: DecidedProposal) -> DecidedProposal:
+def check_deploy_permissions(proposal: DecidedProposal) -> Additions:
     """Reject the proposal if the user is missing permissions for its changes, listing every missing one.
 
     If the proposal is accepted, add a notice for each cluster where the final checks cannot start a pod. That is not a
@@ -137,11 +136,11 @@ def check_deploy_permissions(proposal: DecidedProposal) -> DecidedProposal:
             details=tuple(missing_permissions),
             remedy=join_advice(" ", (*alternatives, remedy)),
         )
-        return replace(proposal, rejection=error)
+        return Additions(rejection=error)
     if not changing or not proposal.command.checks_inside:
-        return proposal
+        return Additions()
     checked = [step.cluster for step in proposal.plan.steps if isinstance(step, CheckStep) and step.managed]
-    return proposal.add_notices(_describe_skipped_checks(proposal, checked))
+    return Additions(notices=list(_describe_skipped_checks(proposal, checked)))
 
 
 def _find_denied(

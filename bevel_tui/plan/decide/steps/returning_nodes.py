@@ -19,7 +19,7 @@ from bevel_tui.plan.decide.decision import (
     ReturningNodes,
     pair_releases,
 )
-from bevel_tui.plan.decide.proposal import ReviewedProposal
+from bevel_tui.plan.decide.proposal import Additions, DecidedProposal, ReviewedProposal
 from bevel_tui.plan.decide.recovery import second_ledger
 from bevel_tui.plan.decide.recovery.ledger_copies import (
     CATCHING_UP,
@@ -40,17 +40,19 @@ from bevel_tui.plan.observed.observed_state import ObservedState, pair_each, sel
 from bevel_tui.plan.observed.step_questions import LastLogLines
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.effects import Effect
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ReleaseStep
 
 
-def plan_returns(proposal: ReviewedProposal, decisions: Mapping[str, Decision]) -> tuple[ReturningNodes, list[Effect]]:
-    """Return what must happen before nodes can start without their previous data, and the effects of that."""
+def plan_returns(proposal: DecidedProposal) -> Additions:
+    """Return what must happen before nodes can start without their previous data, and the effects of that.
+
+    A step whose Jobs have lost their results is not ready.
+    """
     starts = second_ledger.find_voter_starts(proposal)
     backup_time = _find_rewind_time(proposal, starts.verdicts)
-    undone_jobs = _find_undone_jobs(proposal, decisions, backup_time) if backup_time else {}
-    lost = LostResults({**undone_jobs, **find_lost_results(proposal, decisions).jobs})
+    undone_jobs = _find_undone_jobs(proposal, proposal.decisions, backup_time) if backup_time else {}
+    lost = LostResults({**undone_jobs, **find_lost_results(proposal, proposal.decisions).jobs})
     returning_ids = {voter.node.id for verdict in starts.verdicts for voter in verdict.returning}
     waits: defaultdict[str, tuple[LedgerWait, ...]] = defaultdict(tuple)
     for verdict in starts.verdicts:
@@ -67,7 +69,8 @@ def plan_returns(proposal: ReviewedProposal, decisions: Mapping[str, Decision]) 
         forgetful=_plan_leader_reset(proposal, returning_ids),
         lost=lost,
     )
-    return returning, second_ledger.announce_starts(proposal, starts)
+    effects = second_ledger.announce_starts(proposal, starts)
+    return Additions(effects=effects, decisions=lost.mark_unready(proposal.decisions), returning=returning)
 
 
 def is_rewinding(proposal: ReviewedProposal) -> bool:

@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from bevel_tui.plan.decide.proposal import DecidedProposal
+from bevel_tui.plan.decide.proposal import Additions, DecidedProposal, NodeWork
 from bevel_tui.plan.observed import user_states
 from bevel_tui.plan.observed.observed_state import pair_each
 from bevel_tui.plan.observed.organization_certificates import OrganizationCertificates, list_own_organizations
@@ -22,8 +22,8 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.remedy import advise
 
 
-def plan_revocations(proposal: DecidedProposal) -> tuple[DecidedProposal, dict[str, str]]:
-    """Add the revocations that the certificates in the Secrets call for to the proposal's effects.
+def plan_revocations(proposal: DecidedProposal) -> Additions:
+    """Return the effects of the revocations that the certificates in the Secrets call for.
 
     Also return the cluster of each organization that has certificates to revoke or lists to publish. Raise BevelError
     if an ``--allow-destructive`` value requests an invalid revocation.
@@ -35,7 +35,7 @@ def plan_revocations(proposal: DecidedProposal) -> tuple[DecidedProposal, dict[s
     records = pair_each(lambda org: user_states.find_record(org, running), organizations)
     _refuse_malformed_revocations(proposal, [org.organization.name for org in organizations])
     guarded_names = {effect.name for effect in proposal.effects if effect.is_guarded}
-    all_effects = list(proposal.effects)
+    all_effects = []
     revoking = {}
     for org, record in records:
         effects = [effect for effect in _list_effects(proposal, org, record) if effect.name not in guarded_names]
@@ -43,7 +43,7 @@ def plan_revocations(proposal: DecidedProposal) -> tuple[DecidedProposal, dict[s
         is_revoking = any(effect.code != USER_STAYS for effect in effects) or select_subjects(guarded_names, USER, org)
         if is_revoking or _may_be_missing_lists(proposal, org, record):
             revoking[org.organization.name] = org.organization.cluster
-    return replace(proposal, effects=tuple(all_effects)), revoking
+    return Additions(effects=all_effects, nodes=NodeWork(revoking=revoking))
 
 
 def _refuse_malformed_revocations(proposal: DecidedProposal, names: list[str]) -> None:

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from bevel_tui.plan.decide.effects.step_effects import list_changed_releases
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
-from bevel_tui.plan.decide.proposal import DecidedProposal
+from bevel_tui.plan.decide.proposal import Additions, DecidedProposal
 from bevel_tui.plan.observed.node_volumes import list_volumes
 from bevel_tui.plan.observed.volume_formats import plan_format, read_format
 from bevel_tui.plan.step_queries import select_releases
@@ -20,11 +20,11 @@ from bevel_tui.text.enumerations import join_names
 _CONSENT = "storage-format"
 
 
-def check_storage_formats(proposal: DecidedProposal) -> DecidedProposal:
+def check_storage_formats(proposal: DecidedProposal) -> Additions:
     """Add the effects and refusals for changed nodes whose volumes have a different format than the planned one."""
     network = proposal.network
     if platform(network.platform.type).read_storage_format is None:
-        return proposal
+        return Additions()
     completed_steps = index_completed_releases(proposal)
     nodes: dict[tuple[str, StorageFormat], list[str]] = {}
     for volume in list_volumes(proposal.running, _list_reconfigured_releases(proposal)):
@@ -34,7 +34,7 @@ def check_storage_formats(proposal: DecidedProposal) -> DecidedProposal:
         if stored and planned and stored != planned.name:
             nodes.setdefault((stored, planned), []).append(f"{step.organization}/{step.release}")
     effects = [_describe_difference(*formats, names) for formats, names in nodes.items()]
-    return proposal.add_effects(effects).evaluate(effects)
+    return Additions(effects=effects, gated_effects=effects)
 
 
 def index_completed_releases(proposal: DecidedProposal) -> dict[str, ReleaseStep]:

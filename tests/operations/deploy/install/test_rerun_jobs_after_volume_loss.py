@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.plan.decide.decision import NOTHING, ReturningNodes
-from bevel_tui.plan.decide.steps.lost_objects import find_lost_results, list_repairs
+from bevel_tui.plan.decide.steps.lost_objects import find_lost_results, plan_repairs
 from bevel_tui.plan.observed.observed_state import ObjectList, ObservedState
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
 
@@ -50,7 +50,7 @@ def test_job_runs_again_if_its_volume_is_newer_or_missing(claim: str, claimed: s
     found = find_lost_results(proposal, {JOIN.id: NOTHING})
     assert found.jobs == ({JOIN.id: jobs} if jobs else {})
     proposal.decisions, proposal.returning = {JOIN.id: NOTHING}, ReturningNodes(lost=found)
-    assert list_repairs(proposal).keys() == found.jobs.keys()
+    assert plan_repairs(proposal).repairs.keys() == found.jobs.keys()
 
 
 def test_hook_of_an_earlier_version_runs_again_too() -> None:

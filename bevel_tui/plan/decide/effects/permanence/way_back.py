@@ -14,7 +14,7 @@ from bevel_tui.plan.changes import list_newly_closed
 from bevel_tui.plan.decide.gate.destructive_changes import describe_deletions, is_harmless, starts_new_ledger
 from bevel_tui.plan.decide.obsolete_releases import find_removal_steps
 from bevel_tui.plan.decide.option_effects import add_option_effects
-from bevel_tui.plan.decide.proposal import DecidedProposal, PlannedProposal
+from bevel_tui.plan.decide.proposal import Additions, DecidedProposal, PlannedProposal
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.plan.unapplied_changes import list_unapplied_changes
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
@@ -38,14 +38,14 @@ _LASTING = {
 }
 
 
-def announce_permanent_changes(proposal: DecidedProposal) -> DecidedProposal:
+def announce_permanent_changes(proposal: DecidedProposal) -> Additions:
     """Mark the proposal's effects that last, and add a warning for each further obstacle on the way back."""
     former = proposal.former_state
     new = proposal.new_state
     if former is None or new is None or starts_new_ledger(proposal.effects):
-        return proposal
+        return Additions()
     if any(effect.kind == "never" for effect in proposal.effects):
-        return proposal
+        return Additions()
     added = {each.name for each in proposal.network.organizations} - {
         each.name for each in former.deployed.organizations
     }
@@ -61,7 +61,7 @@ def announce_permanent_changes(proposal: DecidedProposal) -> DecidedProposal:
         for obstacle in way_back.effects:
             if _is_lasting_obstacle(obstacle) and announced.isdisjoint((obstacle.path, obstacle.subject)):
                 announcements.append(_describe_obstacle(obstacle))
-    return replace(proposal, effects=(*effects, *dict.fromkeys(announcements)))
+    return Additions(reworded_effects=effects, effects=list(dict.fromkeys(announcements)))
 
 
 def mark_lasting(effect: Effect, added_organizations: Container[str] = ()) -> Effect:
