@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 
+from bevel_tui.cli.common.effects_prompt import spell_notes
 from bevel_tui.network.history import RecordedState
 from bevel_tui.network.load import load
 from bevel_tui.network.model import Network, Organization
@@ -25,6 +26,7 @@ from bevel_tui.plan.ownership import (
 from bevel_tui.plan.render import text
 from bevel_tui.platforms.fabric.settings import Channel, FabricRoles
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.invocation import Invocation, set_invocation
 from bevel_tui.records.steps import HandoffStep
 
 HERE = Path(__file__).parent
@@ -140,6 +142,19 @@ def test_the_agreed_plan_is_the_same_for_all(network: Network) -> None:
     whole = build(network).id
     assert {build(with_all_managed(side)).id for side in sides(network)} == {whole}
     assert not any(isinstance(s, HandoffStep) and s.crossing for s in build(network).steps)
+
+
+def test_a_note_about_a_bundle_gets_the_options_of_the_command_line_when_it_is_printed() -> None:
+    network = seen_by(load("fabric-two-clusters"), ["carrier"])
+    expected = build(network)
+    set_invocation(Invocation("plan", options=(("--as", "carrier"),), preset="trade.yaml"))
+    try:
+        plan = build(network)
+        note = spell_notes(plan)[-1]
+    finally:
+        set_invocation(None)
+    assert plan.advice == expected.advice
+    assert note.endswith(": bevel-tui handoff export --for supplychain --preset trade.yaml --as carrier")
 
 
 def test_a_plan_says_who_waits_for_whom() -> None:

@@ -10,6 +10,7 @@ from bevel_tui.plan.decide.recovery.ledger_copies import CATCHING_UP, check_vote
 from bevel_tui.plan.decide.recovery.second_ledger import needs_deployment
 from bevel_tui.plan.observed import fingerprints, stored_positions, volume_marks
 from bevel_tui.platforms.common.chain_files import ChainPosition
+from bevel_tui.records.invocation import Invocation, set_invocation
 from bevel_tui.records.labels import RESTORED
 from tests.plan.decide.move_model import CLAIM, deploy_layout
 
@@ -29,6 +30,20 @@ def recover(layout, *, volumes=True):
 
 def list_dangers(model, *allowed):
     return [refusal.effect.code for refusal in model.propose(model.preset("new"), allowed=allowed).refusals]
+
+
+def test_only_the_text_of_a_refusal_depends_on_the_command_line():
+    model = recover("all-orderers")
+    expected = model.propose(model.preset("new"))
+    assert "--kubeconfig" not in expected.error.remedy
+    set_invocation(Invocation("deploy", options=(("--kubeconfig", "mine.yaml"),)))
+    try:
+        proposal = model.propose(model.preset("new"))
+        remedy = proposal.error.remedy
+    finally:
+        set_invocation(None)
+    assert proposal.refusals == expected.refusals
+    assert "kubectl --kubeconfig mine.yaml --context east -n bank-net delete pvc " in remedy
 
 
 def test_no_consent_starts_orderers_behind_a_running_peer():
