@@ -26,7 +26,7 @@ _RESUME_FIRST = "first deploy the previous preset, because orderers must be runn
 def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Membership]:
     """Yield two sets of consenters per channel: those that must accept the updates, and those that remain afterwards."""
     facts = read_facts(recorded_state)
-    unfinished = _undo_open_removals(facts)
+    unfinished = _undo_open_updates(facts)
     planned, planner = plan_changes(recorded_state, wanted)
     signers = {organization.name for organization in recorded_state.add_leaving(wanted).organizations}
     updated_channels = _list_updated_channels(planned, planner)
@@ -57,12 +57,12 @@ def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterato
         yield replace(membership, removed=tuple(member for member in before if member.node not in remaining))
 
 
-def _undo_open_removals(facts: ChannelHistory) -> ChannelHistory:
-    """Return the history without the removals of an interrupted run, which the next deployment still has to make."""
+def _undo_open_updates(facts: ChannelHistory) -> ChannelHistory:
+    """Return the history without an interrupted run's removals, and without the updates that it never submitted."""
     updates: list[Update] = []
     for update in facts.updates:
         is_open_removal = update.kind == "consenter" and update.is_awaited and not update.joins
-        updates += withdraw_update(update) if is_open_removal else (update,)
+        updates += withdraw_update(update) if is_open_removal or update.state == "prepared" else (update,)
     return replace(facts, updates=tuple(updates))
 
 

@@ -77,6 +77,18 @@ def test_a_held_edit_that_blocks_the_resumption_is_predicted_and_can_be_undone(
     assert rollback.error is None
 
 
+@pytest.mark.parametrize("before", [(1, 1), (1, 1, 1)], ids=["new-cluster", "new-voter"])
+def test_an_orderer_that_was_never_installed_needs_its_cluster_to_join_but_not_to_be_dropped(before):
+    previous = make_network("fabric", *before)
+    held = make_network("fabric", 1, 1, 2)
+    model = deploy(previous)
+    model.store_first_record(model.propose(held))
+    assert {one.effect.organization for one in model.propose_without(held, "north").refusals} >= {"gamma"}
+    is_new = len(before) == 2
+    rollback = model.propose(previous, forgotten=("north",)) if is_new else model.propose_without(previous, "north")
+    assert rollback.error is None
+
+
 def test_a_rollback_offers_to_go_on_without_a_cluster_that_never_joined():
     previous = make_network("besu", 3)
     model = deploy(previous)

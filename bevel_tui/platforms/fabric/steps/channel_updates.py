@@ -187,7 +187,8 @@ class Signatures(FabricView):
             # the update needs a leader, and a successful peer join proves that the channel has one
             joins = self.of_role(signer, "join")
             return [self.step_id(signer, join.name) for join in joins if join.channel == update.channel]
-        if makes and update.orderer and update.joins:
+        # without the orderer's own organization the run is refused, but it has to be planned first
+        if makes and update.orderer and update.joins and signer.name == update.organization:
             return [self.step_id(signer, update.orderer)]
         return []
 
