@@ -128,13 +128,13 @@ async def _decide_edit(document: Mapping[str, Any] | None) -> str:
 
 async def _decide_deployment(network: Network, options: RunOptions) -> str:
     async with compare_deployment(network, options) as (proposal, _):
-        return _summarize_proposal(proposal)
+        return summarize_proposal(proposal)
 
 
 async def _decide_removal(cluster: ConnectedCluster, network: Network, *, purge: bool) -> str:
     options = RunOptions(purge_data=purge)
     command = _make_command("destroy", options, scope="execution")
-    return _summarize_proposal(await make_proposal(network, {cluster.name: cluster}, command, options, Backends()))
+    return summarize_proposal(await make_proposal(network, {cluster.name: cluster}, command, options, Backends()))
 
 
 async def _decide_volumes(cluster: ConnectedCluster, network: Network) -> str:
@@ -163,7 +163,7 @@ async def _decide_repairs(cluster: ConnectedCluster, actions: list[Action]) -> s
     return _summarize(facts) if facts else NOT_APPLICABLE
 
 
-def _summarize_proposal(proposal: Proposal) -> str:
+def summarize_proposal(proposal: Proposal) -> str:
     facts = []
     if proposal.error is not None:
         facts.append((REFUSED, str(proposal.error.code)))

@@ -27,6 +27,7 @@ import pytest
 
 from tests.sequences import (  # noqa: F401 - it registers its operations
     absent_clusters,
+    combined_states,
     disasters,
     fabric_partners,
     ground_truth,
