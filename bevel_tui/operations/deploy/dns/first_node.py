@@ -47,7 +47,7 @@ async def _keep_node(ctx: RunContext, gateway: ReleaseStep) -> None:
     if await _has_ledger_pods(ctx, gateway):
         return
     async with run_tasks(_run_idle_jobs(ctx, gateway)):
-        while not await _has_ledger_pods(ctx, gateway):
+        while not await _has_ledger_pods(ctx, gateway):  # noqa: ASYNC110 - a late answer only keeps the Job longer
             await asyncio.sleep(_POLL_SECONDS)
 
 
