@@ -15,6 +15,12 @@ async def node(reader, writer):
     await reader.read(512)
 
 
+async def besu(reader, writer):
+    """Ignores each read that is shorter than its first two bytes say. [besu: ECIESHandshaker.java]"""
+    while (message := await reader.read(2048)) and int.from_bytes(message[:2]) > len(message) - 2:
+        pass
+
+
 async def proxy_that_gives_up(reader, writer):
     await asyncio.sleep(3)
 
@@ -30,7 +36,13 @@ async def web_server(reader, writer):
 
 @pytest.mark.parametrize(
     ("behave", "failure"),
-    [(node, None), (proxy_that_gives_up, "backend"), (proxy_that_waits, "timeout"), (web_server, "answer")],
+    [
+        (node, None),
+        (besu, None),
+        (proxy_that_gives_up, "backend"),
+        (proxy_that_waits, "timeout"),
+        (web_server, "answer"),
+    ],
 )
 def test_only_a_node_passes(behave, failure):
     async def serve(reader, writer):

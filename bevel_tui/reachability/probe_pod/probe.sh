@@ -115,7 +115,7 @@ read_certificate() { # port, address, host; sets `found`, and `word` to ok, sile
   esac
 }
 greet() { # protocol, address, port, seconds; the test of protocols/peer_ports.py; sets `word`
-  reply=$({ printf '\026\003\001\026\000\001\000\025\374\003\003%05626d' 0 \
+  reply=$({ { printf '\026\003\001\026\000\001\000\025\374\003\003'; head -c 5626 /dev/zero; } \
     | curl -s -N -g --noproxy '*' -m "$4" "telnet://$(whole "$2" "$3")"; echo "|$?"; } 2>/dev/null \
     | head -c 16 | LC_ALL=C tr -c 'A-Z0-9|' .)
   case "$1,$reply" in

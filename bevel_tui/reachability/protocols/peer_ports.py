@@ -17,7 +17,8 @@ from bevel_tui.records.steps import Endpoint
 #: An ``rlpx`` node never responds to an invalid handshake. Any other kind of ``stream`` may, but not in HTTP.
 PEER_PROTOCOLS = ("rlpx", "stream")
 #: A malformed ClientHello. To RLPx, its first two bytes are the size of an auth message (EIP-8) that no key decrypts.
-INVALID_HANDSHAKE = bytes.fromhex("1603011600010015fc0303") + b"0" * 5626
+#: Besu takes each 2,048 bytes for a message of their own, and only rejects the zeros, which mean a size of 0.
+INVALID_HANDSHAKE = bytes.fromhex("1603011600010015fc0303") + bytes(5626)
 _IDLE_SECONDS = 0.4
 
 
