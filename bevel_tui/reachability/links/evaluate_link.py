@@ -67,6 +67,8 @@ class Link:
     open_ports: frozenset[int] = frozenset()
     #: whether the link is unproven only because a certificate could not be compared
     is_uncompared: bool = False
+    #: whether another operator's name leads to the address of a different gateway
+    is_covered: bool = False
     #: whether this machine cannot connect to a blocked port either
     is_local_blocked: bool = False
 
@@ -80,10 +82,22 @@ class Link:
 def evaluate_link(origin: str, target: LinkTarget, logs: Mapping[str, ProbeLog]) -> Link:
     """Judge one link. `logs` has the readings of every origin so far, because the others serve as witnesses."""
     link = _LinkEvidence(origin, target, logs).evaluate()
-    if target.is_foreign and link.fault and not target.answered_ports:
-        return replace(link, state="unproven")
+    if target.is_foreign:
+        return _limit_to_deployed(link, logs[origin])
     has_answered = link.fault is None and not target.is_idle(target.ports[0])
     return link if target.is_ready or has_answered else Link(origin=origin, target=target, state="starting")
+
+
+def _limit_to_deployed(link: Link, log: ProbeLog) -> Link:
+    """Withdraw a verdict on another operator's gateway that only holds if they have deployed it."""
+    target = link.target
+    hosts = set(target.hosts)
+    elsewhere = {address for host, addresses in log.names.items() if host not in hosts for address in addresses}
+    if elsewhere.intersection(log.names.get(target.host, ())):  # such as a wildcard record of a parent domain
+        return Link(origin=link.origin, target=target, state="unproven", is_covered=True)
+    has_wrong_answer = link.outcome in _WRONG_ANSWERS or link.fault == "link-dns"
+    is_proven = target.answered_ports and (has_wrong_answer or target.answered_ports.intersection(link.ports))
+    return replace(link, state="unproven") if link.fault and not is_proven else link
 
 
 class _LinkEvidence:
@@ -106,6 +120,9 @@ class _LinkEvidence:
         failures = sorted(
             self._list_failures(), key=lambda one: (target.is_idle(one.port), one.outcome not in UNCONNECTED)
         )
+        needed_ports = target.needed_ports
+        if not any(failure.port in needed_ports for failure in failures):
+            failures = []
         link = replace(link, ports=tuple(sorted({one.port for one in failures})), failures=tuple(failures))
         if self._is_misdirected(target.host):
             return self._blame_name(replace(link, ports=tuple(target.ports)), target.host)
@@ -115,7 +132,7 @@ class _LinkEvidence:
             return self._blame_path(link, failures[0])
         for host in filter(self._is_misdirected, self._hosts):
             return self._blame_name(link, host)
-        unproven = tuple(sorted(port for port in target.ports if self._read_port(port) != {"ok"}))
+        unproven = tuple(port for port in needed_ports if self._read_port(port) != {"ok"})
         is_uncompared = bool(unproven) and all(self._read_port(port) & {"uncompared"} for port in unproven)
         return replace(link, state="unproven" if unproven else "passed", ports=unproven, is_uncompared=is_uncompared)
 
@@ -156,7 +173,7 @@ class _LinkEvidence:
             return failure.outcome in UNCONNECTED or self._has_answer(failure, self._logs)
         others = [self._read_port(other) for other in target.ports if not target.is_idle(other)]
         is_all_dropped = bool(others) and all(other and other <= _DROPPED for other in others)
-        is_dark = target.is_foreign and not others and self._is_dropped_everywhere(port)
+        is_dark = target.is_foreign and self._is_dropped_everywhere(port)
         is_forwarded = target.forwards_idle_ports or self._is_refused_elsewhere(port)
         return self._read_port(port) <= _DROPPED and (is_forwarded or is_all_dropped or is_dark)
 

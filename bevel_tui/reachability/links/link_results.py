@@ -113,18 +113,21 @@ def _describe_open_link(link: Link, report: PodReport) -> str:
     if link.state == "starting":
         return f"not checked: the gateway in {cluster} is not ready"
     if link.state == "passed":
-        summary = f"{_name_origin(link)} can reach the gateway in {cluster} on TCP {format_ports(link.target.ports)}"
+        summary = (
+            f"{_name_origin(link)} can reach the gateway in {cluster} on TCP {format_ports(link.target.needed_ports)}"
+        )
         untested = sorted(report.probe_log.untested.intersection(link.addresses))
         return (
             f"{summary}; without {name_family(untested[0])}, {', '.join(untested)} could not be tested"
             if untested
             else summary
         )
-    if link.target.is_foreign and not link.target.addresses:
-        return f"not checked: {link.target.host} does not resolve, so its operator may not have deployed {cluster} yet"
+    if link.target.is_foreign and (link.is_covered or not link.target.addresses):
+        answer = "leads to another cluster's address" if link.is_covered else "does not resolve"
+        return f"not checked: {link.target.host} {answer}, so its operator may not have deployed {cluster} yet"
     if not link.ports:
         return f"not checked: {link.target.host} was not looked up"
-    passed = set(link.target.ports).difference(link.ports)
+    passed = set(link.target.needed_ports).difference(link.ports)
     unproven = f"TCP {format_ports(link.ports)} cannot be proven until a node responds there"
     if link.is_uncompared:
         unproven = f"a server responds on TCP {format_ports(link.ports)}, but its certificate could not be compared"
@@ -224,7 +227,7 @@ def _advise_on_ownership(links: Sequence[Link]) -> str:
     if foreign and links[0].state == "unproven":
         sentences.insert(
             0,
-            f"The operator of {foreign} may not have deployed the gateway yet. Otherwise, ask them to check their side.",
+            f"The operator of {foreign} may not have deployed the gateway or its nodes yet. Otherwise, ask them to check their side.",
         )
     elif foreign and links[0].fault != "link-dns":
         sentences.insert(0, f"Ask the operator of {foreign} to check their side too.")

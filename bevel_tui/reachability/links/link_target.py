@@ -55,6 +55,12 @@ class LinkTarget:
         """The ports of the endpoints, with those that must accept connections first."""
         return sorted({endpoint.port for endpoint in self.endpoints}, key=lambda port: (self.is_idle(port), port))
 
+    @property
+    def needed_ports(self) -> list[int]:
+        """The ports that decide a link. Another operator need not admit our pods to those for clients."""
+        node_ports = {endpoint.port for endpoint in self.endpoints if endpoint.protocol in ("tls", "tcp")}
+        return sorted(node_ports if node_ports and self.is_foreign else self.ports)
+
     def is_idle(self, port: int) -> bool:
         """Return whether nothing is known to listen on a port."""
         return port not in self.answered_ports and port not in self.served_ports
@@ -91,13 +97,16 @@ class LinkTarget:
     def compare_certificates(self, log: ProbeLog, local: ProbeLog) -> ProbeLog:
         """Return `log` with the gateway's certificates compared with those that this machine got in `local`.
 
-        Another operator's were not verified here, and may be the defaults of different pods, so a difference proves
-        nothing.
+        Another operator's were not verified here. So a difference proves nothing, and a match only counts if the
+        certificate was issued for that very hostname, unlike a gateway's default or a load balancer's wildcard.
         """
         links = dict(log.links)
         secure_ports = {endpoint.port for endpoint in self.endpoints if endpoint.over_tls}
         for key in links.keys() & product(self.hosts, secure_ports):
-            expected = {reading.certificate for reading in local.links.get(key, {}).values()} - {""}
+            readings = local.links.get(key, {}).values()
+            expected = {
+                one.certificate for one in readings if one.certificate and (one.is_named or not self.is_foreign)
+            }
             otherwise = False if expected and not self.is_foreign else None
             links[key] = {
                 address: reading.compare_certificate(reading.certificate in expected or otherwise)
@@ -106,16 +115,6 @@ class LinkTarget:
         return replace(log, links=links)
 
     def add_local_answers(self, local: ProbeLog) -> LinkTarget:
-        """Return another operator's gateway as far as this machine has found it to be deployed.
-
-        An operator need not admit us to the ports for clients, so those only count if they have answered.
-        """
-        answered = set()
-        for port in self.ports:
-            if any(reading.outcome == "ok" for reading in local.links.get((self.host, port), {}).values()):
-                answered.add(port)
-        endpoints = tuple(one for one in self.endpoints if one.port in answered or one.protocol in ("tls", "tcp"))
-        addresses = local.names.get(self.host, ())
-        return replace(
-            self, endpoints=endpoints or self.endpoints, addresses=addresses, answered_ports=frozenset(answered)
-        )
+        """Return another operator's gateway as far as this machine has found it to be deployed."""
+        answered = frozenset(port for port in self.ports if "ok" in local.list_outcomes(self.host, port))
+        return replace(self, addresses=local.names.get(self.host, ()), answered_ports=answered)

@@ -54,8 +54,10 @@ async def send_request(protocol: str, target: Target) -> PortReading:
         if protocol in PEER_PROTOCOLS and await greet_peer(target, {}, is_rlpx=protocol == "rlpx"):
             return PortReading("ok", target.host)
         if protocol in ("https", "tls"):
-            handshake = await tls(target, None)
-            return PortReading("ok", target.host, handshake.facts.get("certificate", ""))
+            facts = (await tls(target, None)).facts
+            return PortReading(
+                "ok", target.host, facts.get("certificate", ""), target.host in facts.get("names", "").split()
+            )
         if protocol in ("http", "rpc"):
             response = await http(target, None, False, {}, headers=_PADDING)
             if (protocol, response.status) == ("rpc", _NOT_FOUND):

@@ -139,12 +139,14 @@ class PortReading(NamedTuple):
     """The result of a `LinkProbe`, or of a `HostProbe`'s tcp or tls test, for one port at one address.
 
     ``connected`` means that the connection was accepted, but nothing has answered. `certificate` is the SHA-256 of the
-    certificate that was served for `name`, if it could be read.
+    certificate that was served for `name`, if it could be read. Only this machine can tell whether it `is_named`, which
+    means that it lists that very name.
     """
 
     outcome: HopOutcome | Literal["connected", "uncompared"]
     name: str = ""
     certificate: str = ""
+    is_named: bool = False
 
     def compare_certificate(self, is_expected: bool | None) -> PortReading:
         """Return the reading after its certificate was compared. `is_expected` is None if that was not possible."""

@@ -139,12 +139,14 @@ def test_one_working_address_is_enough_not_to_hold(target, second, outcome, stat
         (FABRIC, "ok ok", "timeout timeout", ("blocked", "link-blocked")),
         (BESU, "ok refused", "timeout timeout", ("blocked", "link-blocked")),
         (BESU, "ok ok", "ok timeout", ("blocked", "link-blocked")),
-        # Its operator admits nobody to the port for clients.
+        # Its operator need not admit our pods to the port for clients.
         (BESU, "timeout ok", "timeout ok", ("passed", None)),
+        (BESU, "ok ok", "timeout ok", ("passed", None)),
         # It is not deployed yet, or a firewall keeps everyone out.
         (FABRIC, "refused refused", "refused refused", ("unproven", None)),
         (FABRIC, "refused refused", "timeout timeout", ("unproven", None)),
         (FABRIC, "timeout timeout", "timeout timeout", ("unproven", "link-balancer")),
+        (BESU, "ok timeout", "ok timeout", ("unproven", "link-balancer")),
     ],
 )
 def test_another_operators_gateway_must_answer_as_it_did_to_this_machine(target, here, outcomes, expected):
@@ -154,6 +156,23 @@ def test_another_operators_gateway_must_answer_as_it_did_to_this_machine(target,
     assert (link.state, link.fault) == expected
     result = make_link_result(link, PodReport("north", logs["north"]))
     assert ("operator of east" in (result.remedy or "")) == (link.fault is not None)
+
+
+def test_another_operators_name_that_leads_to_our_gateway_is_unproven():
+    log = read(BESU, "ok ok")
+    foreign = LinkTarget(cluster="east", endpoints=BESU.endpoints, is_foreign=True).add_local_answers(log)
+    log.names["node.north.example.test"] = (ADDRESS,)
+    link = evaluate_link("north", foreign, {"here": log, "north": log})
+    assert (link.state, link.fault, link.is_covered) == ("unproven", None, True)
+
+
+@pytest.mark.parametrize(
+    ("served", "is_named", "outcome"), [("aa", True, "ok"), ("aa", False, "uncompared"), ("bb", True, "uncompared")]
+)
+def test_another_operators_certificate_must_be_issued_for_the_node(served, is_named, outcome):
+    local = ProbeLog(links={(CA.host, 443): {ADDRESS: PortReading("ok", CA.host, "aa", is_named)}})
+    log = ProbeLog(links={(CA.host, 443): {ADDRESS: PortReading("ok", CA.host, served)}})
+    assert replace(FABRIC, is_foreign=True).compare_certificates(log, local).list_outcomes(CA.host, 443) == [outcome]
 
 
 OUTCOMES = ("ok", "uncompared", "connected", "refused", "timeout", "closed", "silent", "answer", "certificate")

@@ -101,7 +101,7 @@ class LinkTester:
             if own:
                 reads.append(self._gateways.get(tuple(one.id for one in own), partial(self._read_gateway, own)))
         gateways = await gather_all(reads)
-        addresses = frozenset(address for gateway in gateways for address in gateway.target.addresses)
+        addresses = frozenset(address for one in gateways if one.local is None for address in one.target.addresses)
         return [replace(one, target=replace(one.target, gateway_addresses=addresses)) for one in gateways]
 
     async def test_from_pod(
@@ -121,11 +121,11 @@ class LinkTester:
         return await self._local_rows.get(tuple(one.id for one in endpoints), partial(self._run_here, endpoints))
 
     async def has_changed(self, targets: Sequence[LinkTarget]) -> bool:
-        """Return whether one of the other operators' gateways has a name or answers on a port since it was read."""
+        """Return whether one of the other operators' gateways has a new address, or answers on a new port, since it was read."""
         gateways = await self.read_gateways([endpoint for target in targets for endpoint in target.endpoints])
         for earlier, gateway in zip(targets, gateways, strict=True):
-            if gateway.target.answered_ports - earlier.answered_ports or (
-                gateway.target.addresses and not earlier.addresses
+            if gateway.target.answered_ports - earlier.answered_ports or set(gateway.target.addresses).difference(
+                earlier.addresses
             ):
                 return True
         return False
@@ -167,7 +167,8 @@ class LinkTester:
     async def _run_here(self, endpoints: Sequence[Endpoint]) -> LinkRow:
         gateways = await self.read_gateways(endpoints)
         logs = await gather_all(self._probe_from_here(gateway.target) for gateway in gateways if gateway.local is None)
-        self._logs[HERE] = await self._compare_certificates(merge_logs(logs), gateways)
+        log = merge_logs([*logs, *(gateway.local for gateway in gateways if gateway.local is not None)])
+        self._logs[HERE] = await self._compare_certificates(log, gateways)
         return self._report_row(gateways, PodReport(HERE, self._logs[HERE], finished_at=time.time()))
 
     async def _probe_from_here(self, target: LinkTarget) -> ProbeLog:
@@ -180,7 +181,7 @@ class LinkTester:
         logs = {**self._logs, report.cluster: report.probe_log or ProbeLog()}
         links = []
         for gateway in gateways:
-            local = {} if gateway.local is None else {HERE: gateway.local}
+            local = {} if gateway.local is None or report.cluster == HERE else {HERE: gateway.local}
             links.append(evaluate_link(report.cluster, gateway.target, logs | local))
         row = LinkRow(tuple(links), report)
         self._emit(LinksTested(results=row.list_results()))
