@@ -84,7 +84,7 @@ def evaluate_link(origin: str, target: LinkTarget, logs: Mapping[str, ProbeLog])
     link = _LinkEvidence(origin, target, logs).evaluate()
     if target.is_foreign:
         return _limit_to_deployed(link, logs[origin])
-    has_answered = link.fault is None and not target.is_idle(target.ports[0])
+    has_answered = link.fault is None and not link.is_uncompared and not target.is_idle(target.ports[0])
     return link if target.is_ready or has_answered else Link(origin=origin, target=target, state="starting")
 
 

@@ -79,6 +79,7 @@ def evaluate(target, outcomes, origin="north", **witnesses):
         # Nothing is proven while the gateway or its load balancer is starting.
         (replace(FABRIC, is_ready=False), "timeout timeout", {"here": "ok ok"}, ("starting", None, ())),
         (replace(EXISTING, is_ready=False), "refused refused", {}, ("starting", None, ())),
+        (replace(FABRIC, is_ready=False), "ok uncompared", {}, ("starting", None, ())),
         (replace(FABRIC, is_ready=False), "ok ok", {}, ("passed", None, ())),
         (NEW_BALANCER, "timeout timeout", {"east": "ok ok"}, ("starting", "link-balancer", (80, 443))),
         (NEW_BALANCER, "timeout timeout", {"west": "ok ok"}, ("blocked", "link-blocked", (80, 443))),

@@ -215,7 +215,7 @@ class LinkTester:
             return None
         key = (gateway.target.cluster, reading.certificate)
         verdict = await self._is_served(gateway, reading)
-        if verdict is False:  # another pod may have become ready since the gateway was read
+        if not verdict:  # a pod may have become ready since the gateway was read
             verdict = await self._is_served(await self._read_gateway(gateway.target.endpoints), reading)
         if verdict is False:
             self._wrong_certificates.add(key)
