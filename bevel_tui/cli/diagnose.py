@@ -151,8 +151,9 @@ def _print_json(snapshot: Snapshot, diagnosis: Diagnosis) -> None:
         for cluster in snapshot.clusters
     ]
     clusters += [
-        {"name": name, "context": context, "state": "no-context", "version": "", "simulated": False}
-        for name, context in snapshot.unseen.items()
+        {"name": name, "context": context, "state": state, "version": "", "simulated": False}
+        for state, contexts in (("no-context", snapshot.unseen), ("external", snapshot.external))
+        for name, context in contexts.items()
     ]
     explanation = explain_networks(snapshot, diagnosis)
     sys.stdout.write(to_json(explanation, clusters=clusters, ledgers=list_ledger_lines(snapshot)) + "\n")

@@ -110,6 +110,8 @@ class ChainActivity:
     - `untested`: what could not be read and why, each as a phrase for the user.
     - `facts`: what the node says about itself, such as "version", "genesis hash" and "rules.FIELD". A fact that could
       not be read is left out. Different versions may list different rules for the same genesis.
+    - `peer_addresses`: the address of each host in the node's list of peers. It is only read if other operators run
+      some of the nodes, because those cannot be asked for their addresses.
     """
 
     asked: float
@@ -126,3 +128,4 @@ class ChainActivity:
     hashes: Mapping[int, str] = field(default_factory=dict, hash=False)
     untested: tuple[str, ...] = ()
     facts: Mapping[str, str] = field(default_factory=dict, hash=False)
+    peer_addresses: Mapping[str, str] = field(default_factory=dict, hash=False)

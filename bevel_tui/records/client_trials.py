@@ -30,6 +30,8 @@ UNKNOWN_CLIENT = "unknown-client"
 NOT_WRITER = "not-writer"
 #: no combination of the known peers satisfies the endorsement policy
 NO_PLAN = "no-plan"
+#: no refusal: the chaincode's definition is not committed, for example because another operator has yet to approve it
+NOT_COMMITTED = "not-committed"
 #: the logger with which a Fabric peer reports a channel that it cannot load [hyperledger/fabric: core/peer/peer.go]
 CHANNEL_LOGGER = "[peer]"
 

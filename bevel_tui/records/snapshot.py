@@ -473,6 +473,7 @@ class ProcessQueryResult:
       older snapshots.
     - `is_unreachable`: whether the API server could not connect to the pod's machine.
     - `asked`: when a forwarded request was sent, in seconds since the epoch. None in older snapshots.
+    - `has_timed_out`: whether a forwarded request is ``silent`` because its deadline has passed.
     - `trials`, `activity`, `configurations`: the node's answers to its platform's questions. Only the result for the
       process that serves the metrics has them.
     """
@@ -494,6 +495,7 @@ class ProcessQueryResult:
     trials: tuple[ClientTrial, ...] = ()
     activity: ChainActivity | None = None
     configurations: tuple[LedgerConfiguration, ...] = ()
+    has_timed_out: bool = False
 
 
 @with_config(_STRICT)
@@ -519,7 +521,18 @@ class Snapshot:
 
     @property
     def unseen(self) -> dict[str, str]:
-        """The networks' clusters that were skipped because their context is not in the kubeconfig, as name -> context."""
+        """Our clusters that were skipped because their context is not in the kubeconfig, as name -> context."""
+        external = self.external
+        return {name: context for name, context in self._list_unread().items() if name not in external}
+
+    @property
+    def external(self) -> dict[str, str]:
+        """The clusters that were not read because other operators run them, as name -> context."""
+        steps = [step for network in self.networks for step in network.steps if step.organization and step.release]
+        names = {step.cluster for step in steps} - {step.cluster for step in steps if step.managed}
+        return {name: context for name, context in self._list_unread().items() if name in names}
+
+    def _list_unread(self) -> dict[str, str]:
         names = {cluster.cluster for cluster in self.clusters}
         return {
             name: context

@@ -13,6 +13,9 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.peer_counts import list_suspect_pools
 from bevel_tui.diagnosis.health.stop_states import find_stop_objection
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states, read_shape
+from bevel_tui.network.ownership import seen_by
+from bevel_tui.network.save import dump
+from bevel_tui.plan.network_facts import build_network_facts
 from bevel_tui.platforms.ethereum.node_figures import describe_metrics
 from bevel_tui.reachability.ledger_facts import UNNAMED
 from bevel_tui.records.chain_activity import (
@@ -104,6 +107,16 @@ def test_an_address_without_a_node_is_a_missing_vote():
         "and 6 are voting, so the ledger would stop with the loss of cluster east, north or west."
     )
     assert root.command.count(f'"method":"qbft_proposeValidatorVote","params":["{STRANGER}",false]') == 4
+
+
+def test_another_operators_validator_is_identified_by_the_list_of_peers():
+    network = seen_by(read_shape(describe_network(*NETWORK).document).network, ["bank"])
+    host = "validator-mill-2.north.example.test"
+    blocks = make_blocks(absent=OURS[5:])
+    snapshot = observe(blocks, lambda node: {"peer_addresses": {host: OURS[5]}}, hidden=["west", "north"])
+    (root,) = diagnose(replace(snapshot, networks=(build_network_facts(network, dump(network)),))).roots
+    assert (root.code, root.cluster, root.name) == ("LEDGER-TURNS", "north", "validator-mill-2")
+    assert root.remedy == "Ask the operator of mill to check that mill/validator-mill-2 is running and reachable."
 
 
 def test_a_partner_that_proposes_blocks_counts_as_a_vote():

@@ -199,4 +199,4 @@ def test_an_election_is_only_awaited_if_nothing_else_settles_it(down_count, know
 def test_a_plan_that_lacks_unseen_peers_is_no_reason_to_restart_our_own():
     snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY, hidden=["west"])
     (root,) = diagnose(ask(SERVED, replace(UNPLANNED, peers=MAKER), snapshot=snapshot)).roots
-    assert root.remedy.startswith("Ask the operators of carrier whether their nodes are running.")
+    assert root.remedy.startswith("Ask the operator of carrier to check that carrier/peer0 is running and reachable.")

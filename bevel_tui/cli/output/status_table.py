@@ -59,11 +59,13 @@ def print_clusters(printer: TextStream, overview: Overview, *, wide: bool) -> No
 
 def _needs_line(cluster: ClusterRow) -> bool:
     states = {row.state for row in cluster.organizations}
-    has_own_problem = cluster.state != "ok" and cluster.state not in states
+    has_own_problem = cluster.state != "ok" and states.isdisjoint({cluster.state, "suspect"})
     return bool(cluster.note) or not states or has_own_problem or cluster.nodes[0] < cluster.nodes[1]
 
 
 def _describe_cluster(cluster: ClusterRow) -> str:
+    if cluster.state == "external":
+        return "run by another operator"
     facts = [
         f"context {cluster.context}",
         "simulated" if cluster.simulated else "",

@@ -195,6 +195,7 @@ async def query_nodes(
             adjusted = [_discount_timeout(answer, slow) for answer in answers]
             if adjusted == answers:
                 break
+        await querier.poll_leaderless_voters(states)  # slow voters had not responded when the first poll began
         await querier.poll_voters_behind(states)
         if not earlier.figures:  # a caller that keeps querying sees the next block anyway
             await querier.poll_next_block(snapshot, states)
@@ -249,12 +250,12 @@ async def recount_requests(
 
 
 async def query_contracts(
-    health: Health, network: NetworkFacts, clients: Mapping[str, ClusterClient]
+    health: Health, network: NetworkFacts, clients: Mapping[str, ClusterClient], *, only_external: bool = False
 ) -> tuple[ProcessQueryResult, ...]:
     """Query each contract in each endorsing organization, skipping paths that `health` shows to be broken.
 
     Call this last and only once: a peer cannot commit blocks until the contract responds, and a hung contract takes
-    minutes to time out.
+    minutes to time out. `only_external` leaves out the organizations whose nodes we can query directly.
     """
     querier = _NodeQuerier.create(network, clients, NO_ANSWERS)
     if querier is None or querier.metrics.relay is None:
@@ -262,7 +263,11 @@ async def query_contracts(
     relay = querier.metrics.relay
     seconds = _CONTRACT_TIMEOUTS * querier.seconds
     senders = [s for s in health.nodes if s.node.role == relay.role and s.has_answered and s.cluster in clients]
-    reads = _assign_reads(_list_contract_reads(network, health), senders, health)
+    external = {state.node.organization for state in health.nodes if state.is_external}
+    wanted = [
+        read for read in _list_contract_reads(network, health) if read.organization in external or not only_external
+    ]
+    reads = _assign_reads(wanted, senders, health)
     querier.has_figures.set()
     async with share_resources() as resources:
         answers = await gather_all(
@@ -278,16 +283,22 @@ def _assign_reads(
     """Choose the peer that sends each read: one on the read's channel, preferably in the target organization.
 
     Reads are dropped if their organization has a broken link, because its contract may be hung. A link that rejects
-    requests immediately does not count, since that does not indicate a hang.
+    requests immediately does not count, since that does not indicate a hang. Another organization's peer must have
+    reached the target, or else a lost connection would be blamed on the contract.
     """
     broken = {link.state.node.organization for link in health.broken_links if not link.is_refusal}
     by_sender: dict[NodeState, list[RelayedRead]] = {}
     for read in reads:
-        members = [state for state in senders if state.find_figures(read.channel)]
+        members = [one for one in senders if one.find_figures(read.channel) and _has_reached(one, read.organization)]
         if members and read.organization not in broken:
             sender = next((state for state in members if state.node.organization == read.organization), members[0])
             by_sender.setdefault(sender, []).append(read)
     return by_sender
+
+
+def _has_reached(sender: NodeState, organization: str) -> bool:
+    reached = {read.partner for read in sender.relayed if read.state == "answers"}
+    return organization in {sender.node.organization, *reached}
 
 
 def _list_contract_reads(network: NetworkFacts, health: Health) -> list[RelayedRead]:
@@ -562,7 +573,15 @@ class _NodeQuerier:
             outcomes = dict.fromkeys(reads, ReadOutcome("unasked", detail))
         names = (self.network.name, node.organization, node.release, node.role)
         return [
-            ProcessQueryResult(*names, one.state, mask_text(one.detail), state.start, *read, asked=asked)
+            ProcessQueryResult(
+                *names,
+                one.state,
+                mask_text(one.detail),
+                state.start,
+                *read,
+                asked=asked,
+                has_timed_out=one.has_timed_out,
+            )
             for read, one in outcomes.items()
         ]
 

@@ -135,6 +135,14 @@ class ForwardedSession:
         """Return the data of a Secret in the node's namespace. Raise NotAskedError."""
         return await self.resources.load((self.node.cluster, self.node.namespace, name), lambda: self._get_secret(name))
 
+    async def read_config_map(self, name: str) -> Mapping[str, str]:
+        """Return the data of a ConfigMap in the node's namespace, or nothing if it cannot be read."""
+        try:
+            async with asyncio.timeout(self.seconds):
+                return KubeObject(await self.client.get(ObjectRef("v1", "ConfigMap", name, self.node.namespace))).data
+        except (ApiError, OSError):
+            return {}
+
     async def share(self, open_shared: Callable[[QuestionSession], AbstractAsyncContextManager[_Shared]]) -> _Shared:
         """Enter `open_shared(self)` for the rest of the round."""
         key = (self.node, open_shared)

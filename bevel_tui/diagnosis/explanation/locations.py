@@ -110,7 +110,7 @@ def _list_own_nodes(snapshot: Snapshot, diagnosis: Diagnosis, health: Health, ro
     return those nodes.
     """
     if root.code in list_codes("network-wide"):
-        return list(health.failed_nodes) or list_path_nodes(health)
+        return list(health.missed_nodes) or list_path_nodes(health)
     if root.kind in {"Cluster", RESOLVER}:
         return []
     if root.code in list_codes("shared-by-links"):
@@ -127,9 +127,9 @@ def _list_own_nodes(snapshot: Snapshot, diagnosis: Diagnosis, health: Health, ro
 
 def _is_about(snapshot: Snapshot, finding: Finding, state: NodeState) -> bool:
     cluster = snapshot.cluster(state.cluster)
-    if cluster is None or finding.cluster != state.cluster or finding.namespace not in {None, state.node.namespace}:
+    if finding.cluster != state.cluster or finding.namespace not in {None, state.node.namespace}:
         return False
-    pods = list_node_pods(cluster, state)
+    pods = list_node_pods(cluster, state) if cluster else []
     if finding.kind == "Node":
         machines = {finding.name, *(key.removeprefix("Node//") for key in finding.blames)}
         return any(pod.pod_spec.node_name in machines for pod in pods)

@@ -110,6 +110,9 @@ def find_validator_set(shape: LedgerShape, states: Sequence[NodeState]) -> Valid
     by_peer_count = sorted(states, key=lambda state: sum(one.peers or 0 for one in state.figures))
     by_address = {activity.address: state for state in by_peer_count if (activity := find_activity(state))}
     by_address.pop("", None)
+    external = {host: state for state in states if state.is_external for host in state.hosts}
+    listed = {address: external[host] for host, address in history.peer_addresses.items() if host in external}
+    by_address = {address: state for address, state in listed.items() if address in history.validators} | by_address
     seats = [_build_seat(address, by_address.get(address), history.blocks) for address in history.validators]
     validators = [state for state in states if state.node.role == "validator"]
     unidentified = [state for state in validators if state not in by_address.values() and state.state != "absent"]

@@ -15,7 +15,7 @@ from bevel_tui.diagnosis.health.model import Answer, BrokenLink
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.reachability.channel_health import evaluate_channels
-from bevel_tui.records.client_trials import NO_CHANNEL, NO_PLAN, NOT_WRITER, ClientTrial
+from bevel_tui.records.client_trials import NO_CHANNEL, NO_PLAN, NOT_COMMITTED, NOT_WRITER, ClientTrial
 from bevel_tui.text.enumerations import join_names
 
 #: the `step` of the broken links that trials reveal
@@ -30,7 +30,7 @@ _REPEATED = 2
 class PlanVerdict(NamedTuple):
     """Whether an organization's peers can plan the endorsement of a contract.
 
-    `reason` is a clause that explains a "no". `quorum` holds the nodes that the plan would use, or is None if unknown.
+    `reason` is a clause that says why not. `quorum` holds the nodes that the plan would use, or is None if unknown.
     """
 
     answer: Answer
@@ -68,19 +68,25 @@ def find_unloaded_channel(state: NodeState) -> BrokenLink | None:
     return BrokenLink("channel", state, reason, tuple(unloaded), step=LOAD_STEP)
 
 
-def find_lost_endorser(state: NodeState, services: Sequence[Service]) -> BrokenLink | None:
+def find_lost_endorser(
+    state: NodeState, services: Sequence[Service], states: Sequence[NodeState] = ()
+) -> BrokenLink | None:
     """Detect a peer that leaves its organization out of its own plan, although the preset's policy could use it.
 
     A peer needs no gossip to know itself, so it cannot run the committed definition, or the policy has been changed.
+    Another operator's peer that ours cannot reach is judged by our peers' plans instead.
     """
     organization = state.node.organization
-    for service, trial in product(services, list_trials(state)):
+    is_found = state.figures or any(read.partner == organization for other in states for read in other.relayed)
+    planners = states if state.is_external and state.node.role == "peer" and not is_found else [state]
+    trials = [trial for planner in planners for trial in list_trials(planner) if planner.settled <= trial.asked]
+    for service, trial in product(services, trials):
         is_planned = any(organization in layout for layout in trial.layouts)
-        if not _is_plan_for(trial, service) or is_planned or trial.asked < state.settled:
+        if not _is_plan_for(trial, service) or is_planned:
             continue
         if any(_can_stand_in(service.quorum, organization, set(layout)) for layout in trial.layouts):
             reason = f"{service.name} cannot be endorsed by {state.node}"
-            evidence = f"its own endorsement plan only has {'; '.join(map(join_names, trial.layouts[:3]))}"
+            evidence = f"the endorsement plan only has {'; '.join(map(join_names, trial.layouts[:3]))}"
             link = BrokenLink("chaincode", state, reason, (service.channel,), service.contract, error=evidence)
             return replace(link, is_refusal=True, serves_clients=True)
     return None
@@ -216,7 +222,8 @@ def read_plan(states: Sequence[NodeState], service: Service, organization: str) 
         return PlanVerdict("yes", quorum=NodeQuorum(1, parts) if parts else None)
     if verdicts and all(verdict.answer == "no" for verdict in verdicts):
         return verdicts[0]
-    return PlanVerdict("unknown")
+    trials = (trial for state in peers for trial in list_trials(state) if _is_plan_for(trial, service))
+    return PlanVerdict("unknown", next((trial.detail for trial in trials if trial.reason == NOT_COMMITTED), ""))
 
 
 def _is_plan_for(trial: ClientTrial, service: Service) -> bool:

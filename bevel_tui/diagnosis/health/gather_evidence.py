@@ -16,7 +16,7 @@ from bevel_tui.diagnosis.health.judge.clients import list_entry_nodes
 from bevel_tui.diagnosis.health.judge.consensus import describe_failed_checks
 from bevel_tui.diagnosis.health.judge.evidence import Evidence, Obstacle
 from bevel_tui.diagnosis.health.lost_clusters import list_failing_clusters, list_silent_nodes
-from bevel_tui.diagnosis.health.model import Direction, Health, Partners
+from bevel_tui.diagnosis.health.model import Direction, Health, Participation, Partners
 from bevel_tui.diagnosis.health.partitions import describe_dns_failures, describe_split
 from bevel_tui.diagnosis.health.paths import list_ledger_failures, list_nodes_failing_checks
 from bevel_tui.diagnosis.health.stalls import describe_stuck_pools
@@ -59,7 +59,7 @@ def gather_evidence(
         has_halted_check=_has_halted_check(snapshot),
         silent=list_silent_nodes(snapshot, health.nodes),
         failed_checks=frozenset(state.node for state in failing),
-        testimony=chain.testimony,
+        testimony={**_vouch_for_endorsers(snapshot, health), **chain.testimony},
         never_joined=never_joined,
         joining={state.node: list_joining_channels(changing, state.node) for state in health.nodes},
         channel_members={name: list_channel_members(snapshot, network.name, name) or set() for name in health.channels},
@@ -118,6 +118,19 @@ def _list_services(shape: LedgerShape, never_joined: frozenset[LedgerNode]) -> S
     current = list_services(shape.network, [node for node in shape.nodes if node not in never_joined])
     by_channel = {service.channel: service for service in current if service.kind == "consensus"}
     return [by_channel.get(one.channel, one) if one.kind == "consensus" else one for one in shape.services]
+
+
+def _vouch_for_endorsers(snapshot: Snapshot, health: Health) -> dict[LedgerNode, Participation]:
+    """Return the testimony for the contract servers that have responded to a query through one of our peers.
+
+    Any peer of their organization may have passed the query on, so a peer is only proven if it is the only one.
+    """
+    proven = []
+    for answer in (one for one in snapshot.answers if one.contract and one.state == "answers"):
+        nodes = [state.node for state in health.nodes if state.node.organization == answer.partner]
+        peers = [node for node in nodes if node.role == "peer"]
+        proven += [node for node in nodes if node.release == f"cc-{answer.contract}" or peers == [node]]
+    return dict.fromkeys(proven, Participation("yes", "working"))
 
 
 def _describe_cuts(health: Health) -> dict[str, str]:

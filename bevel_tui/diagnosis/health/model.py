@@ -317,6 +317,17 @@ class Health:
         return self.answer == "no" and any(count.may_work_elsewhere for count in self.verdict.quorums)
 
     @property
+    def missed_nodes(self) -> tuple[NodeState, ...]:
+        """The `failed_nodes`, or else the other operators' voters that may be the ones whose votes are missing."""
+        is_short = any(channel.find_voter_problem() == "ledger-stopped-consenter" for channel in self.channels.values())
+        voters = (state for state in self.nodes if state.node.role in VOTER_ROLES)
+        unproven = tuple(state for state in voters if self.verdict.find(state.node).answer != "yes")
+        is_explained = self.failed_nodes or self.has_connected_quorum or self.unknown_voters
+        if is_explained or not (self.is_consensus_down or is_short) or not all(one.is_external for one in unproven):
+            return self.failed_nodes
+        return unproven
+
+    @property
     def sentence(self) -> str:
         """The answer and its reason, worded to follow the label "Ledger"."""
         if self.is_joined and self.answer == "no" and self.is_only_syncing:

@@ -152,7 +152,7 @@ class PathEvaluator:
             return None
         if state in self._voted_out:
             return BrokenLink("vote", state, f"{state.node} is not in the validator set", serves_clients=True)
-        return find_lost_endorser(state, self._shape.services)
+        return find_lost_endorser(state, self._shape.services, self._states)
 
     def _find_shared_key(self, state: NodeState) -> BrokenLink | None:
         """Detect a node that has another one's key. Their peers only accept whichever connects first."""

@@ -113,6 +113,11 @@ class NodeState:
         return {endpoint.host for endpoint in self.endpoints}
 
     @property
+    def is_external(self) -> bool:
+        """Whether another operator runs the node where we cannot see its pod, so that only our nodes can test it."""
+        return self.state == "unseen" and not self.node.managed
+
+    @property
     def is_working(self) -> bool:
         """Whether the node's pod is ready and all of its processes respond."""
         return self.state == "ready" and not self.unasked

@@ -14,6 +14,7 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Health, QuorumCount
 from bevel_tui.diagnosis.health.waiting_transactions import WaitingGroup
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, list_node_pods, read_shape
+from bevel_tui.diagnosis.rules.outages import ask_operators
 from bevel_tui.network.fatal_losses import list_critical_clusters
 from bevel_tui.platforms.common.checks import ValidatorRules
 from bevel_tui.platforms.common.quorums import count_majority
@@ -119,10 +120,13 @@ def _report_turns(
         place = own
         text = "Check the node's CPU, clock and log, and whether its genesis and options match the others'. To restart it, run:"
         remedy = Remedy(text, kubectl(own.node.namespace, f"delete pod {own.pod}"))
+    elif seat.state is not None and seat.is_identified:
+        place = seat.state
+        remedy = Remedy(ask_operators([place]))
     else:
         place = next((state for state in health.nodes if state.has_answered), health.nodes[0])
         remedy = _advise_on_removal(snapshot, shape, validators, seat)
-    name = own.node.release if own else f"{network.name}/{seat.address}"
+    name = place.node.release if own or seat.is_identified else f"{network.name}/{seat.address}"
     item = ClusterItem(place.cluster, "Ledger", place.node.namespace, name)
     return item.report(TURNS, " ".join(sentences), remedy, evidence=evidence)
 
@@ -153,10 +157,10 @@ def _describe_admission(health: Health, seat: Seat) -> Iterator[str]:
 
 def _advise_on_removal(snapshot: Snapshot, shape: LedgerShape, validators: ValidatorSet, seat: Seat) -> Remedy:
     if seat.state is not None:
-        owners = sorted(
-            {one.state.node.organization for one in validators.seats if one.state and not one.state.node.managed}
-        )
-        return Remedy(f"Ask the operators of {join_names(owners, most=3)} to check their validators.")
+        others = [
+            one.state for one in validators.seats if one.state and not (one.is_identified or one.state.node.managed)
+        ]
+        return Remedy(ask_operators(others, "to check their validators"))
     command = build_removal_vote(snapshot, shape.network, validators, seat.address)
     if command is None:
         text = (

@@ -141,6 +141,8 @@ def report_health(snapshot: Snapshot) -> Iterator[FindingDraft]:
             yield _report_outage(network, health)
         elif health.blocked and not (health.broken_links or relay_findings):
             yield _report_blocked_organization(network, health)
+        elif health.missed_nodes and not health.is_changing:
+            yield _report_inactive_voters(network, health)
         if health.has_grown_rounds and not (health.stuck_pools or health.packet_losses or health.unknown_voters):
             yield _report_rounds(network, health)
 
@@ -158,6 +160,8 @@ def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> 
             yield _report_lost_readiness(snapshot, state)
         elif broken.link in {"pod", "program"} and state.pod and check is None:
             yield from _report_hang(snapshot, state)
+        elif broken.link == "chaincode" and state.is_external:
+            yield _report_external_endorser(health, broken)
         elif broken.link == "state":
             yield _report_state(snapshot, network, health, broken)
         elif broken.link in _LINK_REMEDIES and check is None:
@@ -168,6 +172,15 @@ def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> 
             yield _locate_pod(state).report(
                 "NET-ANSWER", clause, _DROPPED_PACKETS, evidence=evidence, facts=_NAMES_NODE
             )
+
+
+def _report_external_endorser(health: Health, broken: BrokenLink) -> FindingDraft:
+    """Report another operator's chaincode or peer. The fix names all that have failed, so that they can be asked at once."""
+    links = [link for link in health.broken_links if link.link == "chaincode" and link.state.is_external]
+    servers = {end.node: end for link in links for end in link.far_ends or [link.state]}
+    remedy = ask_operators(list(servers.values()))
+    state = broken.state
+    return _report_at(state, "LEDGER-REQUESTS", state.node.release, broken.reason, remedy, None, [broken.error])
 
 
 def _report_state(snapshot: Snapshot, network: NetworkFacts, health: Health, broken: BrokenLink) -> FindingDraft:
@@ -364,9 +377,18 @@ def _report_blocked_organization(network: NetworkFacts, health: Health) -> Findi
     nodes = [state for state in health.nodes if state.node.organization == organization]
     place = max(nodes, key=lambda state: state.node.role == "peer")
     clause = f"clients of {organization} cannot send transactions: {health.organizations[organization].reason}"
-    remedy = f"{_advise_on_unseen_nodes(health.nodes) or _LOST_PEERS} {_SUGGEST_CHECK}"
+    unseen = [state for state in health.nodes if state.state == "unseen" and state.node.role == place.node.role]
+    remedy = f"{ask_operators(unseen) or _LOST_PEERS} {_SUGGEST_CHECK}"
     command = bevel_tui_command(network.name, "check")
     return _report_at(place, "LEDGER-REQUESTS", place.node.release, clause, remedy, command, _list_node_evidence(nodes))
+
+
+def _report_inactive_voters(network: NetworkFacts, health: Health) -> FindingDraft:
+    """Report that another operator's orderer is inactive. Raft only counts the active ones, so it may be any of them."""
+    suspects = health.missed_nodes
+    names = join_names([str(state.node) for state in suspects], "or", most=3)
+    clause = f"The Raft leader has lost contact with {names}"
+    return _report_at(suspects[0], "LEDGER-VOTERS", network.name, clause, ask_operators(suspects), None, ())
 
 
 def _report_failed_relays(snapshot: Snapshot, network: NetworkFacts, health: Health) -> Iterator[FindingDraft]:
@@ -467,15 +489,26 @@ def _advise_on_partition(nodes: Sequence[NodeState], outcomes: set[HopOutcome]) 
         remedy = f"{CHECK_MTU if outcomes else _LINK_OR_NODES} {remedy}"
     if any(state.node.role == "validator" for state in nodes):
         remedy += " If they can, restart a node that has lost its peers."
-    if question := _advise_on_unseen_nodes(nodes):
+    if question := ask_operators(
+        [state for state in nodes if state.state == "unseen"], "whether their nodes are running"
+    ):
         remedy += f" {question}"
     test = _SUGGEST_CHECK if outcomes else "To test the link, run:"
     return f"{remedy} {test}"
 
 
-def _advise_on_unseen_nodes(nodes: Sequence[NodeState]) -> str:
-    unseen = sorted({state.node.organization for state in nodes if state.state == "unseen"})
-    return f"Ask the operators of {', '.join(unseen)} whether their nodes are running." if unseen else ""
+def ask_operators(states: Sequence[NodeState], request: str = "") -> str:
+    """Return a sentence that says whom to ask about nodes that we cannot repair, or "" if there are none.
+
+    By default, it asks for the nodes to be running.
+    """
+    owners = sorted({state.node.organization for state in states})
+    noun = "operator" if len(owners) == 1 else "operators"
+    request = (
+        request
+        or f"to check that {join_node_names(states)} {'is' if len(states) == 1 else 'are'} running and reachable"
+    )
+    return f"Ask the {noun} of {join_names(owners)} {request}." if owners else ""
 
 
 def _report_stuck_pools(network: NetworkFacts, health: Health) -> FindingDraft:
@@ -523,16 +556,15 @@ def _report_rounds(network: NetworkFacts, health: Health) -> FindingDraft:
 
 def _advise_on_rounds(voters: Sequence[NodeState]) -> str:
     remedy = "Restart all validators at the same time, which resets their timeouts."
-    foreign = sorted({state.node.organization for state in voters if not state.node.managed})
-    if foreign:
-        remedy += f" Ask the operators of {join_names(foreign, most=3)} to restart theirs too."
+    if request := ask_operators([state for state in voters if not state.node.managed], "to restart theirs too"):
+        remedy += f" {request}"
     return f"{remedy} To restart them, deploy again:"
 
 
 def _report_outage(network: NetworkFacts, health: Health) -> FindingDraft:
     reporting = [state for state in health.nodes if state.figures]
     reporting.sort(key=lambda state: state.node.role != "validator")
-    place = (health.failed_nodes or reporting or health.nodes)[0] if health.stopped else health.broken_links[0].state
+    place = (health.missed_nodes or reporting or health.nodes)[0] if health.stopped else health.broken_links[0].state
     remedy, command = _advise_on_outage(network, health, place)
     evidence = [f"stopped: {name}" for name in health.stopped]
     evidence += dict.fromkeys(broken.error for broken in health.broken_links if broken.check and broken.error)
@@ -546,6 +578,8 @@ def _report_outage(network: NetworkFacts, health: Health) -> FindingDraft:
 
 
 def _advise_on_outage(network: NetworkFacts, health: Health, place: NodeState) -> tuple[str, ShellCommand | None]:
+    if request := ask_operators([state for state in health.missed_nodes if not state.node.managed]):
+        return f"{request} {_SUGGEST_CHECK}", bevel_tui_command(network.name, "check")
     if health.failed_nodes:
         return "Get these nodes running again. Check their events and logs for the cause.", None
     if health.unknown_voters and health.has_grown_rounds:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import time
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property, partial
 from itertools import count, starmap
@@ -21,7 +21,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.endpoint_addresses import find_gateway_step, locate_endpoints
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.nodes.health_evidence import query_ledger
-from bevel_tui.clusters.nodes.node_queries import NO_ANSWERS, NodeAnswers, recount_requests
+from bevel_tui.clusters.nodes.node_queries import NO_ANSWERS, NodeAnswers, query_contracts, recount_requests
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.health.broken_path import list_all_path_pods
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
@@ -41,7 +41,7 @@ from bevel_tui.reachability.ledger_facts import read_facts
 from bevel_tui.reachability.trace.failures import is_traceable
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.snapshot import LedgerMetrics, ListedVoters, NetworkFacts, Snapshot
+from bevel_tui.records.snapshot import LedgerMetrics, ListedVoters, NetworkFacts, ProcessQueryResult, Snapshot
 from bevel_tui.records.steps import CheckStep, Endpoint
 from bevel_tui.tasks import gather_or_stop, run_tasks
 
@@ -53,6 +53,9 @@ if TYPE_CHECKING:
 _NODE_QUERY_INTERVAL = 10.0
 #: while the network is healthy, run cross-organization reads only every Nth round, because the nodes log them
 _RELAY_ROUNDS = 5
+#: Seconds before a contract that has timed out is queried again. Its peer commits no block while a query is waiting
+#: [hyperledger/fabric: core/endorser/endorser.go].
+_HUNG_CONTRACT_SECONDS = 120.0
 #: seconds that the checks get beyond one timeout, or after the nodes' responses, if these already explain an outage
 _SPARE_SECONDS = 2.0
 
@@ -148,6 +151,8 @@ async def query_nodes_once(watching: CheckedClusters, network: str, *, relays: b
     read_voters = partial(_read_voters, watching, network)
     earlier = watching.nodes.get(network, NO_ANSWERS)
     snapshot, facts = await query_ledger(watching.now(), recorded, clients, read_voters, earlier, relays=relays)
+    if relays or not any(answer.contract for answer in snapshot.answers):
+        snapshot = await _query_external_contracts(snapshot, facts, clients, earlier)
     if facts.voters == recorded.voters:
         watching.voters.pop(network, None)
     else:
@@ -158,6 +163,21 @@ async def query_nodes_once(watching: CheckedClusters, network: str, *, relays: b
         snapshot = replace(snapshot, clusters=watching.now().clusters)
     # callers ask what the responses alone show, and a copy would have to be evaluated again
     return evaluate_health(replace(snapshot, checks=()) if snapshot.checks else snapshot, facts)
+
+
+async def _query_external_contracts(
+    snapshot: Snapshot, network: NetworkFacts, clients: Mapping[str, KubeClient], earlier: NodeAnswers
+) -> Snapshot:
+    """Add the responses of other operators' contracts, which we can only reach through our own nodes."""
+    timeouts = [answer for answer in earlier.answers if answer.contract and answer.has_timed_out]
+    recent = [answer for answer in timeouts if time.time() - (answer.asked or 0.0) < _HUNG_CONTRACT_SECONDS]
+    snapshot = _add_answers(snapshot, recent)
+    answers = await query_contracts(evaluate_health(snapshot, network), network, clients, only_external=True)
+    return _add_answers(snapshot, answers)
+
+
+def _add_answers(snapshot: Snapshot, answers: Sequence[ProcessQueryResult]) -> Snapshot:
+    return replace(snapshot, answers=(*snapshot.answers, *answers)) if answers else snapshot
 
 
 async def _measure_broken_paths(watching: CheckedClusters, network: str) -> bool:

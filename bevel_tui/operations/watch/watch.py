@@ -55,6 +55,7 @@ from bevel_tui.plan.decide.command import Planner, make_caching_planner
 from bevel_tui.plan.network_facts import build_network_facts, rename_clusters
 from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.stored_records import NETWORK_KEY, StoredHistory, list_stopped_presets
+from bevel_tui.plan.ownership import list_own_clusters
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code
@@ -592,11 +593,13 @@ class Watching:
 
     def _list_shown_feeds(self) -> tuple[ClusterFeed, ...]:
         """Return the feeds to include in the snapshot: the networks' clusters in the order of their presets, and any
-        contexts that the user specified.
+        contexts that the user specified. Another operator's cluster is only included if it can be read.
         """
         shown: dict[ContextChoice, ClusterFeed] = {}
         for network in self._documents.values():
+            own = list_own_clusters(network)
             feeds = self._match_feeds(network)
+            feeds = {name: feed for name, feed in feeds.items() if name in own or feed.access.state == "ok"}
             shown |= {feeds[one.name].way: feeds[one.name] for one in network.clusters if one.name in feeds}
         named_ways = self._list_named_ways()
         shown |= {way: feed for way, feed in self.feeds.items() if way in named_ways}

@@ -84,6 +84,7 @@ class ReadOutcome(NamedTuple):
 
     state: ProcessState
     detail: str = ""
+    has_timed_out: bool = False
 
 
 @dataclass(frozen=True, slots=True)

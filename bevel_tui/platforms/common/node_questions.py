@@ -80,6 +80,9 @@ class QuestionSession(Protocol):
     async def read_secret(self, name: str) -> Mapping[str, bytes]:
         """Return the data of a Secret in the node's namespace. Raise NotAskedError."""
 
+    async def read_config_map(self, name: str) -> Mapping[str, str]:
+        """Return the data of a ConfigMap in the node's namespace, or nothing if it cannot be read."""
+
     async def share(self, open_shared: Callable[[QuestionSession], AbstractAsyncContextManager[_Shared]]) -> _Shared:
         """Enter `open_shared(self)` for the rest of the round. Every caller gets the same value or error."""
 

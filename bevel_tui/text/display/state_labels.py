@@ -52,6 +52,7 @@ _STATES: dict[str, tuple[str, str, str, str]] = {
     "absent": ("not installed", "·", ".", "dim"),
     "stopped": ("stopped", "■", "#", "dim"),
     "affected": ("affected", "◌", "o", "dim"),
+    "external": ("external", "-", "-", "dim"),
     CAUSE: ("cause", "✗", "x", "reverse bold red"),
     SUSPECT: ("suspected", "!", "!", "reverse yellow"),
 }

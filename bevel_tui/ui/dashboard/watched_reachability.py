@@ -39,7 +39,7 @@ def _build_grid(snapshot: Snapshot, explanations: Sequence[CauseList]) -> LinkGr
     """Build the grid for all clusters of the watched networks, including those that cannot be read."""
     clusters = list(dict.fromkeys(name for network in snapshot.networks for name in network.clusters))
     unreadable = {one.cluster for one in snapshot.clusters if one.access.state not in ("ok", "connecting")}
-    away = [name for name in clusters if name in unreadable or name in snapshot.unseen]
+    away = [name for name in clusters if name in {*unreadable, *snapshot.unseen, *snapshot.external}]
     checks = list(snapshot.checks)
     for explanation in explanations:
         checks = explain_checks(checks, snapshot, explanation)

@@ -128,7 +128,7 @@ def _describe_running_node(state: NodeState, participation: Participation, healt
     if participation.answer == "no":
         return NodeCondition("failed", "faulty", participation.reason)
     if any(figures.has_leader is False for figures in state.figures):
-        return NodeCondition(AFFECTED if health.failed_nodes else "warning", "no leader")
+        return NodeCondition(AFFECTED if health.missed_nodes else "warning", "no leader")
     if participation.answer == "unknown":
         return NodeCondition("ok", "running", "not checked yet")
     return NodeCondition("ok", "leader" if any(figures.is_leader for figures in state.figures) else "healthy")

@@ -1,6 +1,10 @@
 """Summarize the state of each cluster and organization, for the dashboard and `bevel-tui status`.
 
 Each row shows the worst known state. Objects that cannot be read count as ``unknown``, never as ``ok``.
+
+Another operator's cluster is not meant to be read. Its rows are ``external``, unless our nodes have found a fault there.
+An organization that only suffers from such a fault is ``affected``. If we can't tell who has it, each candidate is a
+``suspect``.
 """
 
 from __future__ import annotations
@@ -15,6 +19,7 @@ from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.relations.argocd_releases import argocd_releases
 from bevel_tui.diagnosis.relations.ledger_nodes import index_pods
 from bevel_tui.diagnosis.relations.network_presence import is_stopped
+from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.gateways.external_dns_annotations import TARGETS, announced
 from bevel_tui.records.objects import KubeService, Workload
@@ -24,10 +29,12 @@ from bevel_tui.text.display.tally import CheckTally, count_outcomes
 from bevel_tui.views.snapshots import object_health
 from bevel_tui.views.snapshots.one_network import find_network_name
 
-State = Literal["ok", "waiting", "warning", "failed", "unknown", "absent", "stopped"]
+State = Literal["ok", "waiting", "warning", "failed", "unknown", "absent", "stopped", "affected", "suspect", "external"]
 
-#: states from worst to best; ``stopped`` is last so that a stopped network does not mask those running next to it
-_ORDER: tuple[State, ...] = ("failed", "unknown", "warning", "waiting", "absent", "ok", "stopped")
+#: states from worst to best; the last two must not mask the networks and clusters that run next to them
+_ORDER: tuple[State, ...] = (
+    "failed", "unknown", "warning", "suspect", "affected", "waiting", "absent", "ok", "stopped", "external",
+)  # fmt: skip
 #: nodes are not read at the same instant, so healthy ones can differ by this many blocks
 _BLOCKS_IN_FLIGHT = 2
 _ENDED_PHASES = frozenset({"Succeeded", "Failed"})
@@ -122,7 +129,11 @@ def overview(snapshot: Snapshot, diagnosis: Diagnosis, *, unfinished: Collection
     """
     stopped = tuple(network.name for network in snapshot.networks if is_stopped(snapshot, network))
     findings = [f for f in diagnosis.findings if not _is_awaiting_resume(snapshot, diagnosis, f, unfinished)]
-    rows = tuple(_build_cluster_row(snapshot, cluster, findings, stopped, unfinished) for cluster in snapshot.clusters)
+    external = snapshot.external
+    theirs = [finding for finding in findings if diagnosis.chain(finding)[-1].cluster in external]
+    ours = [finding for finding in findings if finding not in theirs]
+    rows = tuple(_build_cluster_row(snapshot, one, ours, theirs, stopped, unfinished) for one in snapshot.clusters)
+    rows += tuple(_build_external_row(snapshot, name, context, theirs) for name, context in external.items())
     rows += tuple(_build_missing_cluster_row(name, context) for name, context in snapshot.unseen.items())
     return Overview(
         tuple(network.name for network in snapshot.networks),
@@ -147,6 +158,32 @@ def _build_missing_cluster_row(name: str, context: str) -> ClusterRow:
     none = (0, 0)
     note = f"not read: the kubeconfig has no context {context}"
     return ClusterRow(name, context, "unknown", note, "", False, none, (), none, none, none, ())
+
+
+def _build_external_row(snapshot: Snapshot, name: str, context: str, findings: Sequence[Finding]) -> ClusterRow:
+    """Return the row for another operator's cluster, with the faults that show from our side."""
+    none = (0, 0)
+    rows = []
+    states: list[State] = []
+    for place in (place for place in places(snapshot, name) if place.organization):
+        health = evaluate_health(snapshot, find_network(snapshot, place))
+        missed = {state.node for state in health.missed_nodes if state.node.organization == place.organization}
+        # A finding about the whole ledger has only one location, although it concerns every missed node.
+        own_findings = [one for one in findings if (missed if one.name == place.network else belongs(one, place))]
+        counts = Counter(finding.severity for finding in own_findings)
+        state = _evaluate_findings(own_findings, otherwise="external")
+        states.append(state)
+        if own_findings and missed and not _is_certainly_missing(health, missed):
+            state = "suspect"
+        rows.append(OrganizationRow(place, state, none, none, None, None, counts["error"], counts["warning"]))
+    return ClusterRow(name, context, worst(states), "", "", False, none, (), none, none, none, tuple(rows))
+
+
+def _is_certainly_missing(health: Health, nodes: set[LedgerNode]) -> bool:
+    """Return whether `nodes` have failed, are the only candidates, or would be enough to restore a lost quorum."""
+    if health.failed_nodes or len(nodes) == len(health.missed_nodes):
+        return True
+    return any(count.answer == "no" and count.service.quorum.is_met(count.working | nodes) for count in health.quorums)
 
 
 def places(snapshot: Snapshot, cluster: str) -> tuple[OverviewPlace, ...]:
@@ -187,6 +224,7 @@ def _build_cluster_row(
     snapshot: Snapshot,
     cluster: ClusterSnapshot,
     findings: Sequence[Finding],
+    external_findings: Sequence[Finding],
     stopped: Container[str],
     unfinished: Container[str],
 ) -> ClusterRow:
@@ -194,6 +232,8 @@ def _build_cluster_row(
     rows = []
     for place in places(snapshot, cluster.cluster):
         row = _build_organization_row(snapshot, cluster, place, findings)
+        if row.state != "failed" and _is_blocked(snapshot, cluster, place):
+            row = replace(row, state=_evaluate_blocked(snapshot, row, external_findings))
         if place.network in unfinished and row.state == "failed" and not row.errors:
             row = replace(row, state="waiting")
         if place.network in stopped and row.state in {"absent", "waiting"}:
@@ -242,8 +282,6 @@ def _build_organization_row(
     elif state == "ok":
         state = _evaluate_counts((ready, pods), releases, has_started=has_started)
     health = evaluate_health(snapshot, find_network(snapshot, place))
-    if state != "failed" and _is_blocked(snapshot, cluster, place):
-        state = "warning" if health.is_only_syncing else "failed"
     pods += _count_missing_pods(cluster, place, health)
     counts = Counter(finding.severity for finding in own_findings)
     height, peers = summarize_metrics(list_node_metrics(snapshot, place))
@@ -266,6 +304,13 @@ def _is_blocked(snapshot: Snapshot, cluster: ClusterSnapshot, place: OverviewPla
     """
     blocked = evaluate_health(snapshot, find_network(snapshot, place)).blocked
     return cluster.access.state == "ok" and place.organization in blocked
+
+
+def _evaluate_blocked(snapshot: Snapshot, row: OrganizationRow, external_findings: Sequence[Finding]) -> State:
+    network = find_network(snapshot, row.place)
+    if any(one.severity == "error" and one.cluster in network.clusters for one in external_findings):
+        return worst((row.state, "affected"))
+    return "warning" if evaluate_health(snapshot, network).is_only_syncing else "failed"
 
 
 def _has_node_without_channel(health: Health, place: OverviewPlace) -> bool:
@@ -337,11 +382,11 @@ def summarize_metrics(figures: Sequence[LedgerMetrics]) -> tuple[int | None, int
     return height, min((one.peers for one in figures if one.peers is not None), default=None)
 
 
-def _evaluate_findings(findings: Iterable[Finding]) -> State:
+def _evaluate_findings(findings: Iterable[Finding], otherwise: State = "ok") -> State:
     severities = {finding.severity for finding in findings}
     if "error" in severities:
         return "failed"
-    return "warning" if "warning" in severities else "ok"
+    return "warning" if "warning" in severities else otherwise
 
 
 def _list_gateway_addresses(snapshot: Snapshot, cluster: ClusterSnapshot) -> tuple[str, ...]:

@@ -228,10 +228,10 @@ async def test_clusters_of_others_need_no_context(east: RunningSandbox) -> None:
     contexts = (context_of(east), "nowhere")
     clusters = [c.model_copy(update={"context": at}) for c, at in zip(network.clusters, contexts, strict=True)]
     network = network.model_copy(update={"clusters": tuple(clusters)})
-    for mine, states, unseen in (((), ["ok", "no-context"], {}), (("supplychain",), ["ok"], {"west": "nowhere"})):
+    for mine, states, external in (((), ["ok", "no-context"], {}), (("supplychain",), ["ok"], {"west": "nowhere"})):
         seen = await api.snapshot([seen_by(network, mine)], kubeconfig=str(east.kubeconfig))
         assert [cluster.access.state for cluster in seen.clusters] == states
-        assert seen.unseen == unseen
+        assert (seen.unseen, seen.external) == ({}, external)
 
 
 async def test_a_missing_kubeconfig_is_named_as_the_cause(tmp_path, monkeypatch):

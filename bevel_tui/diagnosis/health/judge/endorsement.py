@@ -98,6 +98,8 @@ class EndorsementJudge:
             verdict = self._judge_plan(service, organization, cluster, reachable)
         else:
             verdict = self._judge_gossip(service, organization, cluster, reachable)
+        if verdict.answer == "unknown" and plan.reason:
+            return Availability("unknown", plan.reason)
         if verdict.answer == "yes" and not service.quorum.is_met(reachable - self._list_obstructed(organization)):
             return Availability("unknown", f"{organization} may be unable to connect to enough endorsers")
         return verdict
@@ -179,7 +181,7 @@ class EndorsementJudge:
         """
         states = self._members.states
         missed_count = len(peers) - count_seen(own)
-        confirmed = {node for node, state in states.items() if state.state == "ready" and node.role != "peer"}
+        confirmed = {node for node in self._members.list_working(self._service) if node.role != "peer"}
         confirmed |= {report.source.node for report in own}
         if missed_count <= 0:  # the count includes peers outside the preset, so each peer needs some other evidence
             confirmed |= {peer for peer in peers if states[peer].state == "ready" or states[peer].figures}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Sequence
 from contextlib import suppress
 from functools import partial
 
@@ -18,6 +19,7 @@ from bevel_tui.network.context_option import use_operator_settings
 from bevel_tui.network.defaults import is_resolved, resolve_defaults
 from bevel_tui.network.history import RecordedState
 from bevel_tui.network.model import Network
+from bevel_tui.network.ownership import managed_organizations, seen_by
 from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.operations.connections import open_clusters
 from bevel_tui.plan import network_facts
@@ -25,6 +27,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.gateways import auto_domains
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.observed_state import ObservedState
+from bevel_tui.plan.observed.operators import read_operators
 from bevel_tui.plan.observed.recorded_state_loader import load_recorded_state
 from bevel_tui.plan.observed.stored_records import select_founding
 from bevel_tui.plan.ownership import list_own_clusters
@@ -77,10 +80,15 @@ async def read_running_defaults(network: Network, kubeconfig: str | None = None)
 async def read_deployed_network(network: Network, kubeconfig: str | None = None) -> Network | None:
     """Return the preset stored in the network's clusters, using the contexts of `network`.
 
-    Return None if none of the clusters that respond has one.
+    An organization that the responding clusters record as someone else's is not managed, just as with ``--as``.
+    Return None if none of them has a preset.
     """
-    deployed = await _read_first_inventory(network, kubeconfig)
-    return None if deployed is None else use_operator_settings(network, deployed)
+    histories = await _read_histories(network, kubeconfig)
+    deployed = _select_preset(network.name, histories)
+    if deployed is None:
+        return None
+    deployed = use_operator_settings(network, deployed)
+    return seen_by(deployed, _list_operated(network.name, histories).intersection(managed_organizations(deployed)))
 
 
 async def read_deployed_plan(network: Network, kubeconfig: str | None = None) -> Plan | None:
@@ -109,11 +117,21 @@ async def _read_first_inventory(network: Network, kubeconfig: str | None) -> Net
 
     If no cluster has a current inventory, fall back to the inventory of a stopped network or a backup.
     """
-    histories = await _read_histories(network, kubeconfig)
+    return _select_preset(network.name, await _read_histories(network, kubeconfig))
+
+
+def _select_preset(name: str, histories: Sequence[recorded_state_store.StoredHistory]) -> Network | None:
     with suppress(BevelError):  # written by a newer version; the command reports that
         if recorded_state_store.select_inventory(histories):
-            return recorded_state_store.load_last_preset(network.name, histories)
+            return recorded_state_store.load_last_preset(name, histories)
     return None
+
+
+def _list_operated(name: str, histories: Sequence[recorded_state_store.StoredHistory]) -> set[str]:
+    """Return all organizations of the operators of these clusters, or none if a record is unreadable."""
+    with suppress(BevelError):
+        return set[str]().union(*read_operators(name, histories).values())
+    return set()
 
 
 async def _read_histories(network: Network, kubeconfig: str | None) -> list[recorded_state_store.StoredHistory]:
@@ -130,7 +148,9 @@ async def _read_histories(network: Network, kubeconfig: str | None) -> list[reco
                 for read in asyncio.as_completed(tasks):
                     histories.append(await read)
                     current = [one for one in histories if one.inventory and not one.inventory_backup]
-                    if 2 * len(current) > len(used):  # any majority has the newest inventory
+                    # Any majority has the newest inventory, but only of the operators that it belongs to.
+                    is_complete = _list_operated(network.name, current).issuperset(managed_organizations(network))
+                    if is_complete and 2 * len(current) > len(used):
                         break
                     if current and limit.when() is not None:  # the limit is paused during a login
                         limit.reschedule(asyncio.get_running_loop().time() + _GRACE_SECONDS)

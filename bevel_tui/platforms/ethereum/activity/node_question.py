@@ -33,7 +33,7 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import LedgerMetrics
 
 _NEWEST_BLOCK: RpcCall = ("eth_getBlockByNumber", ["latest", False])
-_ENODE = re.compile(r"enode://([0-9a-fA-F]{128})@")
+_ENODE = re.compile(r"enode://([0-9a-fA-F]{128})@([\w.-]*)")
 #: how many nodes are asked for earlier blocks; the second one stands in if the first does not respond
 _READERS = 2
 #: a node that is this many blocks behind was only asked a moment earlier
@@ -120,6 +120,8 @@ class _NodeInterview:
         self._activity = await self._blocks.add_history(self._activity)
         if not self._activity.blocks[-1].validators:
             self._activity = await self._add_listed_validators(self._activity)
+        if not all(one.managed for one in self._session.network.organizations):
+            self._activity = await self._add_peer_addresses(self._activity)
         if self._activity.overdue or _are_full(self._activity.blocks):
             self._activity = await self._blocks.add_senders(self._activity)
         if rank == 0 and not self._activity.changes:
@@ -183,6 +185,15 @@ class _NodeInterview:
             if isinstance(listed, list) and listed and all(map(parse_address, listed)):
                 return replace(activity, validators=tuple(sorted(map(parse_address, listed))))
         return replace(activity, untested=(*activity.untested, "the validators, because the blocks do not list them"))
+
+    async def _add_peer_addresses(self, activity: ChainActivity) -> ChainActivity:
+        """Add whose key each host has. The deployment has written the other operators' nodes to the list of peers."""
+        data = await self._session.read_config_map("besu-peers" if self._is_besu else "quorum-peers")
+        keys = {host: key for key, host in _ENODE.findall(data.get("static-nodes.json", ""))}
+        calls: list[RpcCall] = [("web3_sha3", [f"0x{key}"]) for key in keys.values()]
+        digests = await self._connection.read_results(calls) if calls else []
+        addresses = map(_derive_address, keys.values(), digests)
+        return replace(activity, peer_addresses=dict(zip(keys, addresses, strict=True)))
 
     async def _add_details(
         self, activity: ChainActivity, replies: Mapping[str, RpcReply], figures: Sequence[LedgerMetrics]

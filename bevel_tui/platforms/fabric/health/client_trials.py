@@ -39,6 +39,7 @@ from bevel_tui.records.client_trials import (
     CHANNEL_LOGGER,
     NO_CHANNEL,
     NO_PLAN,
+    NOT_COMMITTED,
     NOT_MEMBER,
     NOT_WRITER,
     UNKNOWN_CLIENT,
@@ -200,7 +201,7 @@ class _ChannelClient:
     def _add_known_peers(self, trial: ClientTrial, everyone: bytes, endorsers: bytes) -> ClientTrial:
         if discovery_messages.read_error(endorsers).startswith(_NOT_COMMITTED):
             detail = f"chaincode {trial.contract} is not committed in channel {self.channel}"
-            return replace(trial, outcome="unasked", reason="not-committed", detail=detail)
+            return replace(trial, outcome="unasked", reason=NOT_COMMITTED, detail=detail)
         ids = list_custom_msp_ids(self.session.network)
         capable = discovery_messages.read_peers(endorsers)
         peers = discovery_messages.read_peers(everyone)

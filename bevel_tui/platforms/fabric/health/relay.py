@@ -95,7 +95,7 @@ def _classify_relay_error(read: RelayedRead, error: GrpcError, refusal: str, *, 
     if error.status == Status.UNKNOWN:  # the chaincode's own error
         return ReadOutcome("answers")
     if error.status == Status.DEADLINE_EXCEEDED:
-        return ReadOutcome("silent", error.message)
+        return ReadOutcome("silent", error.message, has_timed_out=True)
     if error.status == Status.UNAVAILABLE and refusal and not read.contract:
         return ReadOutcome("unasked" if _REJECTED_BY_PEER in refusal else "silent", refusal)
     if error.status == Status.ABORTED and _NOT_INITIALIZED not in refusal:  # the peer was reached but failed

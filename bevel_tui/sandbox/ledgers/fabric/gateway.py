@@ -198,8 +198,13 @@ def evaluate(world: World, component: Component, request: bytes) -> bytes:
     call = _read_call(world, component, signed, read_bytes(signed, 1, 2))
     targets = {msp.decode(errors="replace") for msp in read_fields(request).get(4, ())}
     peers, failures = _find_peers(world, call, component, targets)
+    # The gateway only tries the peers that have announced the chaincode [internal/pkg/gateway/registry.go].
+    failures = [failure for failure in failures if f"chaincode {call.chaincode} not found".encode() not in failure]
+    if not peers and not failures:
+        message = f"no peers available to evaluate chaincode {call.chaincode} in channel {call.channel_name}"
+        raise GrpcError(Status.FAILED_PRECONDITION, message)
     if not peers:
-        is_unreachable = bool(failures) and _NO_CONNECTION.encode() in failures[-1]
+        is_unreachable = _NO_CONNECTION.encode() in failures[-1]
         raise _build_endorsement_error(failures, Status.UNAVAILABLE if is_unreachable else Status.ABORTED)
     return encode((1, _encode_response(world, call)))
 
