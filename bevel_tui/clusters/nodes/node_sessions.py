@@ -27,7 +27,7 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import LedgerMetrics, Snapshot
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
-from bevel_tui.tasks import gather_all, gather_or_stop, stop_tasks
+from bevel_tui.tasks import SharedResults, gather_all, gather_or_stop
 
 _Shared = TypeVar("_Shared")
 #: With more lines than a log can have, the limit in bytes selects its beginning.
@@ -47,14 +47,12 @@ class SharedResources:
     """The resources of one round, each opened by its first user and closed when the round ends."""
 
     def __init__(self) -> None:
-        self._tasks: dict[Hashable, asyncio.Future[Any]] = {}
+        self._values = SharedResults[Any]()
         self._stacks: dict[Hashable, AsyncExitStack] = {}
 
     async def load(self, key: Hashable, load_value: Callable[[], Awaitable[_Shared]]) -> _Shared:
         """Return the value for `key`. A caller that is cancelled does not cancel the others."""
-        if key not in self._tasks:
-            self._tasks[key] = asyncio.ensure_future(load_value())
-        value: _Shared = await asyncio.shield(self._tasks[key])
+        value: _Shared = await self._values.get(key, load_value)
         return value
 
     async def enter(self, owner: Hashable, resource: AbstractAsyncContextManager[_Shared]) -> _Shared:
@@ -63,7 +61,7 @@ class SharedResources:
 
     async def close(self) -> None:
         """Close everything. Owners are closed concurrently, because each port costs a round trip."""
-        await stop_tasks(*self._tasks.values())
+        await self._values.close()
         await gather_all(stack.aclose() for stack in self._stacks.values())
 
 
