@@ -278,9 +278,9 @@ def test_a_refusal_that_a_run_has_outdated_keeps_the_incident_open():
     assert watch.play(healthy()) == [("ok", "The incident is resolved: the network is healthy.")]
 
 
-def report_log(**facts):
+def report_log(code="POD-LOG", **facts):
     return Finding(
-        code="POD-LOG",
+        code=code,
         severity="error",
         cause="A log line.",
         remedy="",
@@ -298,7 +298,7 @@ def list_cause_codes(watch):
 def test_an_outages_symptom_does_not_replace_its_cause_during_the_repair():
     east = lose_quorum().clusters[0]
     repairing = change_east(lose_quorum(), objects={**east.objects, "Lease": (make_lease(east.now),)})
-    findings = (report_log(claim="no-leader"), *diagnose(lose_quorum()).findings)
+    findings = (report_log("FAB-LEADER"), *diagnose(lose_quorum()).findings)
     watch = WatchedHistory(healthy(), lose_quorum())
     watch.play(repairing, Diagnosis(findings=findings))
     assert list_cause_codes(watch) == {"WL-ZERO"}
@@ -336,5 +336,5 @@ def test_a_symptom_is_a_cause_if_nothing_was_repaired():
     watch.play(take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY))
     restarting = replace_orderers(is_ready=False)
     watch.play(restarting)
-    watch.play(restarting, Diagnosis(findings=(report_log(claim="no-leader"),)))
-    assert list_cause_codes(watch) == {"POD-LOG"}
+    watch.play(restarting, Diagnosis(findings=(report_log("FAB-LEADER"),)))
+    assert list_cause_codes(watch) == {"FAB-LEADER"}
