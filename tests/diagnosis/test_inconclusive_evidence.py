@@ -45,6 +45,13 @@ def test_the_start_of_one_node_excuses_no_halt():
     assert (health.answer, health.has_grown_rounds) == ("no", False)
 
 
+@pytest.mark.parametrize(("age", "is_skipped"), [(300, True), (-300, False)], ids=["overdue", "future"])
+def test_no_block_is_awaited_from_a_chain_that_is_known_to_have_stopped(age, is_skipped):
+    network = describe_network(*BESU)
+    health = evaluate_health(take_snapshot(network, besu_pages(per_cluster(5, 5), per_cluster(age, age))), network)
+    assert _can_skip_block_wait(health) == is_skipped
+
+
 def test_a_network_that_a_run_changes_keeps_its_readings(monkeypatch):
     monkeypatch.setattr("bevel_tui.diagnosis.health.evaluate.is_run_active", lambda *_: True)
     network = describe_network(*BESU)

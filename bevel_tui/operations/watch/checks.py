@@ -274,7 +274,12 @@ def _can_skip_block_wait(health: Health) -> bool:
     )
     has_figures = any(state.figures for state in health.nodes)
     is_explained = bool(health.failed_nodes or health.is_split or (is_short_of_voters and has_figures))
-    return _has_current_nodes(health) or is_explained
+    return _has_current_nodes(health) or is_explained or _is_block_ruled_out(health)
+
+
+def _is_block_ruled_out(health: Health) -> bool:
+    """Return whether a block is known not to come, because the chain has stopped or a node has no peers."""
+    return health.is_consensus_down or any(broken.link == "peers" for broken in health.broken_links)
 
 
 def _has_current_nodes(health: Health) -> bool:
