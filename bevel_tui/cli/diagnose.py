@@ -103,7 +103,8 @@ def get_snapshot(
     networks, contexts, namespaces = options.choose_scope(file, preset)
     if file is not None:
         return api.load_snapshot(file), None
-    with open_preview() as show:
+    name = networks[0].name if networks else None
+    with open_preview(name) as show:
         snapshot = run_blocking(
             api.snapshot(
                 networks,
@@ -115,7 +116,7 @@ def get_snapshot(
                 probe_others=probe_others,
             )
         )
-    return snapshot, networks[0].name if networks else None
+    return snapshot, name
 
 
 @contextmanager

@@ -12,8 +12,10 @@ from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.records.checks import LINK_CHECK, CheckResult
 from bevel_tui.records.client_trials import ClientTrial
+from bevel_tui.records.findings import Diagnosis, Facts
 from bevel_tui.records.network_record import HOME, UNFINISHED, inventory_name
 from bevel_tui.records.snapshot import ClusterSnapshot, ProcessQueryResult, Snapshot
+from bevel_tui.views.snapshots.overview import overview
 from tests.diagnosis.ledger_snapshots import NOW, describe_network, read_line
 from tests.diagnosis.test_real_faults import read
 
@@ -116,6 +118,23 @@ def test_scaling_to_zero_is_not_told_by_its_symptom():
     assert [cause.sentence for cause in causes if cause.finding.cluster == "north"] == [
         "bank/peer0 in north: scaled to 0."
     ]
+
+
+def test_an_organization_that_only_logs_a_partners_failure_is_not_marked():
+    snapshot = read(HUNG_SERVER)
+    diagnosis = diagnose(snapshot)
+    (root,) = diagnosis.roots
+    report = root.model_copy(update={"cluster": "north", "namespace": "bank-net", "caused_by": root.id})
+    findings = (*diagnosis.findings, report.with_facts(Facts(is_from_ready_pod=True)))
+    rows = overview(snapshot, Diagnosis(findings=findings)).clusters
+    assert {row.cluster: row.state for row in rows} == {"east": "failed", "west": "ok", "north": "ok"}
+
+
+def test_a_clusters_warning_has_a_reason():
+    snapshot = read("fabric-harmless-changes")
+    snapshot = change_cluster(snapshot, "east", access=replace(snapshot.cluster("east").access, latency=5.9))
+    east = overview(snapshot, diagnose(snapshot)).clusters[0]
+    assert (east.state, east.reason) == ("warning", "The API server is responding slowly")
 
 
 def diagnose_blocked_links(*links):

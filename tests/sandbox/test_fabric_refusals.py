@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import asyncio
 from pathlib import Path
 
 from bevel_tui import api
+from bevel_tui.clusters.nodes import node_queries
 from bevel_tui.diagnosis.health.client_trials import describe_untested, list_trials
 from bevel_tui.operations.watch.checks import query_nodes_once
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
@@ -69,3 +71,39 @@ async def test_a_forbidden_secret_means_not_tested(deployed):
     assert describe_untested(health.nodes) == (
         "requests as a client of carrier, because you need permission to get Secrets in namespace carrier-net"
     )
+
+
+@with_deployed_copy(PRESET)
+async def test_lost_connections_to_all_peers_are_tried_again(deployed):
+    lost = set()
+
+    def lose_first_connection(request):
+        if request.path.endswith("/portforward") and request.query["ports"] == "7051" and request.path not in lost:
+            lost.add(request.path)
+            raise ApiRefusal(404, "lost", reason="NotFound")
+
+    for cluster in deployed.sandbox.clusters.values():
+        cluster.faults.append(lose_first_connection)
+    async with api.watch([deployed.network], kubeconfig=deployed.options.kubeconfig) as watching:
+        await watching.settled(30.0)
+        health = await query_nodes_once(watching, deployed.network.name)
+    assert lost and (health.answer, describe_untested(health.nodes)) == ("yes", "")
+
+
+@with_deployed_copy(PRESET)
+async def test_timeouts_behind_a_slow_api_server_are_no_outage(deployed, monkeypatch):
+    async def delay(request):
+        if request.path.endswith("/portforward"):
+            await asyncio.sleep(0.8 * deployed.network.probe.timeout)
+
+    async def time_out(target, program):
+        raise TimeoutError
+
+    monkeypatch.setattr(node_queries, "_send_request", time_out)  # the sandbox cannot delay a forwarded stream
+    async with api.watch([deployed.network], kubeconfig=deployed.options.kubeconfig) as watching:
+        await watching.settled(30.0)
+        assert (await query_nodes_once(watching, deployed.network.name)).answer == "no"
+        for cluster in deployed.sandbox.clusters.values():
+            cluster.faults.append(delay)
+        health = await query_nodes_once(watching, deployed.network.name)
+    assert health.answer == "unknown" and "is slow to respond" in health.reason

@@ -20,8 +20,11 @@ if TYPE_CHECKING:
 
 
 @contextmanager
-def open_preview() -> Iterator[Callable[[Snapshot], None] | None]:
-    """Yield a function that shows a partial snapshot on stderr, or None if stderr is not a terminal."""
+def open_preview(network: str | None) -> Iterator[Callable[[Snapshot], None] | None]:
+    """Yield a function that shows a partial snapshot on stderr, or None if stderr is not a terminal.
+
+    If a `network` is named, the others in its clusters are left out.
+    """
     if not is_terminal(sys.stderr) or is_dumb(os.environ):
         yield None
         return
@@ -34,13 +37,17 @@ def open_preview() -> Iterator[Callable[[Snapshot], None] | None]:
     lines.start()
     try:
         lines.show(Text("Reading the clusters ..."))
-        yield lambda snapshot: lines.show(Text("\n".join(map(clean, describe_progress(snapshot)))))
+        yield lambda snapshot: lines.show(Text("\n".join(map(clean, describe_progress(snapshot, network)))))
     finally:
         lines.stop()
 
 
-def describe_progress(snapshot: Snapshot) -> Iterator[str]:
-    """Yield the progress lines for a partial snapshot."""
+def describe_progress(snapshot: Snapshot, name: str | None = None) -> Iterator[str]:
+    """Yield the progress lines for a partial snapshot, about the named network or all."""
+    from bevel_tui.records.findings import Diagnosis
+    from bevel_tui.views.snapshots.one_network import select_network
+
+    snapshot, _ = select_network(snapshot, Diagnosis(), name)
     for network in snapshot.networks:
         yield from _describe_network(snapshot, network)
     yield f"Waiting for {_describe_pending(snapshot)} ..."

@@ -73,4 +73,5 @@ def _describe_cluster(cluster: ClusterRow) -> str:
         f"Kubernetes {cluster.version}" if cluster.version else "",
         cluster.note,
     ]
-    return ", ".join(filter(None, facts))
+    description = ", ".join(filter(None, facts))
+    return f"{cluster.reason} ({description})" if cluster.reason and not cluster.note else description

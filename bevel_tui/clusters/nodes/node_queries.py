@@ -70,6 +70,8 @@ _MAX_CONCURRENT_REQUESTS = 64
 _NODES_PER_BATCH = 3
 #: the statuses that an API server returns when it cannot connect to a kubelet
 _NO_KUBELET = frozenset({500, 502, 503, 504})
+#: the reasons of a `ClientTrial` that another attempt may not meet
+_TRANSIENT_REASONS = frozenset({"unreachable", "cluster-error"})
 #: The HTTP/2 preface and an empty SETTINGS frame. A server must reply with its own settings (RFC 9113, 3.4).
 _HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes.fromhex("000000040000000000")
 #: seconds between polls of a node that may be stuck
@@ -89,7 +91,8 @@ _Start = tuple[str, str, str]
 class ProcessResponse(NamedTuple):
     """The outcome of a request to a node process.
 
-    `page` is the body of a successful HTTP response, and `seconds` is the response time.
+    `page` is the body of a successful HTTP response, and `seconds` is the response time. If the process is silent,
+    `seconds` is how long the cluster took to forward its port.
     """
 
     state: ProcessState
@@ -115,6 +118,7 @@ async def query_process(session: ForwardedSession, program: Program) -> ProcessR
     The result is ``silent`` only if the port was forwarded successfully and no data arrived in time.
     """
     seconds = session.seconds
+    began = _read_clock_without_cpu_time()
     try:
         target = await session.open_port(program.port)
     except ApiError as error:
@@ -127,7 +131,8 @@ async def query_process(session: ForwardedSession, program: Program) -> ProcessR
         page = await _send_request(target, program)
     except (ProbeError, OSError) as error:
         if isinstance(error, TimeoutError) or (isinstance(error, ProbeError) and error.kind == "timeout"):
-            return ProcessResponse("silent", f"no response on port {program.port} within {seconds:g} s")
+            detail = f"no response on port {program.port} within {seconds:g} s"
+            return ProcessResponse("silent", detail, seconds=started - began)
         # Sandboxed runtimes such as gVisor refuse forwarded connections even when the process is healthy.
         return ProcessResponse("unasked", f"the forwarded port {program.port} was closed")
     return ProcessResponse("answers", page=page, seconds=_read_clock_without_cpu_time() - started)
@@ -176,6 +181,7 @@ async def query_nodes(
         asked, heights = await ask_nodes_without_metrics(snapshot, network, clients)
         return NodeAnswers(asked, await add_block_hashes(snapshot, network, clients, heights))
     querier.clock_offsets = measure_clock_offsets(snapshot)
+    querier.latencies = {cluster.cluster: cluster.access.latency or 0.0 for cluster in snapshot.clusters}
     querier.all_states = list_node_states(snapshot, network)
     states = querier.list_states(snapshot)
     starts = {_identify_start(state) for state in states}
@@ -184,7 +190,7 @@ async def query_nodes(
     known_starts = set(map(_identify_answer, kept))
     relaying = [state for state in states if _identify_start(state) not in known_starts]
     async with AsyncExitStack() as stack:
-        # Retry once, so that a brief slowdown does not hide a hung process.
+        # Retry once, so that a brief slowdown or a lost connection leaves nothing untested.
         for _ in range(2):
             resources = await stack.enter_async_context(share_resources())
             with record_refusals() as refusals:
@@ -193,7 +199,7 @@ async def query_nodes(
                 await stack.aclose()
                 answers, slow = await _query_in_batches(querier, states, relaying)
             adjusted = [_discount_timeout(answer, slow) for answer in answers]
-            if adjusted == answers:
+            if adjusted == answers and not _has_lost_all_trials(answers):
                 break
         await querier.poll_leaderless_voters(states)  # slow voters had not responded when the first poll began
         await querier.poll_voters_behind(states)
@@ -326,8 +332,8 @@ async def _query_all(
 ) -> tuple[list[ProcessQueryResult], dict[str, str]]:
     """Query all node processes, and return their responses and the clusters that were slow.
 
-    A cluster is slow if any response from it took more than half the timeout. The second result maps each organization
-    in a slow cluster to that cluster's name.
+    A cluster is slow if any response from its nodes or its API server took more than half the timeout. The second result
+    maps each organization in a slow cluster to that cluster's name.
     """
     queries = [(state, program) for state in states for program in state.programs]
     sessions = {state.node: querier.open_session(state, resources) for state in states}
@@ -357,7 +363,7 @@ async def _query_all(
     slow_clusters = set()
     for (state, program), reply in zip(queries, replies, strict=True):
         answers.append(querier.make_answer(state, program, reply, reports[state.node]))
-        if reply.seconds > querier.seconds / 2:
+        if max(reply.seconds, querier.latencies.get(state.cluster, 0.0)) > querier.seconds / 2:
             slow_clusters.add(state.cluster)
     return answers, {state.node.organization: state.cluster for state in states if state.cluster in slow_clusters}
 
@@ -384,6 +390,13 @@ async def _query_in_batches(
 
 def _is_lost(reply: ProcessResponse) -> bool:
     return reply.state == "silent" or reply.is_unreachable
+
+
+def _has_lost_all_trials(answers: Sequence[ProcessQueryResult]) -> bool:
+    """Return whether no request as a client reached a responding peer, for a reason that may have passed."""
+    trials = [trial for answer in answers if answer.state == "answers" for trial in answer.trials]
+    is_untested = {(trial.stage, trial.outcome) for trial in trials} == {("channel", "unasked")}
+    return is_untested and any(trial.reason in _TRANSIENT_REASONS for trial in trials)
 
 
 def _drop_pool_counts(answer: ProcessQueryResult) -> ProcessQueryResult:
@@ -435,6 +448,8 @@ class _NodeQuerier:
     figures: dict[str, tuple[LedgerMetrics, ...]] = field(default_factory=dict)
     #: how many seconds each cluster's clock is ahead of this machine's
     clock_offsets: dict[str, float] = field(default_factory=dict)
+    #: how many seconds each cluster's API server last took for a small request
+    latencies: dict[str, float] = field(default_factory=dict)
     #: including the nodes that cannot be queried
     all_states: Sequence[NodeState] = ()
     #: the IDs of the nodes with a process that has timed out

@@ -228,4 +228,4 @@ async def _ask_question(session: QuestionSession, question: NodeQuestion) -> Nod
         async with asyncio.timeout(_QUESTION_TIMEOUTS * session.seconds):
             return await question.ask(session)
     except (NotAskedError, ProbeError, GrpcError, OSError):
-        return NodeReply()
+        return question.fallback

@@ -269,8 +269,9 @@ def has_tested_no_client(states: Sequence[NodeState]) -> bool:
 
     This only concerns channels. A chain's RPC endpoints are also called by the checks, as a client would call them.
     """
-    outcomes = {trial.outcome for state in states for trial in list_trials(state) if trial.channel}
-    return outcomes == {"unasked"} and not any(counts.is_passing for state in states for counts in state.requests)
+    outcomes = {(trial.stage, trial.outcome) for state in states for trial in list_trials(state)}
+    has_served_client = any(counts.is_passing for state in states for counts in state.requests)
+    return outcomes == {("channel", "unasked")} and not has_served_client
 
 
 def describe_untested(states: Sequence[NodeState]) -> str:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import NamedTuple, Protocol, TypeVar
 
 from bevel_tui.platforms.common.quorums import LedgerNode
@@ -91,10 +91,12 @@ class QuestionSession(Protocol):
 class NodeQuestion:
     """A question for every running node that has one of `roles`.
 
-    If `ask` raises NotAskedError, ProbeError, GrpcError or OSError, its report is empty. While the ledger is healthy,
-    a dashboard repeats a question that `is_logged` by the node only about once a minute, and keeps its last report.
+    If `ask` times out, or raises NotAskedError, ProbeError, GrpcError or OSError, its report is `fallback`. While the
+    ledger is healthy, a dashboard repeats a question that `is_logged` by the node only about once a minute, and keeps
+    its last report.
     """
 
     roles: frozenset[str]
     ask: Callable[[QuestionSession], Awaitable[NodeReply]]
     is_logged: bool = True
+    fallback: NodeReply = field(default_factory=NodeReply)

@@ -14,6 +14,7 @@ from collections.abc import Collection, Container, Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal
 
+from bevel_tui.diagnosis.explanation.finding_subject import name_cause
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.relations.argocd_releases import argocd_releases
@@ -81,7 +82,8 @@ class ClusterRow:
     """A cluster's row in the overview.
 
     `nodes` is (ready, total); `dns`, `reach` and `matrix` count checks as (passed, tested). `untested` counts the
-    connections and TLS handshakes that were skipped.
+    connections and TLS handshakes that were skipped. `reason` names the worst problem that lies in none of the
+    `organizations`.
     """
 
     cluster: str
@@ -97,6 +99,7 @@ class ClusterRow:
     matrix: tuple[int, int]
     organizations: tuple[OrganizationRow, ...]
     untested: int = 0
+    reason: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -130,7 +133,7 @@ def overview(snapshot: Snapshot, diagnosis: Diagnosis, *, unfinished: Collection
     findings = [f for f in diagnosis.findings if not _is_awaiting_resume(snapshot, diagnosis, f, unfinished)]
     external = snapshot.external
     theirs = [finding for finding in findings if diagnosis.chain(finding)[-1].cluster in external]
-    ours = [finding for finding in findings if finding not in theirs]
+    ours = [finding for finding in findings if finding not in theirs and not _reports_other_failure(diagnosis, finding)]
     rows = tuple(_build_cluster_row(snapshot, one, ours, theirs, stopped, unfinished) for one in snapshot.clusters)
     rows += tuple(_build_external_row(snapshot, name, context, theirs) for name, context in external.items())
     rows += tuple(_build_missing_cluster_row(name, context) for name, context in snapshot.unseen.items())
@@ -147,8 +150,14 @@ def _is_awaiting_resume(
 ) -> bool:
     if not unfinished:
         return False
-    root = diagnosis.chain(finding)[-1]
-    return root.code == "HELM-MISSING" and find_network_name(snapshot, root.cluster, root.namespace) in unfinished
+    missing = (one for one in diagnosis.chain(finding) if one.code == "HELM-MISSING")
+    return any(find_network_name(snapshot, one.cluster, one.namespace) in unfinished for one in missing)
+
+
+def _reports_other_failure(diagnosis: Diagnosis, finding: Finding) -> bool:
+    """Return whether a running node only logs or counts the errors that a fault in another namespace gives it."""
+    is_report = finding.facts.is_from_ready_pod or finding.code == "LEDGER-REQUESTS"
+    return is_report and diagnosis.chain(finding)[-1].namespace not in (None, finding.namespace)
 
 
 def _build_missing_cluster_row(name: str, context: str) -> ClusterRow:
@@ -237,12 +246,15 @@ def _build_cluster_row(
         if place.network in stopped and row.state in {"absent", "waiting"}:
             row = replace(row, state="stopped")
         rows.append(row)
+    namespaces = {name for row in rows for name in row.place.namespaces}
+    problems = [one for one in findings if one.namespace not in namespaces and one.severity != "info"]
+    problems.sort(key=lambda problem: problem.severity != "error")
     nodes = cluster.of("Node")
     access = cluster.access
     return ClusterRow(
         cluster.cluster,
         cluster.context,
-        _evaluate_cluster(rows, findings, stopped) if access.state == "ok" else "failed",
+        _evaluate_cluster(rows, problems, stopped) if access.state == "ok" else "failed",
         "" if access.state == "ok" else access.message or access.state,
         access.version,
         cluster.simulated,
@@ -253,13 +265,13 @@ def _build_cluster_row(
         _count_passed(snapshot, cluster, {"clusters"}),
         tuple(rows),
         _count_checks(snapshot, cluster, {"connection", "tls"}).untested,
+        name_cause(problems[0]) if problems else "",
     )
 
 
-def _evaluate_cluster(rows: Sequence[OrganizationRow], findings: Iterable[Finding], stopped: Container[str]) -> State:
+def _evaluate_cluster(rows: Sequence[OrganizationRow], problems: Iterable[Finding], stopped: Container[str]) -> State:
     states = [row.state for row in rows if row.place.network not in stopped or row.state != "ok"]
-    namespaces = {name for row in rows for name in row.place.namespaces}
-    other_state = _evaluate_findings(finding for finding in findings if finding.namespace not in namespaces)
+    other_state = _evaluate_findings(problems)
     return worst(states if other_state == "ok" else [*states, other_state])
 
 

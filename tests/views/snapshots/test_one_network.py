@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from bevel_tui.cli.common.status_preview import describe_progress
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
@@ -65,6 +66,10 @@ def test_findings_without_a_namespace_are_left_out_of_other_networks() -> None:
         one.code for one in select_network(snapshot, diagnosis, "other")[1].findings
     }
     assert not select_network(snapshot, diagnosis, "besu-two-clusters")[1].findings
+
+
+def test_the_preview_waits_only_for_the_selected_network() -> None:
+    assert list(describe_progress(two_networks(), "besu-two-clusters")) == list(describe_progress(healthy()))
 
 
 def test_a_manual_change_is_shown_only_for_its_own_network() -> None:

@@ -35,6 +35,7 @@ from bevel_tui.reachability.protocols.http import http
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.client_trials import ClientTrial
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import Endpoint
@@ -69,6 +70,9 @@ async def _check_certificates(network: Network, pods: PodRunner) -> list[CheckRe
     from bevel_tui.platforms.fabric.health.issued_certificates import check_certificates  # only `close` needs it
 
     return await check_certificates(network, pods)
+
+
+_TIMED_OUT = ClientTrial("channel", "unasked", detail="the peer gave no result in time", reason="cluster-error")
 
 
 async def _ask_as_client(session: QuestionSession) -> NodeReply:
@@ -137,7 +141,7 @@ def _describe_metrics(network: Network) -> NodeMetrics:
         relay=describe_relay(network),
         questions=(
             NodeQuestion(frozenset({"peer", "orderer"}), _connect_early),
-            NodeQuestion(frozenset({"peer"}), _ask_as_client),
+            NodeQuestion(frozenset({"peer"}), _ask_as_client, fallback=NodeReply((_TIMED_OUT,))),
             CONFIGURATION_QUESTION,
         ),
     )
