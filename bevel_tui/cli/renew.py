@@ -136,7 +136,7 @@ def command(
                     for sentence in list_next_steps(network, renewed):
                         printer.line(sentence)
                 raise
-        return _describe_success(network, work, new_keys)
+        return _describe_success(network, work, new_keys, is_complete=work == list(due))
 
     sentences = asyncio.run(renew())
     unselected = [one.name for one in network.organizations if not one.managed]
@@ -160,7 +160,8 @@ def _format_question(network: Network, work: list[Renewal], new_keys: tuple[str,
 
 def _require_all_renewed(reports: Sequence[Renewal]) -> None:
     """Raise BevelError if a due certificate is one that bevel-tui cannot renew, so that a scheduled job fails."""
-    names = [f"{report.organization}/{report.name}" for report in reports if report.state == "left"]
+    left = [report for report in reports if report.state == "left" and not report.is_reminder]
+    names = [f"{report.organization}/{report.name}" for report in left]
     if names:
         raise BevelError(
             Code.STEP_FAILED,
@@ -169,7 +170,9 @@ def _require_all_renewed(reports: Sequence[Renewal]) -> None:
         )
 
 
-def _describe_success(network: Network, work: list[Renewal], new_keys: tuple[str, ...]) -> list[str]:
+def _describe_success(
+    network: Network, work: list[Renewal], new_keys: tuple[str, ...], *, is_complete: bool
+) -> list[str]:
     from bevel_tui.renewal.progress_text import list_next_steps
 
     if new_keys:
@@ -178,5 +181,6 @@ def _describe_success(network: Network, work: list[Renewal], new_keys: tuple[str
             f"bevel-tui replaced the keys of {users}, and revoked the old certificates.",
             f"Next, give applications the new keys (`{next_command('connect').spell()}`), and make a new backup.",
         ]
-    summary = "bevel-tui renewed all certificates that expire within the specified period."
+    exception = "" if is_complete else ', except those marked "not renewed"'
+    summary = f"bevel-tui renewed all certificates that expire within the specified period{exception}."
     return [summary, *list_next_steps(network, work)]

@@ -39,6 +39,8 @@ REMINDED = "bevel-tui.dev/reminded"
 RESTORED = "bevel-tui.dev/restored"
 #: annotation on a Secret or ConfigMap that the user created in place of a generated one, and that is never deleted
 PREPARED = "bevel-tui.dev/prepared"
+#: how the common name of a certificate that bevel-tui has generated for a route starts
+GENERATED_NAME_PREFIX = "bevel-tui "
 #: annotation on a Fabric peer's claims: ``wrong`` or ``differs``, compared with the state of other peers
 PEER_STATE = "bevel-tui.dev/peer-state"
 #: bevel-tui's own namespace in every cluster, which holds the inventory and the Lease

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Literal
 
-from pydantic import BaseModel, ConfigDict
+from pydantic import BaseModel, ConfigDict, Field
 
 Role = Literal["ca", "administrator", "user", "orderer", "peer", "tls", "node"]
 State = Literal["due", "left", "enrolled", "published", "restarted", "renewed", "restored"]
@@ -36,3 +36,5 @@ class Renewal(BaseModel):
     role: Role
     ends: float
     text: str = ""
+    #: whether a ``left`` certificate is the user's to replace, so that `renew` reports it without failing
+    is_reminder: bool = Field(default=False, exclude=True)

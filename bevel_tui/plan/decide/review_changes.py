@@ -106,12 +106,13 @@ def decide_destroy(proposal: PlannedProposal, decide: Decide) -> Proposal:
     proposal = replace(proposal, effects=effects).evaluate(gated_effects)
     shared_ids = loss_gate.list_kept_steps(proposal.refusals, ["share"])
     kept_ids = shared_ids | {namespace_id(cluster, str(ref.namespace)) for cluster, ref in proposal.prepared}
+    kept_ids |= {each.step.id for each in prepared if not isinstance(each.step, ReleaseStep)}
     removed = [step for step in present if step.id not in kept_ids]
     reviewed = proposal.as_reviewed(_issue_permit(proposal, gated_effects), removed, staying=(), existing_ids=())
     if proposal.command.scope == "plan" or proposal.error is not None:
         return reviewed.conclude()
     releases = describe_staying_releases(proposal, removal_order(proposal.all_steps))
-    objects = [f"{each} is kept with its namespace, because bevel-tui did not create it." for each in prepared]
+    objects = [each.describe_keeping() for each in prepared]
     staying = (*releases, *objects, *loss_gate.describe_kept(proposal.refusals))
     return add_removal_effects(replace(reviewed, staying=staying)).conclude()
 

@@ -5,7 +5,7 @@ The chart's hook then uses them instead of creating new ones.
 
 from __future__ import annotations
 
-from bevel_tui.platforms.ethereum.node_keys import make_node_keys
+from bevel_tui.platforms.ethereum.node_keys import list_key_faults, make_node_keys
 
 #: the value of `KeysStep.keys`
 KIND = "besu-node"
@@ -17,6 +17,8 @@ PRIVATE_NAMES = ("nodekey", "accountPrivate.key", "accountPassword", "accountKey
 ADDRESS = "address"
 #: the equivalent command in the chart [besu-node/templates/node-hooks-pre-install.yaml]
 TOOL = "npx quorum-genesis-tool --validators 0 --members 1 --bootnodes 0"
+
+list_faults = list_key_faults
 
 
 def make(password: str) -> dict[str, str]:

@@ -7,7 +7,7 @@ adds a node with no public key to the peer list. If the Secret exists, the hook 
 from __future__ import annotations
 
 from bevel_tui.platforms.ethereum.expected.expected_objects import QUORUM_KEYS
-from bevel_tui.platforms.ethereum.node_keys import make_node_keys
+from bevel_tui.platforms.ethereum.node_keys import list_key_faults, make_node_keys
 
 #: the value of `KeysStep.keys`
 KIND = "quorum-node"
@@ -16,3 +16,4 @@ NAMES = QUORUM_KEYS
 TOOL = "npx quorum-genesis-tool --validators 0 --members 1 --bootnodes 0"
 
 make = make_node_keys
+list_faults = list_key_faults

@@ -112,8 +112,7 @@ def find_due_secrets(
                     due.append(tls)
             fact = _find_first_expiry(secret, certificates.NOT_RENEWED, deadline)
             if fact:
-                reason = certificates.NOT_RENEWED.get(fact.key) or certificates.NOT_RENEWED[fact.name]
-                unrenewable.append(_report_unrenewable(org, fact, reason))
+                unrenewable.append(_report_unrenewable(org, fact, certificates.NOT_RENEWED))
     return due, unrenewable
 
 
@@ -137,7 +136,7 @@ def _read_secret(org: Organization, secret: KubeObject, layout: SelfSignedSecret
     return CertificateSecret(org.cluster, org.name, ref, layout, now, before)
 
 
-def _report_unrenewable(org: Organization, fact: CertificateFacts, reason: str) -> Renewal:
+def _report_unrenewable(org: Organization, fact: CertificateFacts, reasons: Mapping[str, str]) -> Renewal:
     return Renewal(
         state="left",
         cluster=org.cluster,
@@ -145,7 +144,8 @@ def _report_unrenewable(org: Organization, fact: CertificateFacts, reason: str) 
         name=fact.name,
         role="tls",
         ends=fact.not_after,
-        text=reason,
+        text=reasons.get(fact.key) or reasons[fact.name],
+        is_reminder=fact.name in reasons,
     )
 
 

@@ -18,6 +18,7 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.platforms.registry import node_keys
 from bevel_tui.records.commands import kubectl
+from bevel_tui.records.labels import GENERATED_NAME_PREFIX
 from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.steps import KeysStep, ObjectRef, Password, PasswordsStep
 
@@ -112,7 +113,7 @@ def _make_certificate(host: str) -> dict[str, str]:
 
     key = ec.generate_private_key(ec.SECP256R1())
     # Clients look up trusted certificates by subject, and organizations can share a domain.
-    name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, f"bevel-tui {secrets.token_hex(8)}")])
+    name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, GENERATED_NAME_PREFIX + secrets.token_hex(8))])
     now = datetime.now(UTC)
     certificate = (
         x509.CertificateBuilder(name, name, key.public_key(), x509.random_serial_number())

@@ -60,7 +60,6 @@ from bevel_tui.tasks import gather_all
 
 _HOOK_TIMEOUT = 120
 _RETRY = "Run the same command again. It skips objects that have already been removed."
-_WITHOUT_MARKS = {"metadata": {"labels": {RESTORED_FOR: None}, "annotations": {fingerprints.ANNOTATION: None}}}
 #: Seconds to wait for the API server to delete a CustomResourceDefinition and its objects.
 CRD_DELETION_TIMEOUT_SECONDS = 120.0
 #: Seconds to wait for a deleted claim to disappear. This is longer than its pod's grace period.
@@ -285,12 +284,18 @@ class Removal:
         """Return the release's products that the user has prepared, and remove the marks that tie them to the ledger."""
         prepared = []
         for product in step.produces:
-            if PREPARED in KubeObject(await access.client.get(product.ref)).annotations:
+            found = KubeObject(await access.client.get(product.ref))
+            if PREPARED in found.annotations:
                 prepared.append(product)
-                self._prepared_namespaces.add((step.cluster, step.namespace))
-                if (step.cluster, product.ref) not in self.kept:
-                    await access.client.patch(product.ref, _WITHOUT_MARKS)
+                await self._disown(product.ref, found, access)
         return prepared
+
+    async def _disown(self, ref: ObjectRef, found: KubeObject, access: ConnectedCluster) -> None:
+        self._prepared_namespaces.add((access.name, ref.namespace))
+        if (access.name, ref) not in self.kept:
+            labels = dict.fromkeys((RESTORED_FOR, MANAGED_BY, NETWORK) if is_ours(found) else (RESTORED_FOR,))
+            metadata = {"labels": labels, "annotations": {fingerprints.ANNOTATION: None}}
+            await access.client.patch(ref, {"metadata": metadata})
 
     async def _delete_data(self, step: ReleaseStep, access: ConnectedCluster, prepared: Sequence[Produced]) -> bool:
         """Delete the claims of the release's StatefulSets and the objects its pods created.
@@ -312,7 +317,8 @@ class Removal:
             return Result("unchanged")  # the retained ledger data needs these keys
         existing_object = await access.client.get(ref)
         if PREPARED in KubeObject(existing_object).annotations:
-            self._prepared_namespaces.add((access.name, ref.namespace))
+            await self._disown(ref, KubeObject(existing_object), access)
+            return Result("unchanged")
         if existing_object is None or not is_ours(existing_object, self.run.plan.network_name):
             return Result("unchanged")
         await access.client.delete(ref, uid=existing_object["metadata"].get("uid"))

@@ -16,6 +16,16 @@ from bevel_tui.platforms.common.certificates.enrolment_records import is_authori
 from bevel_tui.reachability.protocols import certificates
 
 _CURVES = (ec.SECP256R1, ec.SECP384R1, ec.SECP521R1)
+#: the extensions that every Go version accepts as critical [crypto/x509/parser.go, processExtensions]
+_MAY_BE_CRITICAL = (
+    x509.BasicConstraints,
+    x509.CertificatePolicies,
+    x509.CRLDistributionPoints,
+    x509.ExtendedKeyUsage,
+    x509.KeyUsage,
+    x509.NameConstraints,
+    x509.SubjectAlternativeName,
+)
 
 
 def list_faults(data: Mapping[str, str], hosts: Iterable[str], now: float, *, is_ca: bool) -> list[str]:
@@ -45,13 +55,19 @@ def _list_root_faults(certificate: x509.Certificate, key_pem: bytes) -> Iterator
     usage = extensions.get(x509.KeyUsage)
     if not is_authority(certificate):
         yield "the certificate is not a CA certificate"
-    elif usage is None or not usage.key_cert_sign:
-        yield "the certificate does not have the key usage keyCertSign"
+    elif usage is None or not (usage.key_cert_sign and usage.crl_sign):
+        yield "the certificate's key usage does not allow both keyCertSign and cRLSign"
+    if x509.NameConstraints in extensions:
+        yield "the certificate has name constraints"
+    for extension in certificate.extensions:
+        if extension.critical and not isinstance(extension.value, _MAY_BE_CRITICAL):
+            yield f"Fabric does not support the critical extension {extension.oid.dotted_string}"
     if not is_self_signed(certificate):
         yield "the certificate is not self-signed, as a root must be"
     if x509.SubjectKeyIdentifier not in extensions:
         yield "the certificate has no subject key identifier"
-    # The CA serves TLS with this certificate, and Go also applies a root's extended key usage to all that it issues.
+    # Go applies a root's extended key usage to all that it issues [crypto/x509/verify.go, checkChainForKeyUsage].
+    # An MSP verifies identities with Go's default, serverAuth, and the orderers' mutual TLS needs clientAuth.
     needed = {ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH}
     purposes = set(extensions.get(x509.ExtendedKeyUsage, needed))
     if not needed <= purposes and ExtendedKeyUsageOID.ANY_EXTENDED_KEY_USAGE not in purposes:

@@ -8,6 +8,7 @@ deletes an object with that annotation. This module does no I/O.
 
 from __future__ import annotations
 
+import base64
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
@@ -20,13 +21,14 @@ from bevel_tui.plan.observed.key_evidence import list_products
 from bevel_tui.plan.observed.observed_state import collect_each, pair_each, select_each
 from bevel_tui.plan.observed.stored_records import find_applied_network
 from bevel_tui.plan.step_queries import list_founder_ids, select_releases
-from bevel_tui.platforms.registry import platform
+from bevel_tui.platforms.registry import node_keys, platform
+from bevel_tui.reachability.protocols.certificates import read_pem
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.effects import OBJECT_PREPARED, Effect, locate_in_cluster, make_effect
-from bevel_tui.records.labels import PREPARED, is_ours
+from bevel_tui.records.labels import GENERATED_NAME_PREFIX, PREPARED, is_ours
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.remedy import advise
-from bevel_tui.records.steps import ObjectRef, PasswordsStep, Produced, ReleaseStep, Step
+from bevel_tui.records.steps import KeysStep, ObjectRef, PasswordsStep, Produced, ReleaseStep, Step
 
 
 class PreparedObject(NamedTuple):
@@ -41,11 +43,25 @@ class PreparedObject(NamedTuple):
         ref = self.product.ref
         return f"{ref.kind} {ref.namespace}/{ref.name} in cluster {self.step.cluster}"
 
+    @property
+    def is_recognizable(self) -> bool:
+        """Whether the object itself shows that it is the user's: by its annotation, or by a certificate that is not ours."""
+        if PREPARED in self.found.annotations:
+            return True
+        if not isinstance(self.step, PasswordsStep) or self.step.certificate_for is None:
+            return False
+        certificate = read_pem(base64.b64decode(self.found.data.get("tls.crt", "")).decode(errors="replace"))
+        return certificate is None or not certificate.subject.startswith(f"CN={GENERATED_NAME_PREFIX}")
+
+    def describe_keeping(self) -> str:
+        """Return the sentence with which a removal says that it keeps the object."""
+        return f"{self} is kept with its namespace, because you provided its content."
+
 
 def find_prepared(proposal: PlannedProposal, *, with_earlier: bool = False) -> list[PreparedObject]:
     """Return the objects that were prepared for organizations that have not started yet.
 
-    `with_earlier` adds the annotated objects of the other organizations.
+    `with_earlier` adds the recognizable objects of the other organizations.
     """
 
     def list_own(organization: Organization) -> list[PreparedObject]:
@@ -55,8 +71,8 @@ def find_prepared(proposal: PlannedProposal, *, with_earlier: bool = False) -> l
         steps = [step for step in proposal.plan.steps if step.organization == organization.name]
         existing = _list_existing(proposal, organization, steps)
         if is_created or not existing or _has_started(proposal, organization, steps, existing):
-            return [each for each in existing if with_earlier and PREPARED in each.found.annotations]
-        return [each for each in existing if PREPARED in each.found.annotations or _is_foreign(proposal, each)]
+            return [each for each in existing if with_earlier and each.is_recognizable]
+        return [each for each in existing if each.is_recognizable or _is_foreign(proposal, each)]
 
     return collect_each(list_own, proposal.own_organizations if proposal.command.plan is None else ())
 
@@ -126,8 +142,8 @@ def review_prepared(proposal: PlannedProposal) -> PlannedProposal:
 def _list_faults(proposal: PlannedProposal, prepared: PreparedObject) -> list[str]:
     network = proposal.network
     enrolment = platform(network.platform.type).enrolment()
-    if not isinstance(prepared.step, ReleaseStep):
-        return []  # these steps check or complete their own Secrets
+    if isinstance(prepared.step, PasswordsStep):
+        return []  # any password works, and the step adds those that are missing
     if enrolment is not None and _is_ca_secret(proposal, prepared):
         from bevel_tui.plan.decide.keys.prepared_certificates import list_faults
 
@@ -137,8 +153,24 @@ def _list_faults(proposal: PlannedProposal, prepared: PreparedObject) -> list[st
         return ["it would not match the new genesis, which is generated from the preset"]
     if enrolment is not None:
         return ["it would not match the certificates that the organization's new CA issues"]
-    missing_keys = [key for key in prepared.product.keys if not prepared.found.data.get(key)]
-    return [f"it has no value for {', '.join(missing_keys)}"] if missing_keys else []
+    return _list_key_faults(proposal, prepared)
+
+
+def _list_key_faults(proposal: PlannedProposal, prepared: PreparedObject) -> list[str]:
+    ledger = proposal.network.platform.type
+    keys = node_keys(f"{ledger}-node") if "keys" in platform(ledger).modules else None
+    names = keys.NAMES if keys and isinstance(prepared.step, KeysStep) else prepared.product.keys
+    data = prepared.found.data
+    missing_names = [name for name in names if not data.get(name)]
+    if missing_names:
+        return [f"it has no value for {', '.join(missing_names)}"]
+    if keys and names == keys.NAMES:
+        return keys.list_faults({name: base64.b64decode(data[name]).decode(errors="replace") for name in data})
+    if prepared.product.private == ("tls.key",):
+        from bevel_tui.plan.decide.keys.prepared_certificates import list_faults
+
+        return list_faults(data, (), proposal.running.time, is_ca=False)
+    return ["bevel-tui cannot check keys of this kind"] if prepared.product.private else []
 
 
 def _check_route_certificate(proposal: PlannedProposal, step: Step) -> Iterator[Effect]:

@@ -55,6 +55,8 @@ class CleanupData:
     steps: Sequence[Step]
     site: NetworkSite
     others: Sequence[NetworkSite]
+    #: the objects that the user has prepared, which are kept
+    prepared: Collection[ObjectRef] = ()
 
     @cached_property
     def namespaces(self) -> list[ObservedNamespace]:
@@ -124,6 +126,8 @@ class CleanupData:
         return [obj for obj in (*map(KubeObject, view.claims), *objects) if self._is_own(obj)]
 
     def _is_own(self, obj: KubeObject) -> bool:
+        if obj.ref in self.prepared:
+            return False
         owner = read_owner(obj)
         return owner == self.network.name or (not owner and self._is_planned(obj))
 

@@ -15,6 +15,7 @@ from bevel_tui.network.stop_rule import make_sentence
 from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.gateways.other_networks import find_other_networks
+from bevel_tui.plan.decide.keys.prepared_objects import find_prepared, keep_prepared
 from bevel_tui.plan.decide.moves.cleanup_data import CleanupData, LastCopy
 from bevel_tui.plan.decide.moves.old_nodes import list_unstopped_nodes
 from bevel_tui.plan.decide.moves.placement_rules import build_backup_command
@@ -70,12 +71,18 @@ def decide_cleanup(network: Network, command: Command, running: ObservedState) -
     results = running.answer(SiteSearch(network.name, tuple(files)))
     others = [site, *(result.site for result in select_other_sites(results, site))]
     plan = _plan_stored_network(network, site, command)
-    data = CleanupData(running, network, plan.steps, site, others)
     steps = tuple(step for step in plan.steps if cluster_of(step) == cluster and not isinstance(step, DnsStep))
     shared = find_other_networks(running, command.planner)
     planned = propose_plan(command, running, network, replace(plan, steps=steps))
-    proposal = replace(planned, shared=shared).conclude()
+    # keys that an older version has restored have no marks, and would pass for prepared ones
+    prepared = [each for each in find_prepared(planned, with_earlier=True) if each.is_recognizable]
+    data = CleanupData(running, network, plan.steps, site, others, {each.product.ref for each in prepared})
+    proposal = replace(keep_prepared(planned, prepared), shared=shared).conclude()
     proposal = _protect_snapshots(_add_owned_namespaces(proposal, data), cluster)
+    for each in prepared:
+        kept_id = namespace_id(cluster, str(each.step.namespace))
+        kept = [step for step in proposal.plan.steps if step.id == kept_id]
+        proposal = _exclude_steps(proposal, kept, each.describe_keeping())
     deleted_namespaces = _list_deleted_namespaces(proposal)
     last_copies = data.list_last_copies(deleted_namespaces)
     standing = find_standing(site, others)

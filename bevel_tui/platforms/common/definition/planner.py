@@ -107,6 +107,10 @@ class NodeKeys(Protocol):
         """Generate new values for `NAMES`. `password` protects the account's key."""
         ...
 
+    def list_faults(self, entries: Mapping[str, str]) -> list[str]:
+        """Return why the decoded entries of a Secret that has all `NAMES` cannot be a node's keys."""
+        ...
+
 
 class ReleasePlanner(Protocol):
     """The interface shared by all modules that plan releases. All methods are pure."""
