@@ -1,13 +1,16 @@
 """A peer's answer to our own request decides the verdict without any traffic, and its cause is found separately."""
 
 from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 
 from bevel_tui.clusters.nodes.node_samples import needs_election_time
+from bevel_tui.clusters.nodes.node_sessions import ask_questions
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.client_trials import describe_untested
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.reachability.channel_health import evaluate_channels
 from bevel_tui.records.client_trials import NO_CHANNEL, NO_PLAN, NOT_MEMBER, NOT_WRITER, ClientTrial, KnownPeer
 from bevel_tui.records.snapshot import LedgerMetrics
@@ -155,10 +158,17 @@ def test_what_was_not_asked_is_named_and_changes_no_verdict():
     assert describe_untested(nodes) == "requests as a client of carrier, because you need permission"
 
 
-def test_requests_that_ran_out_of_time_are_named_as_untested():
-    snapshot = ask(only="carrier")
-    nodes = evaluate_health(snapshot, snapshot.networks[0]).nodes
-    assert describe_untested(nodes) == "requests as a client of carrier, because carrier/peer0 gave no result in time"
+async def test_requests_that_ran_out_of_time_are_named_as_untested():
+    async def time_out(session):
+        raise TimeoutError
+
+    snapshot = ask()
+    peer = next(one.node for one in evaluate_health(snapshot, snapshot.networks[0]).nodes if one.node.role == "peer")
+    questions = [replace(one, ask=time_out) for one in read_shape(snapshot.networks[0].document).metrics.questions]
+    reply = await ask_questions(SimpleNamespace(node=peer, seconds=1.0), questions, is_quiet=False)
+    nodes = evaluate_health(ask(*reply.trials, only="carrier"), snapshot.networks[0]).nodes
+    assert describe_untested(nodes) == "requests as a client of carrier, because the peer gave no result in time"
+    assert read_line(ask(*reply.trials))[:2] == ("skipped", "unknown")
 
 
 @pytest.mark.parametrize(

@@ -255,15 +255,6 @@ def has_accepted_plans(state: NodeState) -> bool:
     return any(trial.stage == "plan" for trial in trials) and all(trial.outcome == "accepted" for trial in trials)
 
 
-def has_only_lost_requests(state: NodeState) -> bool:
-    """Return whether our requests to a responding peer were lost, and no other request shows that it serves clients."""
-    outcomes = {(trial.stage, trial.outcome, trial.reason) for trial in list_trials(state)}
-    if outcomes != {("channel", "unasked", "unreachable")} or not state.has_answered:
-        return False
-    has_served_clients = any(counts.step == "ordering" and counts.passed_at for counts in state.requests)
-    return not has_served_clients and all(read.state != "answers" for read in state.relayed)
-
-
 def has_tested_no_client(states: Sequence[NodeState]) -> bool:
     """Return whether none of our own requests could be made, and no real client's request has succeeded instead.
 
@@ -281,7 +272,6 @@ def describe_untested(states: Sequence[NodeState]) -> str:
     """
     tested = set()
     reasons: dict[str, str] = {}
-    has_trials = any(map(list_trials, states))
     for state in states:
         if state.state != "ready" or not state.node.managed:
             continue
@@ -291,8 +281,6 @@ def describe_untested(states: Sequence[NodeState]) -> str:
             reasons.setdefault(state.node.organization, detail)
         elif trials:
             tested.add(state.node.organization)
-        elif has_trials and state.node.role == "peer" and state.has_answered and state.figures:
-            reasons.setdefault(state.node.organization, f"{state.node} gave no result in time")
     untested = {organization: reason for organization, reason in reasons.items() if organization not in tested}
     if untested:
         names = join_names(list(untested), most=3)

@@ -9,7 +9,7 @@ from bevel_tui.diagnosis.configuration.readings import list_blocking_settings, l
 from bevel_tui.diagnosis.health.chain_facts import ChainFacts
 from bevel_tui.diagnosis.health.chain_validators import find_activity
 from bevel_tui.diagnosis.health.changing_voters import list_changing_voters, list_joining_channels
-from bevel_tui.diagnosis.health.client_trials import describe_untested, has_only_lost_requests
+from bevel_tui.diagnosis.health.client_trials import describe_untested
 from bevel_tui.diagnosis.health.compared_states import list_uncompared
 from bevel_tui.diagnosis.health.failed_relays import describe_failed_relays
 from bevel_tui.diagnosis.health.judge.clients import list_entry_nodes
@@ -179,5 +179,3 @@ def _list_obstacles(
         if all(failures):
             problem = "has no peers" if failures[0][0].code == "ledger-no-peers" else "is not receiving blocks"
             yield Obstacle(f"a check found that {entries[0].node} {problem}", organization, is_unconfirmed=True)
-        elif all(map(has_only_lost_requests, entries)):
-            yield Obstacle(f"a test request to {entries[0].node} failed", organization, is_unconfirmed=True)
