@@ -83,14 +83,19 @@ def list_needed_voters(recorded_state: PermanentFacts, wanted: Network) -> list[
     # undoing an unfinished change restores the former preset, but may still have to remove voters from the ledger
     if before.keys() == after.keys() and not any(membership.removed for membership in memberships):
         return needs
-    for membership in memberships:
+    return needs + require_participants(recorded_state, wanted)
+
+
+def require_participants(recorded_state: PermanentFacts, wanted: Network) -> list[Effect]:
+    """Return a need for each absent organization without whose members one of the ledger's lists has no quorum."""
+    for membership in list_memberships(recorded_state, wanted):
         count = len(list_participants(membership, wanted, absent=recorded_state.absent))
         if count < membership.needed:
             needed = f"{membership.needed} of {len(membership.members)} {membership.role}s"
             reason = f"{membership.service} needs {needed} for this change, and only {count} would take part"
             names = (member.organization for member in list_participants(membership, wanted))
-            return needs + require_organizations(recorded_state, names, reason)
-    return needs
+            return require_organizations(recorded_state, names, reason)
+    return []
 
 
 def map_voters(network: Network) -> dict[str, LedgerNode]:

@@ -9,9 +9,14 @@ import pytest
 
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
+from bevel_tui.network.services import list_services
+from bevel_tui.plan.corrections import has_only_jobs
+from bevel_tui.plan.decide.absence import missing_nodes
+from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.moves.cluster_rules import require_former_clusters
 from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer, ObservedState
 from bevel_tui.plan.observed.questions import FormerCluster
+from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.errors import BevelError, Code
 from tests.laws import sample_networks
 from tests.laws.cluster_model import ClusterModel
@@ -98,9 +103,7 @@ def test_a_rollback_offers_to_go_on_without_a_cluster_that_never_joined():
     running = ObservedState("trade", answers={FormerCluster("west", previous): failure})
     with pytest.raises(BevelError) as raised:
         require_former_clusters(replace(proposal, running=running), proposal.former_state, proposal.removals)
-    assert raised.value.remedy == (
-        "Check it. Only an unfinished change has added the cluster. To go on without it, add: --forget-cluster west"
-    )
+    assert raised.value.remedy == ("Check it. To undo the unfinished change that added it, add: --forget-cluster west")
 
 
 def test_a_stop_needs_consent_if_its_resumption_cannot_be_decided():
@@ -131,6 +134,20 @@ def test_a_vote_needs_blocks_that_the_leaving_validators_no_longer_create(counts
         model.stop(network)
     proposal = model.propose(make_network("besu", counts[0]), allowed=("beta",), forgotten=forgotten)
     assert [refusal.effect.code for refusal in proposal.refusals] == ["too-few-voters"] * is_refused
+
+
+@pytest.mark.parametrize(("state", "is_refused"), [("down", True), ("working", False)])
+def test_a_job_is_refused_if_the_ledger_has_stopped_without_the_absent_voters(state, is_refused):
+    network = make_network("fabric", 1, 2)
+    proposal = deploy(network).propose(network, left_alone=("beta",))
+    job = next(step for step in select_releases(proposal.plan.steps, "alpha") if has_only_jobs(step))
+    proposal = replace(proposal, decisions={job.id: Decision("install", "it is new")})
+    states = {service: dict.fromkeys(service.quorum.list_nodes(), state) for service in list_services(network)}
+    needs = missing_nodes._list_halt_needs(proposal, proposal.former_state, states)
+    reason = (
+        "beta is needed because channel allchannel needs 2 of 3 orderers for this change, and only 1 would take part"
+    )
+    assert [need.reason for need in needs] == [reason] * is_refused
 
 
 def test_new_stewards_do_not_count_towards_the_quorum_that_admits_them():

@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from bevel_tui.network import stop_rule
+from bevel_tui.network.membership import require_participants
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_ledger_nodes
 from bevel_tui.network.stop_rule import QuorumShortfall, State
@@ -17,7 +18,7 @@ from bevel_tui.plan.corrections import has_only_jobs
 from bevel_tui.plan.decide.decision import NOTHING, may_change, pair_releases
 from bevel_tui.plan.decide.proposal import Additions, DecidedProposal, NodeWork, Proposal
 from bevel_tui.plan.observed.observed_state import Question
-from bevel_tui.platforms.common.absence import make_need
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.steps import Step
@@ -62,7 +63,7 @@ def check_missing_nodes(proposal: Proposal) -> Additions:
         return Additions()
     states = proposal.running.answer(NodeStatesOf(facts.deployed, proposal.former_steps))
     cut_off = list_cut_off_names(states) if is_edit else set()
-    stalled = [*_list_stalled_jobs(proposal, cut_off), *(_list_halt_needs(proposal, states) if is_edit else ())]
+    stalled = [*_list_stalled_jobs(proposal, cut_off), *(_list_halt_needs(proposal, facts, states) if is_edit else ())]
     if stalled:
         return Additions(gated_effects=stalled)
     shortfalls = find_lasting_shortfalls(states, restarting_ids, {*proposal.attendance.absent_names, *cut_off})
@@ -147,21 +148,16 @@ def _list_stalled_jobs(proposal: DecidedProposal, cut_off: Collection[str]) -> I
         yield describe_stall(proposal.network, name, "its nodes are cut off from the others", left_out)
 
 
-def _list_halt_needs(proposal: DecidedProposal, states: ServiceStates) -> Iterator[Effect]:
-    """Yield a need for each absent organization without whose voters the ledger cannot accept a Job's transactions."""
+def _list_halt_needs(proposal: DecidedProposal, facts: PermanentFacts, states: ServiceStates) -> list[Effect]:
+    """Return a need for each absent organization without whose voters the ledger cannot accept a Job's transactions."""
     decided = pair_releases(proposal.plan.steps, proposal.decisions)
-    jobs = [step for step, decision in decided if decision.changes and has_only_jobs(step)]
-    for service, own_states in states.items() if jobs else ():
-        voters = list(service.quorum.list_nodes())
-        lost = [
-            node
-            for node in voters
-            if proposal.attendance.is_absent(node.organization) and own_states.get(node) != "working"
-        ]
-        is_halted = not any(own_states.get(node) == "working" for node in voters)
-        if service.kind == "consensus" and is_halted and not service.quorum.is_met(set(voters) - set(lost)):
-            for name in dict.fromkeys(node.organization for node in lost):
-                yield make_need(name, f"{service.name} has stopped without its {voters[0].role}s")
+    has_jobs = any(decision.changes and has_only_jobs(step) for step, decision in decided)
+    is_halted = any(
+        "working" not in map(own_states.get, service.quorum.list_nodes())
+        for service, own_states in states.items()
+        if service.kind == "consensus"
+    )
+    return require_participants(facts, proposal.network) if has_jobs and is_halted else []
 
 
 def describe_stall(network: Network, name: str, reason: str, left_out: Collection[str]) -> Effect:

@@ -163,16 +163,13 @@ def require_former_clusters(proposal: DraftProposal, recorded_state: PermanentFa
     if failures:
         first = next(iter(failures.values()))
         flags = " ".join(f"--forget-cluster {name}" for name in failures)
-        remedy = f"{first.remedy} If the cluster no longer exists, add: {flags}"
-        if failures.keys().isdisjoint(cluster.name for cluster in recorded_state.deployed.clusters):
-            remedy = (
-                f"{first.remedy} Only an unfinished change has added the cluster. To go on without it, add: {flags}"
-            )
+        is_new = failures.keys().isdisjoint(cluster.name for cluster in recorded_state.deployed.clusters)
+        condition = "To undo the unfinished change that added it" if is_new else "If the cluster no longer exists"
         raise BevelError(
             first.code,
             first.message,
             details=(f"The network still has components in {', '.join(failures)}, which the preset does not list.",),
-            remedy=remedy,
+            remedy=f"{first.remedy} {condition}, add: {flags}",
         )
 
 

@@ -104,5 +104,4 @@ def _list_needs(resumption: Proposal, other_names: Sequence[str]) -> list[Effect
 
 
 def _describe_stop(cluster: str, sentence: str) -> Effect:
-    effect = make_effect(NO_RESUME, cluster, sentence, "risk", NO_RESUME, result=sentence)
-    return replace(effect, cluster=cluster)
+    return replace(make_effect(NO_RESUME, cluster, sentence, "risk", NO_RESUME, result=sentence), cluster=cluster)
