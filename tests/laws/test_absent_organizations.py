@@ -151,6 +151,7 @@ def test_an_absence_does_not_make_a_change_permanent(away):
     model = ClusterModel()
     model.deploy(network).enforce()
     insurer = {"name": "insurer", "cluster": "east", "fabric": {"orderers": 0, "peers": 1}}
-    proposal = announce_permanent_changes(model.propose_without(edit(network, ("organizations.3", insurer)), *away))
+    proposal = model.propose_without(edit(network, ("organizations.3", insurer)), *away)
+    proposal = proposal.add(announce_permanent_changes(proposal))
     assert proposal.error is None
     assert [one.subject for one in proposal.effects if one.code == "permanent-change"] == ["insurer"]
