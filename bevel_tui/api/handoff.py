@@ -65,7 +65,7 @@ def open_bundle(path: Path, network: Network | None = None) -> Bundle:
 
 def _build_plan(network: Network, recorded_state: PermanentFacts | None) -> Plan:
     """Build the network's plan, taking its recorded state into account if there is any."""
-    from bevel_tui.network.permanent_facts import predict_facts
+    from bevel_tui.network.changes.permanent_facts import predict_facts
     from bevel_tui.plan.build import build
     from bevel_tui.platforms.registry import platform
 

@@ -15,7 +15,7 @@ from bevel_tui.backup.decide.backup_notes import describe_marked_states
 from bevel_tui.backup.decide.decide_volumes import NodeCopy, VolumeProposal
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.compared_blocks import read_peer_states
-from bevel_tui.network.peer_states import StateOutcome
+from bevel_tui.network.ledger.peer_states import StateOutcome
 from bevel_tui.records.labels import PEER_STATE
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.text.enumerations import join_names

@@ -43,8 +43,8 @@ from bevel_tui.clusters.nodes.node_control import (
 from bevel_tui.clusters.nodes.node_pods import NodePods
 from bevel_tui.clusters.nodes.node_stops import NodeStops, StopRefusedError
 from bevel_tui.clusters.operation import NetworkOperation, StopSignal
+from bevel_tui.network.ledger.stop_rule import list_pauses
 from bevel_tui.network.model import Network
-from bevel_tui.network.stop_rule import list_pauses
 from bevel_tui.operations.connections import open_reachable_clusters
 from bevel_tui.operations.volumes.copy_progress import CopyProgress
 from bevel_tui.operations.volumes.read_positions import read_claim, record_positions
@@ -180,7 +180,7 @@ async def save(
     """Save the volumes of each backup's organization, and return the backups with the volumes added.
 
     If `releases` is given, only those releases are saved. Each running node is stopped for its copy once
-    `network.stop_rule` allows it, and nodes that were already stopped stay stopped. The files in `folder` are named
+    `network.ledger.stop_rule` allows it, and nodes that were already stopped stay stopped. The files in `folder` are named
     ``.NAME.part`` until `publish` is called.
 
     Errors that affect a single organization are passed to `on_failure`; other errors are raised as BevelError. After

@@ -89,7 +89,7 @@ def command(
       bevel-tui backup --to age1... --volumes copy
     """
     from bevel_tui.cli.output.choose_renderer import results
-    from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes
+    from bevel_tui.network.ledger.stop_rule import list_pauses, list_stoppable_nodes
 
     if not recipients and new_key is None:
         raise click.UsageError("Missing option '--to'. If you have no key yet, use --new-key FILE.")

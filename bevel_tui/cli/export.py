@@ -104,7 +104,7 @@ def _require_folder(output: Path | None) -> Path:
 
 def _check_partners(network: Network) -> None:
     """Print what the export leaves to do for partners. Raise BevelError(usage) if it cannot describe them."""
-    from bevel_tui.network.stop_rule import make_sentence
+    from bevel_tui.network.ledger.stop_rule import make_sentence
     from bevel_tui.platforms.registry import platform
 
     effects = platform(network.platform.type).list_partner_effects(network, "export")

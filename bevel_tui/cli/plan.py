@@ -128,7 +128,7 @@ def _print_plan(network: Network, output: str) -> None:
         text = render.to_json(deployment_plan) if output == "json" else render.mermaid(deployment_plan)
     if output == "text":
         from bevel_tui.network.defaults import resolve_defaults
-        from bevel_tui.network.fatal_losses import describe_weak_points
+        from bevel_tui.network.ledger.fatal_losses import describe_weak_points
         from bevel_tui.views.review.requirements import list_requirements
 
         requirements = "\n".join(f"  {line}" for line in list_requirements(api.footprint(deployment_plan)))

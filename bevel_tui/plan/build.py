@@ -17,8 +17,8 @@ from bevel_tui.gateways import external_dns
 from bevel_tui.gateways.common import keep_installed_load_balancer
 from bevel_tui.gateways.registry import MODULES, gateway
 from bevel_tui.network import rules
+from bevel_tui.network.changes.permanent_facts import assign_permanent_ports, resolve_exposure, resolve_network
 from bevel_tui.network.model import Network
-from bevel_tui.network.permanent_facts import assign_permanent_ports, resolve_exposure, resolve_network
 from bevel_tui.plan.early_start_conditions import add_waits
 from bevel_tui.plan.graph import Plan, sort_steps
 from bevel_tui.plan.option_collisions import find_collisions

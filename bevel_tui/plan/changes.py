@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from functools import cached_property
 
-from bevel_tui.network.changed_fields import ChangedField, list_changed_fields
+from bevel_tui.network.changes.changed_fields import ChangedField, list_changed_fields
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.plan.graph import Plan

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from bevel_tui.network.membership import list_absent_members, list_memberships
+from bevel_tui.network.changes.membership import list_absent_members, list_memberships
+from bevel_tui.network.changes.permanent_facts import predict_facts, resolve_network
 from bevel_tui.network.model import Network
-from bevel_tui.network.permanent_facts import predict_facts, resolve_network
 from bevel_tui.network.save import dump
 from bevel_tui.plan.build import build
 from bevel_tui.plan.corrections import list_missing_corrections

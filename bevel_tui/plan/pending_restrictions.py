@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from bevel_tui.network.changes.rpc_effects import describe_remaining_clients
 from bevel_tui.network.model import Network, Organization
-from bevel_tui.network.rpc_effects import describe_remaining_clients
 from bevel_tui.plan.pod_settings import is_enabled
 from bevel_tui.plan.policy_chart import find_client_namespaces
 from bevel_tui.platforms.common.membership import list_nodes

@@ -12,7 +12,7 @@ from dataclasses import replace
 from functools import cache, partial
 from typing import Any
 
-from bevel_tui.network.fatal_losses import has_second_server
+from bevel_tui.network.ledger.fatal_losses import has_second_server
 from bevel_tui.plan.node_failure import add_second_server, spread_pods
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common import pod_policy

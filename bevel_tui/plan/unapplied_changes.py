@@ -21,10 +21,10 @@ from dataclasses import replace
 from pydantic import BaseModel
 
 from bevel_tui.network import rules
-from bevel_tui.network.changed_fields import NODES, ChangedField, list_changed_fields, undo_change
+from bevel_tui.network.changes.changed_fields import NODES, ChangedField, list_changed_fields, undo_change
+from bevel_tui.network.changes.permanent_facts import predict_facts
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
-from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.plan.build import build
 from bevel_tui.plan.changes import has_changed
 from bevel_tui.plan.graph import Plan

@@ -20,7 +20,7 @@ Five internal types carry more than a `Problem` can:
 - `Refusal`: an `Effect` that a rule in `gate_table.toml` blocks. `loss_gate` keeps both in it, so that several refusals
   can be ranked and their remedies merged. It becomes a `BevelError`, a row in `plan --diff`, or a warning if the change
   is only skipped.
-- `QuorumShortfall`: `network/stop_rule.py` found that stopping or removing a node would break a service's quorum. This
+- `QuorumShortfall`: `network/ledger/stop_rule.py` found that stopping or removing a node would break a service's quorum. This
   is often temporary, and callers need the list of missing nodes. It becomes a wait and, on timeout, a `BevelError`, or
   else a refused restart.
 - `BrokenLink`: the failing hop on the path from a client to a node, from `diagnosis/health/`. The root cause search

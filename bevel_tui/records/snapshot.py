@@ -394,7 +394,7 @@ class LedgerMetrics:
     best_height: int | None = None
     #: whether `waiting` also counts the transactions behind a nonce gap
     includes_gapped: bool = False
-    #: a Fabric peer's own results for the blocks in `hashes`. See `network.peer_states`
+    #: a Fabric peer's own results for the blocks in `hashes`. See `network.ledger.peer_states`
     commit_hashes: Mapping[int, str] = field(default_factory=dict, hash=False)
     validation_codes: Mapping[int, tuple[int, ...]] = field(default_factory=dict, hash=False)
     #: why the node's newest shared block could not be read, and whether the reason is that it took too long

@@ -1,4 +1,4 @@
-"""Restart the nodes whose certificates are due, when `network.stop_rule` allows them to be stopped.
+"""Restart the nodes whose certificates are due, when `network.ledger.stop_rule` allows them to be stopped.
 
 Each node gets its new certificates and is restarted. As after any restart, `has_started` checks whether the node is
 healthy. A Job then checks that the node serves its new certificate and still has its channels, because those checks
@@ -20,7 +20,7 @@ from bevel_tui.clusters.nodes.node_control import read_pods, restart_node
 from bevel_tui.clusters.nodes.node_pods import NodePods
 from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.operation import StopSignal
-from bevel_tui.network.stop_rule import list_stoppable_nodes
+from bevel_tui.network.ledger.stop_rule import list_stoppable_nodes
 from bevel_tui.operations.certificates.enrolment import run_renewal_job
 from bevel_tui.operations.certificates.organization_state import OrganizationRenewal
 from bevel_tui.plan.observed.organization_certificates import REMEDY, read_expiry, renewal_error

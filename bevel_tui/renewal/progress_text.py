@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from bevel_tui.diagnosis.certificate_list import format_day
-from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes, make_sentence
+from bevel_tui.network.ledger.stop_rule import list_pauses, list_stoppable_nodes, make_sentence
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.commands import bevel_tui_command

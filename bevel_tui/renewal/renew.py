@@ -20,8 +20,8 @@ from bevel_tui.clusters.operation import NetworkOperation, StopSignal
 from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.clusters.state.stored_material import describe_store_failure, write_stores
 from bevel_tui.clusters.stop_pause_retry import Cancellation
+from bevel_tui.network.ledger.stop_rule import list_stoppable_nodes
 from bevel_tui.network.model import Network
-from bevel_tui.network.stop_rule import list_stoppable_nodes
 from bevel_tui.operations.certificates.certificate_jobs import change_ledger, sign_with_ca
 from bevel_tui.operations.certificates.enrolment import enrol_identities
 from bevel_tui.operations.certificates.expiry_alert import update_expiry_alerts

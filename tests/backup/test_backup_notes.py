@@ -6,8 +6,8 @@ from bevel_tui import api
 from bevel_tui.backup.backup_file import Backup
 from bevel_tui.backup.decide.backup_notes import describe_losses, describe_pauses
 from bevel_tui.backup.decide.completeness import unsaved_volumes
+from bevel_tui.network.ledger.services import list_ledger_nodes
 from bevel_tui.network.load import parse
-from bevel_tui.network.services import list_ledger_nodes
 
 SINCE = "would cost everything written since the last backup of its volumes"
 PARTNER_KEY = "f9308a019258c31049344f85f89d5229b531c845836f99b08601f113bce036f9388f7b0f632de8140fe337e62a37f3566500a99934c2231b6cb9fd7584b8e672"

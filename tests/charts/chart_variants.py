@@ -12,7 +12,7 @@ from pathlib import Path
 
 import yaml
 
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.load import load
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui.interop.network_yaml.write import write_network_yaml
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.rules import problems
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from typing import Any
 
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.steps import Step

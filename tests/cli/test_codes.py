@@ -15,7 +15,7 @@ import bevel_tui
 from bevel_tui.cli import cli
 from bevel_tui.cli.codes.catalogue import find_entries, list_corrections, list_entries
 from bevel_tui.cli.codes.tables import read_groups
-from bevel_tui.network import node_effects
+from bevel_tui.network.changes import node_effects
 from bevel_tui.platforms.besu.partners import command_effects
 from bevel_tui.records import effects
 from bevel_tui.records.errors import Code

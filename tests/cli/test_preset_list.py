@@ -5,9 +5,9 @@ from click.testing import CliRunner
 
 from bevel_tui.cli.presets import command
 from bevel_tui.network import shipped
-from bevel_tui.network.fatal_losses import list_critical_clusters
+from bevel_tui.network.ledger.fatal_losses import list_critical_clusters
+from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
 from bevel_tui.network.load import load
-from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.records.errors import BevelError
 
 

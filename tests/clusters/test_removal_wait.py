@@ -4,7 +4,7 @@ import pytest
 
 from bevel_tui.clusters.nodes.node_states import NodeReader
 from bevel_tui.clusters.nodes.node_stops import NodeStops
-from bevel_tui.network.services import list_services
+from bevel_tui.network.ledger.services import list_services
 from bevel_tui.plan.build import build
 from tests.network.documents import FABRIC, build_network, with_values
 

@@ -11,8 +11,8 @@ from bevel_tui.clusters.nodes.block_hashes import HashQuerier, NodePod, list_sha
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
-from bevel_tui.network.ledger_forks import find_divergences, list_next_queries
-from bevel_tui.network.peer_states import find_state_differences, list_state_queries, summarize_states
+from bevel_tui.network.ledger.ledger_forks import find_divergences, list_next_queries
+from bevel_tui.network.ledger.peer_states import find_state_differences, list_state_queries, summarize_states
 from bevel_tui.platforms.common.definition.recovery import BlockDigest
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.reachability.channel_health import evaluate_channels

@@ -12,7 +12,7 @@ from bevel_tui.diagnosis.health.judge.ledger import judge_ledger
 from bevel_tui.diagnosis.health.model import Participation
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
 from bevel_tui.diagnosis.relations.merged_metrics import merge_metrics
-from bevel_tui.network.ledger_quorum import make_outsider
+from bevel_tui.network.ledger.ledger_quorum import make_outsider
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.client_trials import NO_PLAN, ClientTrial
 from bevel_tui.records.ledger_configuration import BlockingSetting, LedgerConfiguration

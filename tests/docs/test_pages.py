@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui import api
-from bevel_tui.network.fatal_losses import find_critical_clusters
+from bevel_tui.network.ledger.fatal_losses import find_critical_clusters
 from bevel_tui.network.load import parse
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.registry import PLATFORMS

@@ -11,7 +11,7 @@ import yaml
 from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state import recorded_state_store
-from bevel_tui.network.history import CREATED_KEY
+from bevel_tui.network.changes.history import CREATED_KEY
 from bevel_tui.network.model import Network
 from bevel_tui.records.steps import ObjectRef
 from tests.deployed import DeployedNetwork, with_deployed_copy

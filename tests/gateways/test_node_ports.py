@@ -8,8 +8,8 @@ import pytest
 
 from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.network import rules
-from bevel_tui.network.gateway_moves import list_gateway_effects
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.gateway_moves import list_gateway_effects
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.load import parse
 from bevel_tui.network.save import dump, dump_record
 from bevel_tui.network.wizard import questions

@@ -6,8 +6,8 @@ import pytest
 
 from bevel_tui.diagnosis.rules.services_and_gateways import report_refused_routes
 from bevel_tui.network import rules
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.gateways.shared_gateways import merge_ports_and_names

@@ -10,9 +10,9 @@ from collections import defaultdict
 from dataclasses import replace
 
 from bevel_tui.clusters.state import inventory
+from bevel_tui.network.changes.permanent_facts import resolve_network
+from bevel_tui.network.ledger.services import list_services
 from bevel_tui.network.ownership import seen_by
-from bevel_tui.network.permanent_facts import resolve_network
-from bevel_tui.network.services import list_services
 from bevel_tui.operations.deploy.recording.founding_record import build_final_record, build_initial_record
 from bevel_tui.operations.deploy.run.network_records import find_outdated_records
 from bevel_tui.plan.decide.command import Command, make_caching_planner

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import RecordedState, of_data, to_data
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import RecordedState, of_data, to_data
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.save import dump_record
 from tests.network.documents import build_network

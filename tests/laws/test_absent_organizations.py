@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 import yaml
 
+from bevel_tui.network.changes.history import of_data, to_data
 from bevel_tui.network.defaults import resolve_defaults
-from bevel_tui.network.history import of_data, to_data
 from bevel_tui.plan.decide.absence.needed_organizations import can_change_records, map_step_needs
 from bevel_tui.plan.decide.effects.permanence.way_back import announce_permanent_changes
 from bevel_tui.plan.decide.steps.release_digests import release_digest

@@ -8,9 +8,9 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui.interop.export.export_rules import list_differing_releases
+from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
+from bevel_tui.network.ledger.stop_rule import find_shortfall_after_removal
 from bevel_tui.network.ownership import seen_by
-from bevel_tui.network.services import list_ledger_nodes, list_services
-from bevel_tui.network.stop_rule import find_shortfall_after_removal
 from bevel_tui.operations.deploy.confirm import merge_decisions
 from bevel_tui.operations.deploy.recording.founding_record import build_initial_record
 from bevel_tui.operations.deploy.run.network_records import find_outdated_records

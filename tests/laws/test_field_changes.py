@@ -12,8 +12,8 @@ import json
 
 import pytest
 
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import RecordedState, of_data, to_data
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import RecordedState, of_data, to_data
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump_record

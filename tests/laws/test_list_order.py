@@ -6,8 +6,8 @@ import copy
 
 import pytest
 
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import of_data, to_data
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import of_data, to_data
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.records.effects import GENESIS

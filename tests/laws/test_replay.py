@@ -17,7 +17,7 @@ from pydantic import ValidationError
 from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network import rules
-from bevel_tui.network.change_rules import list_effects
+from bevel_tui.network.changes.change_rules import list_effects
 from bevel_tui.platforms.fabric.endorsement.channel_policies import ENDORSERS
 from bevel_tui.records.effects import CONTRACT
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers

@@ -13,8 +13,8 @@ import pytest
 from pydantic import ValidationError
 
 from bevel_tui.network import rules
+from bevel_tui.network.changes.node_effects import NodeChange, list_node_effects
 from bevel_tui.network.defaults import resolve_defaults
-from bevel_tui.network.node_effects import NodeChange, list_node_effects
 from bevel_tui.operations.deploy.admission.volumes import check_volume_changes
 from bevel_tui.plan.decide.effects.permanence.grown_volumes import announce_grown_volumes
 from bevel_tui.plan.decide.effects.permanence.way_back import announce_permanent_changes

@@ -4,7 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from bevel_tui.network.catch_up import REBUILD_STALL_SECONDS, CatchUpTracker, NodeReading, describe_stall, describe_wait
+from bevel_tui.network.ledger.catch_up import (
+    REBUILD_STALL_SECONDS,
+    CatchUpTracker,
+    NodeReading,
+    describe_stall,
+    describe_wait,
+)
 from bevel_tui.platforms.common.checks import LedgerRebuild
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.fabric.health.rebuilds import find_rebuild

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from bevel_tui.network.changes.history import RecordedState, of_data, to_data
+from bevel_tui.network.changes.permanent_facts import resolve_network
 from bevel_tui.network.defaults import assume_running, resolve_defaults
-from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.network.load import parse, parse_stored
-from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.network.save import dump, dump_record
 from bevel_tui.plan.build import build
 from bevel_tui.records.steps import ReleaseStep

@@ -5,9 +5,9 @@ import json
 import pytest
 from pydantic import ValidationError
 
-from bevel_tui.network.history import RecordedState, of_data, to_data
+from bevel_tui.network.changes.history import RecordedState, of_data, to_data
+from bevel_tui.network.changes.permanent_facts import resolve_exposure
 from bevel_tui.network.model import Network
-from bevel_tui.network.permanent_facts import resolve_exposure
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.records.steps import ReleaseStep

@@ -1,8 +1,8 @@
 """What a network cannot survive."""
 
 from bevel_tui.network.defaults import resolve_defaults
-from bevel_tui.network.fatal_losses import FatalLoss, Host, describe_weak_points, list_fatal_losses
-from bevel_tui.network.services import list_ledger_nodes, list_services
+from bevel_tui.network.ledger.fatal_losses import FatalLoss, Host, describe_weak_points, list_fatal_losses
+from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
 from tests.network.consensus_documents import besu, fabric
 from tests.network.documents import build_network, with_values
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui import api
+from bevel_tui.network.changes.open_items import list_open_items
+from bevel_tui.network.changes.surviving_layout import find_surviving_layout
 from bevel_tui.network.model import Network
-from bevel_tui.network.open_items import list_open_items
-from bevel_tui.network.surviving_layout import find_surviving_layout
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.network.wizard.loss_outlook import predict_losses, spread_draft_voters
 

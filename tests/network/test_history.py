@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.model import Network
 from tests.network.documents import FABRIC, with_values
 

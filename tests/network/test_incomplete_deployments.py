@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import STAGE_KEY, RecordedState, of_data, to_data
-from bevel_tui.network.permanent_facts import resolve_network
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import STAGE_KEY, RecordedState, of_data, to_data
+from bevel_tui.network.changes.permanent_facts import resolve_network
 from bevel_tui.platforms.common.permanent_facts import Installed
 from tests.network.documents import BESU, build_network, with_values
 

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import RecordedState, of_data, to_data
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import RecordedState, of_data, to_data
 from bevel_tui.plan.build import build
 from bevel_tui.records.steps import HandoffStep, ReleaseStep
 from tests.network.documents import INDY, build_network, with_values

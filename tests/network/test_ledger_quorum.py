@@ -4,8 +4,8 @@ import math
 
 import pytest
 
-from bevel_tui.network import ledger_quorum
-from bevel_tui.network.stop_rule import find_quorum_shortfall, list_paused_services
+from bevel_tui.network.ledger import ledger_quorum
+from bevel_tui.network.ledger.stop_rule import find_quorum_shortfall, list_paused_services
 from bevel_tui.platforms.common.quorums import LedgerNode, build_consensus, count_majority
 from bevel_tui.records.snapshot import LedgerMetrics
 

@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import RecordedState, of_data, to_data
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import RecordedState, of_data, to_data
 from bevel_tui.plan.network_facts import list_voters
 from bevel_tui.platforms.common.membership import list_nodes
 from bevel_tui.platforms.common.permanent_facts import Installed, LedgerLists

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.network.change_rules import MUST_REJOIN, allow_in_new_ledger, list_effects
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.change_rules import MUST_REJOIN, allow_in_new_ledger, list_effects
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.plan.decide.gate.gate_table import Cost
 from bevel_tui.plan.decide.gate.loss_gate import evaluate
 from tests.network.documents import BESU, FABRIC, build_network

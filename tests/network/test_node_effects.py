@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from bevel_tui.network.node_effects import NodeChange, list_node_effects
+from bevel_tui.network.changes.node_effects import NodeChange, list_node_effects
 from bevel_tui.plan.observed.volume_marks import ANNOTATION, VolumeMark, format_mark, read_mark
 
 BESU, BEVEL = "docker.io/hyperledger/besu", "ghcr.io/hyperledger/bevel"

@@ -3,8 +3,8 @@
 import pytest
 
 from bevel_tui import api
+from bevel_tui.network.changes.open_items import evaluate_backup, list_open_items
 from bevel_tui.network.model import Network
-from bevel_tui.network.open_items import evaluate_backup, list_open_items
 from bevel_tui.records.network import Exposure
 
 

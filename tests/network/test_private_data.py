@@ -7,16 +7,16 @@ import yaml
 
 from bevel_tui.backup.backup_file import Backup, SavedVolume
 from bevel_tui.backup.decide.completeness import describe_gaps
-from bevel_tui.network import private_gaps
-from bevel_tui.network.fatal_losses import (
+from bevel_tui.network.changes.open_items import list_open_items
+from bevel_tui.network.ledger import private_gaps
+from bevel_tui.network.ledger.fatal_losses import (
     describe_cluster_losses,
     describe_data_losses,
     describe_weak_points,
     find_critical_clusters,
 )
+from bevel_tui.network.ledger.services import list_private_stores
 from bevel_tui.network.load import parse
-from bevel_tui.network.open_items import list_open_items
-from bevel_tui.network.services import list_private_stores
 from bevel_tui.platforms.common.private_stores import PrivateBlock, PrivateWrite
 from bevel_tui.records.events import Notice
 from bevel_tui.views.deployment.run_results import collect_results

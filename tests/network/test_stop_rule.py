@@ -8,8 +8,14 @@ from __future__ import annotations
 
 import pytest
 
-from bevel_tui.network.services import list_ledger_nodes, list_services
-from bevel_tui.network.stop_rule import find_quorum_shortfall, list_pauses, list_stoppable_nodes, plan_lanes, sort_lane
+from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
+from bevel_tui.network.ledger.stop_rule import (
+    find_quorum_shortfall,
+    list_pauses,
+    list_stoppable_nodes,
+    plan_lanes,
+    sort_lane,
+)
 from tests.network.consensus_documents import besu, fabric
 from tests.network.documents import BESU, CORDA, ENTERPRISE, FABRIC, INDY, QUORUM, SUBSTRATE, build_network, with_values
 

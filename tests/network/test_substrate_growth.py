@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.records.effects import GENESIS
 from tests.network.documents import SUBSTRATE, build_network, with_values
 

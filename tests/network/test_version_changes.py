@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import RecordedState
 from tests.network.documents import BESU, FABRIC, build_network, with_values
 
 VERSION, TESSERA = "platform.version", ("platform.transaction_manager", "tessera")

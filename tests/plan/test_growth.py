@@ -15,8 +15,8 @@ from typing import Any
 import pytest
 import yaml
 
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import RecordedState, of_data, to_data
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import RecordedState, of_data, to_data
 from bevel_tui.network.load import parse
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.plan_diff import value_differences

@@ -4,8 +4,8 @@ import json
 
 import pytest
 
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.plan.unapplied_changes import list_unapplied_changes
 from bevel_tui.records.errors import Code
 from tests.laws.cluster_model import ClusterModel

@@ -6,7 +6,7 @@ import pytest
 
 from bevel_tui.clusters.state.bundle_file import Bundle, Item, creation_time
 from bevel_tui.clusters.state.received_bundles import ReceivedContent
-from bevel_tui.network.history import RecordedState, of_data, to_data
+from bevel_tui.network.changes.history import RecordedState, of_data, to_data
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.operations.deploy.handoff.bundle_export import make_bundle
 from bevel_tui.operations.deploy.handoff.bundle_import import check_against_plan

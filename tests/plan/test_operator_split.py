@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui.cli.common.effects_prompt import spell_notes
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.load import load
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.ownership import managed_organizations, seen_by, with_all_managed

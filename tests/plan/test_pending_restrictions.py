@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from bevel_tui.network.history import to_data
+from bevel_tui.network.changes.history import to_data
 from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy.run.first_deployment import list_items_after
 from bevel_tui.plan.decide.absence.missed_changes import warn_about_old_secrets

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 import yaml
 
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.plan.build import build
 from bevel_tui.sandbox.ledgers.ethereum import programs as votes
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, SimulatedNode

@@ -9,7 +9,7 @@ from typing import Any
 from textual.pilot import Pilot
 
 from bevel_tui import api
-from bevel_tui.network.open_items import list_open_items
+from bevel_tui.network.changes.open_items import list_open_items
 from bevel_tui.records import events as ev
 from bevel_tui.records.checks import HOST_FACT, CheckResult
 from bevel_tui.records.findings import Finding

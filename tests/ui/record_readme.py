@@ -18,7 +18,7 @@ from rich.segment import Segment
 from rich.style import Style
 
 from bevel_tui.cli.setup import build_wizard
-from bevel_tui.network.fatal_losses import find_critical_clusters
+from bevel_tui.network.ledger.fatal_losses import find_critical_clusters
 from bevel_tui.network.model import Network
 from bevel_tui.records.client_report import ClientReport
 from bevel_tui.sandbox.practice import follow_client, set_partition, start_client, stop_ledger

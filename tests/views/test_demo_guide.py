@@ -5,7 +5,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.cli.demo import PRESET
-from bevel_tui.network.fatal_losses import find_critical_clusters
+from bevel_tui.network.ledger.fatal_losses import find_critical_clusters
 from bevel_tui.network.load import parse
 from bevel_tui.sandbox.practice import choose_outage
 from bevel_tui.views.demo_guide import DemoProgress, choose_guide

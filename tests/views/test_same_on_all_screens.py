@@ -5,7 +5,7 @@ from dataclasses import replace
 from bevel_tui import api
 from bevel_tui.diagnosis.causes.change_symptoms import add_symptoms
 from bevel_tui.diagnosis.explanation.groups import state_group_cause
-from bevel_tui.network.node_effects import NodeChange, format_nodes
+from bevel_tui.network.changes.node_effects import NodeChange, format_nodes
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.text.enumerations import sort_names
 from bevel_tui.ui.wizard.plan_summary import plan_graph

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator
 
 from bevel_tui.backup.backup_file import SavedVolume
-from bevel_tui.network.fatal_losses import describe_data_losses
+from bevel_tui.network.ledger.fatal_losses import describe_data_losses
+from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
+from bevel_tui.network.ledger.stop_rule import list_pauses, list_stoppable_nodes
 from bevel_tui.network.model import Network
-from bevel_tui.network.services import list_ledger_nodes, list_services
-from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.labels import PEER_STATE
 from bevel_tui.records.objects import KubeObject

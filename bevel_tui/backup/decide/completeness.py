@@ -8,10 +8,10 @@ from dataclasses import dataclass
 
 from bevel_tui.backup.backup_file import Backup
 from bevel_tui.backup.decide.backup_source import read_saved_records
+from bevel_tui.network.changes.permanent_facts import resolve_network
 from bevel_tui.network.context_option import has_edits
+from bevel_tui.network.ledger.services import list_private_stores
 from bevel_tui.network.model import Network
-from bevel_tui.network.permanent_facts import resolve_network
-from bevel_tui.network.services import list_private_stores
 from bevel_tui.plan.build import build
 from bevel_tui.plan.observed.irreplaceable_objects import list_produced_objects
 from bevel_tui.plan.observed.key_evidence import collect_key_evidence, list_products

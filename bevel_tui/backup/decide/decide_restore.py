@@ -23,9 +23,9 @@ from bevel_tui.backup.decide.backup_source import (
 from bevel_tui.backup.decide.restore_conflicts import OrganizationIdentity, contradicts, identity_of
 from bevel_tui.backup.decide.stale_copies import list_stale_secrets
 from bevel_tui.kubernetes_objects.permit import Permit
+from bevel_tui.network.ledger.stop_rule import make_sentence
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
-from bevel_tui.network.stop_rule import make_sentence
 from bevel_tui.plan.decide.cluster_domain import refuse_restore_to_other_domain
 from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.moves.old_nodes import OldCluster, check_old_cluster, describe_silent_cluster

@@ -226,7 +226,7 @@ def describe_unfinished(deployed: DeployedNetwork) -> str:
 
     The warning lists the fields that changed since the last complete deployment, because they may be the cause.
     """
-    from bevel_tui.network.changed_fields import list_changed_fields
+    from bevel_tui.network.changes.changed_fields import list_changed_fields
 
     founding = deployed.found.founding
     network = deployed.network

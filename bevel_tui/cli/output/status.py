@@ -19,7 +19,7 @@ from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.node_losses import list_node_losses
 from bevel_tui.diagnosis.health.summary import describe_next_failure
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
-from bevel_tui.network.fatal_losses import FatalLoss, describe_losses
+from bevel_tui.network.ledger.fatal_losses import FatalLoss, describe_losses
 from bevel_tui.platforms.common.versions.version_facts import describe_advisories, list_advisories
 from bevel_tui.records.commands import CHECK, DEPLOY, CommandAccess, bevel_tui_command
 from bevel_tui.records.findings import Diagnosis

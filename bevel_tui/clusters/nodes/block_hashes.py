@@ -3,7 +3,7 @@
 A block's hash covers all earlier blocks, so two nodes agree if they have the same hash at the lower of their heights.
 Each node is therefore asked for one block per distinct height, which usually means a single block. If two
 nodes differ, they are asked for earlier blocks in a few more rounds, until the first block of the fork is known. The same
-blocks show whether Fabric's peers have the same state (see `network.peer_states`).
+blocks show whether Fabric's peers have the same state (see `network.ledger.peer_states`).
 """
 
 from __future__ import annotations
@@ -22,8 +22,8 @@ from bevel_tui.clusters.nodes.node_sessions import (
 )
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.masking.redaction import mask_text
-from bevel_tui.network.ledger_forks import ChannelReadings, list_next_queries, select_hashes
-from bevel_tui.network.peer_states import list_state_queries
+from bevel_tui.network.ledger.ledger_forks import ChannelReadings, list_next_queries, select_hashes
+from bevel_tui.network.ledger.peer_states import list_state_queries
 from bevel_tui.platforms.common.definition.recovery import BlockDigest, BlockDigests, HashReader
 from bevel_tui.platforms.common.node_questions import NotAskedError, QuestionSession
 from bevel_tui.platforms.common.quorums import LedgerNode

@@ -1,4 +1,4 @@
-"""Ask a ledger's nodes how far they have come, for `network.catch_up`. Nodes are polled, as they cannot be watched."""
+"""Ask a ledger's nodes how far they have come, for `network.ledger.catch_up`. Nodes are polled, as they cannot be watched."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks
 from bevel_tui.clusters.nodes.node_roles import read_rebuild
 from bevel_tui.clusters.nodes.node_sessions import open_node, read_head
 from bevel_tui.clusters.shared_connections import end_observation
-from bevel_tui.network.catch_up import Backlog, CatchUpTracker, NodeReading
+from bevel_tui.network.ledger.catch_up import Backlog, CatchUpTracker, NodeReading
+from bevel_tui.network.ledger.stop_rule import list_stoppable_nodes
 from bevel_tui.network.model import Network
-from bevel_tui.network.stop_rule import list_stoppable_nodes
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.node_roles import list_ledger_sets, name_ledger_pod
 from bevel_tui.plan.observed.questions import NewestBlocks

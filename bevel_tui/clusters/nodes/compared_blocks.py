@@ -9,10 +9,10 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.block_hashes import HashQuerier, NodePod
 from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks
 from bevel_tui.clusters.nodes.node_sessions import open_node, read_head
-from bevel_tui.network.ledger_forks import ChannelReadings
+from bevel_tui.network.ledger.ledger_forks import ChannelReadings
+from bevel_tui.network.ledger.peer_states import StateOutcome, summarize_states
+from bevel_tui.network.ledger.services import list_ledger_nodes
 from bevel_tui.network.model import Network
-from bevel_tui.network.peer_states import StateOutcome, summarize_states
-from bevel_tui.network.services import list_ledger_nodes
 from bevel_tui.plan.observed.node_roles import name_ledger_pod
 from bevel_tui.plan.observed.questions import ComparedBlocks, NewestBlocks
 from bevel_tui.plan.step_queries import select_releases

@@ -13,8 +13,8 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.read_answers import Readers, start_observation
-from bevel_tui.network.ledger_quorum import VoterList
-from bevel_tui.network.membership import list_absent_members, list_memberships
+from bevel_tui.network.changes.membership import list_absent_members, list_memberships
+from bevel_tui.network.ledger.ledger_quorum import VoterList
 from bevel_tui.network.model import Network
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.network_facts import list_voters

@@ -18,7 +18,7 @@ from bevel_tui.clusters.nodes.catch_up_watch import POLL_SECONDS
 from bevel_tui.clusters.nodes.node_pods import NodePods, find_pod_rebuild, has_started, is_ready
 from bevel_tui.clusters.wait_until_gone import wait_for_pods
 from bevel_tui.kubernetes_objects.workload_pods import refuse_orphans
-from bevel_tui.network.catch_up import CatchUpTracker, NodeReading
+from bevel_tui.network.ledger.catch_up import CatchUpTracker, NodeReading
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code

@@ -25,9 +25,9 @@ from bevel_tui.diagnosis.health.evaluate import judge_snapshot
 from bevel_tui.diagnosis.health.judge.consensus import ELECTION_SECONDS
 from bevel_tui.diagnosis.health.model import VOTER_ROLES, Health, NodeCode, Participation, QuorumCount, Verdict
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, list_node_states
+from bevel_tui.network.ledger.services import list_ledger_nodes
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
-from bevel_tui.network.services import list_ledger_nodes
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.network_facts import describe_network
 from bevel_tui.plan.observed.node_roles import find_consensus_container, list_consensus_sets

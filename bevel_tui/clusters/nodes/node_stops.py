@@ -1,4 +1,4 @@
-"""Wait until `network.stop_rule` allows a node to be stopped. Every command that stops nodes uses this module.
+"""Wait until `network.ledger.stop_rule` allows a node to be stopped. Every command that stops nodes uses this module.
 
 Node states are read again before each stop, because a drain or another operator can take a node down at any time. They
 are polled because they come from several clusters, logs and endpoints, which cannot be watched together.
@@ -19,12 +19,12 @@ from bevel_tui.clusters.nodes.node_states import NodeReader
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.stop_states import UNJOINED, select_states
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
-from bevel_tui.network import ledger_quorum, stop_rule
-from bevel_tui.network.catch_up import describe_wait
-from bevel_tui.network.ledger_quorum import VoterList
+from bevel_tui.network.ledger import ledger_quorum, stop_rule
+from bevel_tui.network.ledger.catch_up import describe_wait
+from bevel_tui.network.ledger.ledger_quorum import VoterList
+from bevel_tui.network.ledger.services import list_services
+from bevel_tui.network.ledger.stop_rule import QuorumShortfall, State
 from bevel_tui.network.model import Network
-from bevel_tui.network.services import list_services
-from bevel_tui.network.stop_rule import QuorumShortfall, State
 from bevel_tui.plan.observed.node_roles import find_endorser, plan_stop_lanes
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.records.commands import CHECK, bevel_tui_command, kubectl
@@ -297,7 +297,7 @@ class NodeStops:
         return replace(listed, states=states)
 
     async def _read_removal_quorums(self, node: LedgerNode, services: list[Service]) -> _Quorums:
-        # `network.membership` has checked the ledger's lists, before the voters were removed from them
+        # `network.changes.membership` has checked the ledger's lists, before the voters were removed from them
         health, listed = await self._read_listed_quorums(node, services)
         return _Quorums({service: self._select_planned_states(health, service, listed) for service in services})
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Set
 
-from bevel_tui.network.peer_states import StateOutcome
+from bevel_tui.network.ledger.peer_states import StateOutcome
 from bevel_tui.platforms.common.quorums import LedgerNode, count_majority
 
 #: each peer's outcome by channel

@@ -7,9 +7,9 @@ from collections.abc import Mapping, Sequence
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.node_states import NodeReader
 from bevel_tui.diagnosis.health.stop_states import select_states
+from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
+from bevel_tui.network.ledger.stop_rule import State, is_stoppable
 from bevel_tui.network.model import Network
-from bevel_tui.network.services import list_ledger_nodes, list_services
-from bevel_tui.network.stop_rule import State, is_stoppable
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.steps import Step
 

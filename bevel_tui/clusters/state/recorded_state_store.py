@@ -18,7 +18,7 @@ from collections.abc import Mapping
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.state import inventory
-from bevel_tui.network.history import RecordedState, to_data
+from bevel_tui.network.changes.history import RecordedState, to_data
 from bevel_tui.plan.observed import cluster_identities, fingerprints
 from bevel_tui.plan.observed.stored_records import (
     LEAVING_KEY,

@@ -11,7 +11,7 @@ from bevel_tui.diagnosis.health.model import Answer, Participation
 from bevel_tui.diagnosis.health.waiting_transactions import WaitingGroup, list_untested_parts, list_waiting
 from bevel_tui.diagnosis.relations.clocks import correct_block_age
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
-from bevel_tui.network.ledger_quorum import make_outsider
+from bevel_tui.network.ledger.ledger_quorum import make_outsider
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.reachability.channel_health import LATENESS
 from bevel_tui.records.snapshot import ListedVoters, Snapshot

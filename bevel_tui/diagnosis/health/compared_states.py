@@ -8,8 +8,8 @@ from itertools import zip_longest
 from bevel_tui.diagnosis.health.model import BrokenLink, join_node_names
 from bevel_tui.diagnosis.object_fields import read_log
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods, read_shape
-from bevel_tui.network.ledger_forks import VOTER_ROLES, ChannelReadings
-from bevel_tui.network.peer_states import StateDifference, find_state_differences, has_same_state
+from bevel_tui.network.ledger.ledger_forks import VOTER_ROLES, ChannelReadings
+from bevel_tui.network.ledger.peer_states import StateDifference, find_state_differences, has_same_state
 from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.platforms.common.quorums import LedgerNode, count_majority
 from bevel_tui.platforms.registry import log_patterns, platform

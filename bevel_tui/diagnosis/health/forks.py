@@ -12,7 +12,7 @@ from dataclasses import replace
 from bevel_tui.diagnosis.health.compared_states import collect_readings, find_state_links
 from bevel_tui.diagnosis.health.model import BrokenLink, Health, join_node_names
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
-from bevel_tui.network.ledger_forks import ChannelHashes, Divergence, find_divergences, select_hashes
+from bevel_tui.network.ledger.ledger_forks import ChannelHashes, Divergence, find_divergences, select_hashes
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.text.enumerations import join_names

@@ -26,7 +26,7 @@ from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.diagnosis.relations.clocks import find_ledger_clock
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, read_shape
 from bevel_tui.diagnosis.relations.new_members import list_never_joined
-from bevel_tui.network.services import list_services
+from bevel_tui.network.ledger.services import list_services
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.text.enumerations import join_names

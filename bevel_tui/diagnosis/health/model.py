@@ -14,7 +14,7 @@ from operator import itemgetter
 from typing import Literal
 
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
-from bevel_tui.network import ledger_forks
+from bevel_tui.network.ledger import ledger_forks
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.reachability.channel_health import ChannelHealth
 from bevel_tui.reachability.trace.elimination import ConnectionFault

@@ -6,7 +6,7 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.shares import list_lapses
 from bevel_tui.diagnosis.health.stop_states import list_judged_services
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, index_pods
-from bevel_tui.network.fatal_losses import FatalLoss, Host, list_fatal_losses
+from bevel_tui.network.ledger.fatal_losses import FatalLoss, Host, list_fatal_losses
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 

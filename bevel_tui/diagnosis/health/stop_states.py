@@ -1,4 +1,4 @@
-"""Translate the judge's verdict into the states that `network.stop_rule` counts with."""
+"""Translate the judge's verdict into the states that `network.ledger.stop_rule` counts with."""
 
 from __future__ import annotations
 
@@ -8,8 +8,8 @@ from typing import NamedTuple
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Health, NodeCode, Participation, find_participation
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
-from bevel_tui.network import stop_rule
-from bevel_tui.network.stop_rule import QuorumShortfall, State
+from bevel_tui.network.ledger import stop_rule
+from bevel_tui.network.ledger.stop_rule import QuorumShortfall, State
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 

@@ -20,7 +20,7 @@ from bevel_tui.diagnosis.health.model import (
 from bevel_tui.diagnosis.health.partitions import describe_split
 from bevel_tui.diagnosis.health.shares import list_contributors, list_lapses
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
-from bevel_tui.network.fatal_losses import list_critical_clusters
+from bevel_tui.network.ledger.fatal_losses import list_critical_clusters
 from bevel_tui.text.enumerations import join_names
 
 #: the roles of nodes that exist to serve clients

@@ -15,8 +15,8 @@ from typing import Literal
 from bevel_tui.diagnosis.object_fields import list_claim_names
 from bevel_tui.diagnosis.relations.clocks import correct_block_age
 from bevel_tui.diagnosis.relations.network_presence import list_gone_steps
+from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
 from bevel_tui.network.load import parse_stored
-from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
 from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX
 from bevel_tui.platforms.common.quorums import LedgerNode, Service

@@ -15,7 +15,7 @@ from bevel_tui.diagnosis.health.model import Health, QuorumCount
 from bevel_tui.diagnosis.health.waiting_transactions import WaitingGroup
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, list_node_pods, read_shape
 from bevel_tui.diagnosis.rules.outages import ask_operators
-from bevel_tui.network.fatal_losses import list_critical_clusters
+from bevel_tui.network.ledger.fatal_losses import list_critical_clusters
 from bevel_tui.platforms.common.checks import ValidatorRules
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.registry import platform

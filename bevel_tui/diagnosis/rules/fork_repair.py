@@ -14,7 +14,7 @@ from bevel_tui.diagnosis.health.forks import list_divergences
 from bevel_tui.diagnosis.health.model import BrokenLink, Health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
 from bevel_tui.diagnosis.rules.resync_repair import advise_on_resync, list_resync_steps
-from bevel_tui.network.ledger_forks import Divergence
+from bevel_tui.network.ledger.ledger_forks import Divergence
 from bevel_tui.platforms.common.quorums import LedgerNode, count_majority
 from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.remedy import Remedy

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.diagnosis.relations.network_presence import is_run_active
-from bevel_tui.network.pending_names import name_pending_steps
+from bevel_tui.network.changes.pending_names import name_pending_steps
 from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.snapshot import Snapshot

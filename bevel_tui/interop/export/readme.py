@@ -8,7 +8,7 @@ from bevel_tui.interop.export import argocd, prerequisites
 from bevel_tui.interop.export.handoffs import outgoing_file, slug
 from bevel_tui.interop.export.manual_steps import find_holds, list_manual_handoffs
 from bevel_tui.interop.export.releases import ExportPlan, ExportTarget, list_values_to_fill_in, release_folder
-from bevel_tui.network.stop_rule import make_sentence
+from bevel_tui.network.ledger.stop_rule import make_sentence
 from bevel_tui.platforms.registry import node_keys, platform
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.gateways.node_ports import describe_forwarding

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Literal, NamedTuple
 
-from bevel_tui.network.fatal_losses import describe_data_losses, find_critical_clusters
+from bevel_tui.network.changes.surviving_layout import VoterLayout, describe_layout, find_surviving_layout
+from bevel_tui.network.ledger.fatal_losses import describe_data_losses, find_critical_clusters
+from bevel_tui.network.ledger.services import list_services
 from bevel_tui.network.load import validate_data
 from bevel_tui.network.model import Network
-from bevel_tui.network.services import list_services
-from bevel_tui.network.surviving_layout import VoterLayout, describe_layout, find_surviving_layout
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.platforms.common.quorums import MIN_CLUSTERS, Service
 from bevel_tui.platforms.registry import PLATFORMS

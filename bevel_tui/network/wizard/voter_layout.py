@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import cache
 
-from bevel_tui.network.fatal_losses import find_critical_clusters
+from bevel_tui.network.changes.surviving_layout import list_even_counts
+from bevel_tui.network.ledger.fatal_losses import find_critical_clusters
 from bevel_tui.network.model import API_VERSION, Network
-from bevel_tui.network.surviving_layout import list_even_counts
 from bevel_tui.platforms import registry
 
 

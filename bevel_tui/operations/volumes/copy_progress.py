@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
-from bevel_tui.network.time_left import TimeLeft, describe_time_left
+from bevel_tui.network.ledger.time_left import TimeLeft, describe_time_left
 
 #: the shortest and the longest time in seconds between two reports
 _MIN_INTERVAL = 5.0

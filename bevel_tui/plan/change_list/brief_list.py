@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
 
-from bevel_tui.network.stop_rule import PAUSES
+from bevel_tui.network.ledger.stop_rule import PAUSES
 from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.effects import Effect
 

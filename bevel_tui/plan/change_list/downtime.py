@@ -5,7 +5,7 @@ The effects that allow this statement are listed, so that a new kind of effect w
 
 from __future__ import annotations
 
-from bevel_tui.network.stop_rule import list_stoppable_nodes
+from bevel_tui.network.ledger.stop_rule import list_stoppable_nodes
 from bevel_tui.plan.decide.proposal import Proposal
 
 _HARMLESS_EFFECTS = frozenset(

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bevel_tui.network.changed_fields import ChangedField, undo_change
+from bevel_tui.network.changes.changed_fields import ChangedField, undo_change
 from bevel_tui.plan.change_list.preset_rows import PresetEdit, describe_edits
 from bevel_tui.plan.changes import PlannedChanges, add_implicit_settings, has_changed
 from bevel_tui.plan.decide.obsolete_releases import PREFIX

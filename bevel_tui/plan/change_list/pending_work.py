@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 
-from bevel_tui.network.node_effects import NodeAction, NodeChange, format_nodes
+from bevel_tui.network.changes.node_effects import NodeAction, NodeChange, format_nodes
 from bevel_tui.plan.decide.decision import NOTHING, may_change
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Proposal

@@ -12,7 +12,7 @@ from pydantic import BaseModel
 
 from bevel_tui.masking.harmless_values import is_harmless, is_secret_field
 from bevel_tui.masking.redaction import mask_text
-from bevel_tui.network.changed_fields import ChangedField
+from bevel_tui.network.changes.changed_fields import ChangedField
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.plan.changes import add_implicit_settings, list_edited_fields

@@ -11,9 +11,9 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from typing import Literal
 
-from bevel_tui.network.changed_fields import NODES
-from bevel_tui.network.node_effects import count_nodes, has_data
-from bevel_tui.network.pending_names import name_pending_steps
+from bevel_tui.network.changes.changed_fields import NODES
+from bevel_tui.network.changes.node_effects import count_nodes, has_data
+from bevel_tui.network.changes.pending_names import name_pending_steps
 from bevel_tui.plan.change_list.edit_steps import trace_edits
 from bevel_tui.plan.change_list.pending_work import PendingWork
 from bevel_tui.plan.change_list.preset_rows import PresetEdit, list_ledger_entries

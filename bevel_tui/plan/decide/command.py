@@ -6,8 +6,8 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
+from bevel_tui.network.changes.permanent_facts import resolve_network
 from bevel_tui.network.model import Network
-from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts

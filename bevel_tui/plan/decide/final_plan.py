@@ -10,13 +10,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bevel_tui.network.change_rules import allow_in_new_ledger, list_effects
+from bevel_tui.network.changes.change_rules import allow_in_new_ledger, list_effects
+from bevel_tui.network.changes.history import RecordedState
+from bevel_tui.network.changes.outside_validators import check_rule_changes, is_rule_change
+from bevel_tui.network.changes.rpc_effects import list_rpc_effects
 from bevel_tui.network.defaults import resolve_defaults
-from bevel_tui.network.history import RecordedState
 from bevel_tui.network.model import Network
-from bevel_tui.network.outside_validators import check_rule_changes, is_rule_change
 from bevel_tui.network.recorded_domains import use_recorded_domains
-from bevel_tui.network.rpc_effects import list_rpc_effects
 from bevel_tui.plan.build import refuse_new_network, refuse_rejected_values
 from bevel_tui.plan.decide.absence.absent_steps import defer_removals, plan_present_steps
 from bevel_tui.plan.decide.absence.missed_changes import record_pending_steps

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.history import RecordedState
+from bevel_tui.network.ledger.services import list_ledger_nodes
 from bevel_tui.network.model import Network, Organization
-from bevel_tui.network.services import list_ledger_nodes
 from bevel_tui.plan.decide.absence.missed_changes import find_last_states, restore_last_steps
 from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.keys import lost_keys

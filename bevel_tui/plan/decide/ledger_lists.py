@@ -5,10 +5,10 @@ from __future__ import annotations
 import contextlib
 from dataclasses import replace
 
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.membership import needs_ledger_lists
-from bevel_tui.network.outside_validators import is_rule_change
-from bevel_tui.network.permanent_facts import Facts
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.membership import needs_ledger_lists
+from bevel_tui.network.changes.outside_validators import is_rule_change
+from bevel_tui.network.changes.permanent_facts import Facts
 from bevel_tui.plan.decide.gate.destructive_changes import list_moved
 from bevel_tui.plan.decide.proposal import DraftProposal
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists

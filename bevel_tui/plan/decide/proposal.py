@@ -17,9 +17,9 @@ from dataclasses import dataclass, field, fields, replace
 from typing import Any, Self
 
 from bevel_tui.kubernetes_objects.permit import Permit
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.history import RecordedState
+from bevel_tui.network.changes.node_effects import NodeChange
 from bevel_tui.network.model import Network, Organization
-from bevel_tui.network.node_effects import NodeChange
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.plan.changes import PlannedChanges
 from bevel_tui.plan.decide.attendance import Attendance, find_attendance

@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
+from bevel_tui.network.changes.permanent_facts import predict_facts
 from bevel_tui.network.model import Network
-from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed import fingerprints, stored_records
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts

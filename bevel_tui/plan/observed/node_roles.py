@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import cache
 
 from bevel_tui.charts.pod_behaviour import Behaviour
-from bevel_tui.network.stop_rule import plan_lanes
+from bevel_tui.network.ledger.stop_rule import plan_lanes
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.steps import ObjectRef, ReleaseStep

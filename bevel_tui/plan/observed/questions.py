@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from bevel_tui.network.ledger_forks import ChannelReadings
+from bevel_tui.network.ledger.ledger_forks import ChannelReadings
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.observed_state import ObservedState, Question
 from bevel_tui.platforms.common.quorums import LedgerNode

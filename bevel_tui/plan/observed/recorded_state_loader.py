@@ -1,6 +1,6 @@
 """Load a network's recorded state from its records, or infer it from the clusters if the records are missing.
 
-This is where the stored format (`network.history.RecordedState`) is read. The functions raise BevelError for unreadable records,
+This is where the stored format (`network.changes.history.RecordedState`) is read. The functions raise BevelError for unreadable records,
 and propagate errors from the observed state.
 """
 
@@ -11,8 +11,8 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
 from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
+from bevel_tui.network.changes.history import RecordedState, Stage, of_data
 from bevel_tui.network.defaults import assume_running, resolve_defaults
-from bevel_tui.network.history import RecordedState, Stage, of_data
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.observed import stored_records

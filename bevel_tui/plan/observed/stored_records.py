@@ -1,7 +1,7 @@
 """Read the two ConfigMaps that store a network in each cluster: its inventory and its founding record.
 
 The inventory holds the last deployed preset, and exists while the network is running. The founding record holds the
-permanent facts (`network.history`), and is kept for as long as the data. After an interruption or a restore, the
+permanent facts (`network.changes.history`), and is kept for as long as the data. After an interruption or a restore, the
 records can differ between clusters. `placement` decides which clusters belong to the network, and the functions here
 choose among their records.
 """
@@ -13,7 +13,14 @@ import functools
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 
-from bevel_tui.network.history import COMPLETED_KEY, GENERATION_KEY, PENDING_KEY, STAGE_KEY, RecordedState, of_data
+from bevel_tui.network.changes.history import (
+    COMPLETED_KEY,
+    GENERATION_KEY,
+    PENDING_KEY,
+    STAGE_KEY,
+    RecordedState,
+    of_data,
+)
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.plan.observed import cluster_identities, fingerprints

@@ -3,7 +3,7 @@
 A preset determines which nodes run, but the ledger computes its quorum from its own list, in which members are
 identified by key. A node that is removed from the preset stays in that list unless a transaction removes it, and a node
 with the same name but a different key is an unknown member. Each platform describes its lists with these types, and
-`network.membership` evaluates them. All functions are pure.
+`network.changes.membership` evaluates them. All functions are pure.
 """
 
 from __future__ import annotations

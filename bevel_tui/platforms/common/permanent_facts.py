@@ -1,6 +1,6 @@
 """The permanent facts about a running network that its platform's planners and rules need.
 
-Planners and rules receive only this value, and must not import `network.history`. That module stores the facts, and
+Planners and rules receive only this value, and must not import `network.changes.history`. That module stores the facts, and
 reconciles provisional records with the outcome of a deployment.
 """
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from bevel_tui.kubernetes_objects.workload_pods import refuse_orphans
-from bevel_tui.network.change_rules import list_effects
+from bevel_tui.network.changes.change_rules import list_effects
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed.observed_state import apply_to_each

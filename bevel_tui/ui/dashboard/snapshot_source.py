@@ -21,9 +21,9 @@ from bevel_tui.clusters.local_networks import is_local
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.relations.argocd_releases import advise_on_argocd
+from bevel_tui.network.changes.open_items import list_open_items
 from bevel_tui.network.context_option import has_edits
 from bevel_tui.network.model import Network
-from bevel_tui.network.open_items import list_open_items
 from bevel_tui.records.actions import Action, ActionDone, Subject
 from bevel_tui.records.chain_reading import ChainKey
 from bevel_tui.records.checks import CheckResult

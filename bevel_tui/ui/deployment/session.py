@@ -193,7 +193,7 @@ class Session:
 
     def note_backup(self, organizations: Collection[str]) -> None:
         """Update the run's open items after a backup of these organizations has been recorded."""
-        from bevel_tui.network.open_items import evaluate_backup
+        from bevel_tui.network.changes.open_items import evaluate_backup
 
         finished = self.view.finished
         if finished is not None and self.deployed is not None and organizations:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from bevel_tui.network.catch_up import describe_briefly
+from bevel_tui.network.ledger.catch_up import describe_briefly
 from bevel_tui.text.display.state_labels import Line, plural, style, word
 from bevel_tui.text.display.text_width import Canvas, draw_frame
 from bevel_tui.text.display.time_formats import clock

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from bevel_tui.network.private_gaps import AT_STAKE, CODES, has_full_account
+from bevel_tui.network.ledger.private_gaps import AT_STAKE, CODES, has_full_account
 from bevel_tui.records.change_rows import RESTATED_EFFECTS
 from bevel_tui.records.effects import RESTRICTION_PENDING
 from bevel_tui.records.events import LAST_COPY_DELETED, REMOVAL_LISTED, Notice

@@ -11,9 +11,9 @@ from collections import Counter
 from collections.abc import Iterable
 from dataclasses import replace
 
-from bevel_tui.network.fatal_losses import describe_cluster_losses
+from bevel_tui.network.ledger.fatal_losses import describe_cluster_losses
+from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
 from bevel_tui.network.model import Network
-from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.network.wizard.loss_outlook import assess_network
 from bevel_tui.network.wizard.version_status import describe_version_status

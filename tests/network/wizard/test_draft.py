@@ -9,7 +9,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.network import load, save, shipped
 from bevel_tui.network import save as annotate
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.wizard import choices as platforms
 from bevel_tui.network.wizard import questions as sections
 from bevel_tui.network.wizard.answers import SWITCH, Draft

@@ -6,10 +6,10 @@ import json
 
 import pytest
 
-from bevel_tui.network.change_rules import list_effects
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.defaults import resolve_defaults
-from bevel_tui.network.fatal_losses import find_critical_clusters
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.ledger.fatal_losses import find_critical_clusters
 from bevel_tui.network.load import load
 from bevel_tui.network.wizard import tables
 from bevel_tui.network.wizard.answers import Draft

@@ -1,7 +1,7 @@
 """A change that a running ledger cannot make stays refused, whatever the user consents to."""
 
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.plan.decide.gate.loss_gate import evaluate
 from tests.network.documents import BESU, build_network
 

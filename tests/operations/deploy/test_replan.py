@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.load import load
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import seen_by

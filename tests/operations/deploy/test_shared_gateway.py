@@ -11,7 +11,7 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.load import load, parse
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests

@@ -16,7 +16,7 @@ import yaml
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.state import inventory, recorded_state_store
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.load import parse
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.network.save import dump

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bevel_tui.network.node_effects import NodeChange
-from bevel_tui.network.stop_rule import PAUSES
+from bevel_tui.network.changes.node_effects import NodeChange
+from bevel_tui.network.ledger.stop_rule import PAUSES
 from bevel_tui.plan.change_list.brief_list import drop_shared_restarts, merge_effects
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.effects.object_change import ObjectChange

@@ -7,9 +7,9 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui import api
+from bevel_tui.network.changes.history import RecordedState
+from bevel_tui.network.changes.node_effects import NodeChange
 from bevel_tui.network.defaults import resolve_defaults
-from bevel_tui.network.history import RecordedState
-from bevel_tui.network.node_effects import NodeChange
 from bevel_tui.operations.deploy.plan_diff import value_differences
 from bevel_tui.plan.build import build
 from bevel_tui.plan.change_list.preset_rows import list_secret_values

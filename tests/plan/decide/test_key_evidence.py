@@ -9,8 +9,8 @@ import pytest
 
 from bevel_tui.backup.decide.completeness import missing_objects
 from bevel_tui.backup.decide.select_objects import select_backup
+from bevel_tui.network.changes.history import to_data
 from bevel_tui.network.defaults import resolve_defaults
-from bevel_tui.network.history import to_data
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy.recording.founding_record import build_initial_record

@@ -9,7 +9,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.observe import observe
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.decide import decide

@@ -7,9 +7,9 @@ from types import SimpleNamespace
 
 import pytest
 
+from bevel_tui.network.changes.node_effects import NodeChange, list_node_effects
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
-from bevel_tui.network.node_effects import NodeChange, list_node_effects
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.effects.object_change import ObjectChange
 from bevel_tui.plan.decide.effects.step_effects import list_changed_nodes, list_step_effects

@@ -8,8 +8,8 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui.network.defaults import resolve_defaults
+from bevel_tui.network.ledger.services import list_services
 from bevel_tui.network.model import Network
-from bevel_tui.network.services import list_services
 from bevel_tui.plan.corrections import has_only_jobs
 from bevel_tui.plan.decide.absence import missing_nodes
 from bevel_tui.plan.decide.decision import Decision

@@ -12,12 +12,12 @@ from dataclasses import replace
 
 import pytest
 
-from bevel_tui.network.change_rules import list_effects
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import RecordedState, of_data, to_data
+from bevel_tui.network.changes.permanent_facts import resolve_network
 from bevel_tui.network.defaults import resolve_defaults
-from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.network.load import load, parse
 from bevel_tui.network.ownership import seen_by
-from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.network.save import dump
 from bevel_tui.platforms.besu import chain_rules, history
 from bevel_tui.records.chain_head import ChainHead

@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from bevel_tui.network.change_rules import list_effects
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.defaults import resolve_defaults
-from bevel_tui.network.history import RecordedState
 from bevel_tui.network.load import validate_data
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests

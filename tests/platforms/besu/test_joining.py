@@ -8,8 +8,8 @@ import pytest
 import yaml
 
 from bevel_tui import api
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.load import load, parse_stored, validate_data
 from bevel_tui.network.save import dump_record
 from bevel_tui.network.wizard.answers import Draft

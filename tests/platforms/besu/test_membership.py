@@ -18,8 +18,8 @@ import pytest
 from aiohttp import web
 from aiohttp.test_utils import TestServer
 
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import RecordedState, of_data, to_data
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import RecordedState, of_data, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.plan.build import build

@@ -8,9 +8,9 @@ from typing import Any
 import pytest
 
 from bevel_tui.clusters.survey.doctor import check_defaults
-from bevel_tui.network.change_rules import list_effects
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.defaults import resolve_defaults
-from bevel_tui.network.history import RecordedState
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build, refuse_new_network
 from bevel_tui.plan.chart_manifests import manifests

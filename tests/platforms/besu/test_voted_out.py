@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.platforms.besu.history import HOOKS
 from bevel_tui.platforms.besu.voted_out import describe_voted_out
 from bevel_tui.platforms.common.membership import list_nodes

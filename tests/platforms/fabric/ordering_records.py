@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bevel_tui.network.history import RecordedState, of_data, to_data
+from bevel_tui.network.changes.history import RecordedState, of_data, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.step_queries import select_releases

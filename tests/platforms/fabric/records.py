@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bevel_tui.network.history import RecordedState, of_data, to_data
+from bevel_tui.network.changes.history import RecordedState, of_data, to_data
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.common.permanent_facts import Installed
 from bevel_tui.records.steps import ReleaseStep

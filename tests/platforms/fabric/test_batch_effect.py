@@ -1,7 +1,7 @@
 """A change of a channel's batch settings is among the effects of a deployment."""
 
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import RecordedState
 from tests.network.documents import FABRIC, build_network
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui import api
-from bevel_tui.network.stop_rule import list_pauses
+from bevel_tui.network.ledger.stop_rule import list_pauses
 from bevel_tui.plan.build import build
 from bevel_tui.plan.corrections import list_revisions, revert_missing_corrections
 

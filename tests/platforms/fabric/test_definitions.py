@@ -7,8 +7,9 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.network import change_rules, rules
-from bevel_tui.network.history import RecordedState, of_data, to_data
+from bevel_tui.network import rules
+from bevel_tui.network.changes import change_rules
+from bevel_tui.network.changes.history import RecordedState, of_data, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build, refuse_new_network
 from bevel_tui.platforms.fabric.definitions.collections import format_collections, parse_collections

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.fabric.steps.network_changes import steps
 from bevel_tui.records.steps import HandoffStep

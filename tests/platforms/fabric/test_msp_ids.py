@@ -8,8 +8,8 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.network import rules
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import RecordedState, of_data, to_data
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import RecordedState, of_data, to_data
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.fabric.definitions.collections import format_collections, parse_collections

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from bevel_tui.network.change_rules import list_effects
+from bevel_tui.network.changes.change_rules import list_effects
 from bevel_tui.platforms.common.permanent_facts import LedgerLists
 from bevel_tui.platforms.fabric.health.rewinds import list_undone_changes
 from tests.platforms.fabric.partners import make_entry

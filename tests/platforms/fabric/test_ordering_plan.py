@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.gate.destructive_changes import is_harmless

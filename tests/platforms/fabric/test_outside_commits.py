@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from bevel_tui.network.change_rules import list_effects
+from bevel_tui.network.changes.change_rules import list_effects
 from bevel_tui.platforms.common.permanent_facts import Installed, LedgerLists
 from bevel_tui.platforms.fabric.channel_members import SEQUENCE, name_definition_list
 from bevel_tui.platforms.fabric.configuration.definition_settings import list_preset_settings

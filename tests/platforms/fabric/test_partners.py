@@ -9,8 +9,8 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui.network import rules
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.services import list_services
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.ledger.services import list_services
 from bevel_tui.platforms.common.permanent_facts import LedgerLists
 from bevel_tui.platforms.fabric.definitions.ledger_messages import read_channel_policy
 from bevel_tui.platforms.fabric.organization_file import OrganizationFile

@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import to_data
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import to_data
 from bevel_tui.platforms.common.permanent_facts import Installed
 from bevel_tui.platforms.fabric.history import read_facts
 from tests.platforms.fabric.records import (

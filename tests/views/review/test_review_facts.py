@@ -4,7 +4,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.network.defaults import resolve_defaults
-from bevel_tui.network.fatal_losses import describe_cluster_losses
+from bevel_tui.network.ledger.fatal_losses import describe_cluster_losses
 from bevel_tui.text.display.state_labels import strip_styles
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.wizard.session import Setup

@@ -17,7 +17,7 @@ from bevel_tui.diagnosis.health.model import (
     join_reasons,
 )
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
-from bevel_tui.network.ledger_quorum import make_outsider
+from bevel_tui.network.ledger.ledger_quorum import make_outsider
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service, count_majority
 
 #: the codes of an "unknown" that only means a lack of evidence. With any other code, a fault is suspected.

@@ -16,7 +16,7 @@ from bevel_tui.clusters.endpoint_addresses import find_address, read_gateway_add
 from bevel_tui.clusters.operation import evaluate_in_context
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state.bundle_file import Bundle, Item, creation_time, declared_private, item_of
-from bevel_tui.network.history import COMPLETED_KEY, PRESUMED_KEY, STAGE_KEY, RecordedState, to_data
+from bevel_tui.network.changes.history import COMPLETED_KEY, PRESUMED_KEY, STAGE_KEY, RecordedState, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.network.save import dump_record

@@ -15,9 +15,9 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.clusters.read_revisions import release_records
 from bevel_tui.clusters.state import recorded_state_store
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.context_option import use_operator_settings
 from bevel_tui.network.defaults import is_resolved, resolve_defaults
-from bevel_tui.network.history import RecordedState
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations, seen_by
 from bevel_tui.network.recorded_domains import use_recorded_domains

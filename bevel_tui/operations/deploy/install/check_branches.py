@@ -12,8 +12,8 @@ from dataclasses import replace
 
 from bevel_tui.clusters.nodes.compared_blocks import read_compared_blocks
 from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks
-from bevel_tui.network.ledger_forks import describe_timeouts, find_divergences, select_hashes
-from bevel_tui.network.services import list_ledger_nodes
+from bevel_tui.network.ledger.ledger_forks import describe_timeouts, find_divergences, select_hashes
+from bevel_tui.network.ledger.services import list_ledger_nodes
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, TaskHold
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger

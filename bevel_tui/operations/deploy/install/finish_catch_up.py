@@ -14,9 +14,9 @@ from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks
 from bevel_tui.clusters.nodes.node_control import restart_node
 from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.nodes.private_blocks import read_private_blocks
-from bevel_tui.network import private_gaps
-from bevel_tui.network.private_gaps import COMPLETE, UNCHECKED, UNFINISHED, GapVerdict, PrivateGap
-from bevel_tui.network.services import list_ledger_nodes, list_private_stores
+from bevel_tui.network.ledger import private_gaps
+from bevel_tui.network.ledger.private_gaps import COMPLETE, UNCHECKED, UNFINISHED, GapVerdict, PrivateGap
+from bevel_tui.network.ledger.services import list_ledger_nodes, list_private_stores
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.install.begin_catch_up import find_pods
 from bevel_tui.operations.deploy.run.run_context import RunContext

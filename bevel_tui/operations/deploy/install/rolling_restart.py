@@ -1,4 +1,4 @@
-"""Order a deployment's node restarts and make each wait until it is safe, according to `network.stop_rule`.
+"""Order a deployment's node restarts and make each wait until it is safe, according to `network.ledger.stop_rule`.
 
 A deployment can add and remove nodes, and the ledger picks up those changes at some point during the run. Stopping a
 node must therefore be safe both for the current set of nodes and for the set in the preset.
@@ -13,8 +13,8 @@ from functools import partial
 from itertools import pairwise
 
 from bevel_tui.clusters.nodes.node_stops import NodeStops, StopReport
-from bevel_tui.network.services import list_ledger_nodes, list_services
-from bevel_tui.network.stop_rule import is_stoppable
+from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
+from bevel_tui.network.ledger.stop_rule import is_stoppable
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, RAN, Result
 from bevel_tui.plan.decide.decision import may_change

@@ -10,7 +10,7 @@ from bevel_tui.clusters.jobs import replace_job
 from bevel_tui.clusters.nodes.catch_up_watch import POLL_SECONDS
 from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks
 from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
-from bevel_tui.network.catch_up import Backlog, describe_wait
+from bevel_tui.network.ledger.catch_up import Backlog, describe_wait
 from bevel_tui.operations.deploy.install.mounted_objects import create_deleted
 from bevel_tui.operations.deploy.install.reset_raft_leader import restart_other_nodes
 from bevel_tui.operations.deploy.install.wait_for_new_block import wait_for_new_block

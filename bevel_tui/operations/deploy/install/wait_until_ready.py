@@ -13,7 +13,7 @@ from dataclasses import dataclass, field, replace
 from bevel_tui.clusters.jobs import recreate_job
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.kubernetes_objects.readiness import Readiness, evaluate_readiness, has_readiness_rule, is_job_finishing
-from bevel_tui.network.catch_up import Backlog, describe_wait
+from bevel_tui.network.ledger.catch_up import Backlog, describe_wait
 from bevel_tui.operations.deploy.install.earlier_failures import EarlierFailures, OldFindings
 from bevel_tui.operations.deploy.install.outdated_pods import find_outdated_pods
 from bevel_tui.operations.deploy.install.release_logs import ReleaseLogs

@@ -13,7 +13,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import Readers, list_namespace_questions, read_answers, start_observation
 from bevel_tui.clusters.read_revisions import unpack_record
 from bevel_tui.clusters.search_sites import list_site_readers
-from bevel_tui.network.ledger_forks import ChannelReadings
+from bevel_tui.network.ledger.ledger_forks import ChannelReadings
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.plan.decide.absence.missing_nodes import NodeStatesOf, ServiceStates
 from bevel_tui.plan.observed.cluster_identities import SYSTEM

@@ -15,7 +15,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.state import recorded_state_store
-from bevel_tui.network.history import RecordedState, to_data
+from bevel_tui.network.changes.history import RecordedState, to_data
 from bevel_tui.network.model import Organization
 from bevel_tui.operations.deploy.recording import mark_volumes
 from bevel_tui.operations.deploy.run.network_records import FoundingRecord, make_founding_document, write_records

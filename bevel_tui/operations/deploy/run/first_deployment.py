@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from bevel_tui.clusters.local_networks import is_local
+from bevel_tui.network.changes.open_items import list_open_items
+from bevel_tui.network.ledger.services import list_ledger_nodes
 from bevel_tui.network.model import Network
-from bevel_tui.network.open_items import list_open_items
-from bevel_tui.network.services import list_ledger_nodes
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed.stored_records import TRANSACTION
 from bevel_tui.records.open_items import OpenItem

@@ -11,7 +11,7 @@ import math
 from collections.abc import Collection, Sequence
 
 from bevel_tui.clusters.nodes.catch_up_watch import IDLE_POLL_SECONDS, POLL_SECONDS
-from bevel_tui.network.catch_up import STALL_SECONDS, Backlog, describe_stall, describe_wait
+from bevel_tui.network.ledger.catch_up import STALL_SECONDS, Backlog, describe_stall, describe_wait
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.plan.observed.node_roles import list_consensus_sets

@@ -11,8 +11,8 @@ from dataclasses import replace
 from functools import partial
 from typing import cast
 
-from bevel_tui.network.pending_names import name_pending_steps
-from bevel_tui.network.permanent_facts import Facts
+from bevel_tui.network.changes.pending_names import name_pending_steps
+from bevel_tui.network.changes.permanent_facts import Facts
 from bevel_tui.plan.changes import PlannedChanges
 from bevel_tui.plan.decide.absence.absent_steps import find_holder, is_absent_step
 from bevel_tui.plan.decide.decision import NOTHING

@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
-from bevel_tui.network import stop_rule
-from bevel_tui.network.membership import require_participants
+from bevel_tui.network.changes.membership import require_participants
+from bevel_tui.network.ledger import stop_rule
+from bevel_tui.network.ledger.services import list_ledger_nodes
+from bevel_tui.network.ledger.stop_rule import QuorumShortfall, State
 from bevel_tui.network.model import Network
-from bevel_tui.network.services import list_ledger_nodes
-from bevel_tui.network.stop_rule import QuorumShortfall, State
 from bevel_tui.plan.corrections import has_only_jobs
 from bevel_tui.plan.decide.decision import NOTHING, may_change, pair_releases
 from bevel_tui.plan.decide.proposal import Additions, DecidedProposal, NodeWork, Proposal

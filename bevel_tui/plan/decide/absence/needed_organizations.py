@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from bevel_tui.network.membership import list_needed_voters
-from bevel_tui.network.pending_names import name_pending_steps
+from bevel_tui.network.changes.membership import list_needed_voters
+from bevel_tui.network.changes.pending_names import name_pending_steps
 from bevel_tui.plan.changes import list_newly_closed
 from bevel_tui.plan.corrections import has_only_jobs
 from bevel_tui.plan.decide.absence.absent_steps import find_holder, is_absent_step

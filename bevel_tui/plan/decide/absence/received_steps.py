@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bevel_tui.network.permanent_facts import predict_facts
+from bevel_tui.network.changes.permanent_facts import predict_facts
 from bevel_tui.plan.decide.absence.missed_changes import restore_last_steps
 from bevel_tui.plan.decide.command import Planner
 from bevel_tui.plan.graph import Plan

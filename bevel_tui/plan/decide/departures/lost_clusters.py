@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
-from bevel_tui.network.membership import LOST_QUORUM
+from bevel_tui.network.changes.membership import LOST_QUORUM
 from bevel_tui.network.model import Organization
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.platforms.common.organizations import domain_of, founder

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.kubernetes_objects.changed_objects import name_object, record_changes
-from bevel_tui.network.node_effects import NodeChange, format_nodes
+from bevel_tui.network.changes.node_effects import NodeChange, format_nodes
 from bevel_tui.plan.decide.effects.access_rules import compare_access, opens_only_listed_ports, opens_only_ports
 from bevel_tui.plan.decide.effects.audiences import GATEWAY_CLIENTS, name_audience
 from bevel_tui.plan.decide.effects.object_change import ObjectChange, list_lost_fields, replaces_pods

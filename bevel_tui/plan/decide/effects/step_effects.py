@@ -6,9 +6,9 @@ from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.kubernetes_objects.changed_objects import DELETED, describe_fields, name_object
-from bevel_tui.network.node_effects import NodeAction, NodeChange, list_node_effects
-from bevel_tui.network.services import list_services
-from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes
+from bevel_tui.network.changes.node_effects import NodeAction, NodeChange, list_node_effects
+from bevel_tui.network.ledger.services import list_services
+from bevel_tui.network.ledger.stop_rule import list_pauses, list_stoppable_nodes
 from bevel_tui.plan.decide.decision import Decision, pair_releases
 from bevel_tui.plan.decide.effects.applied_objects import list_applied_changes
 from bevel_tui.plan.decide.effects.object_change import ObjectChange, order_by_cluster, replaces_pods, starts_pods

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 
-from bevel_tui.network.gateway_moves import is_gateway_move
+from bevel_tui.network.changes.gateway_moves import is_gateway_move
+from bevel_tui.network.changes.permanent_facts import predict_facts
 from bevel_tui.network.model import Network
-from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.plan.decide.command import Planner
 from bevel_tui.plan.decide.neighbour_networks import EDGE, Neighbour, OtherNetworks
 from bevel_tui.plan.observed import stored_records

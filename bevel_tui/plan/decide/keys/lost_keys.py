@@ -11,11 +11,11 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from bevel_tui.kubernetes_objects.readiness import evaluate_readiness, is_being_deleted
-from bevel_tui.network import membership
-from bevel_tui.network.change_rules import is_in_genesis
+from bevel_tui.network.changes import membership
+from bevel_tui.network.changes.change_rules import is_in_genesis
+from bevel_tui.network.changes.permanent_facts import predict_facts
+from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
 from bevel_tui.network.model import Network, Organization
-from bevel_tui.network.permanent_facts import predict_facts
-from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.plan.decide.keys import single_losses
 from bevel_tui.plan.decide.keys.reissued_certificates import describe_reissue
 from bevel_tui.plan.decide.proposal import DraftProposal, PlannedProposal

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from bevel_tui.network.change_rules import list_effects
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.permanent_facts import predict_facts
+from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
 from bevel_tui.network.model import Network, Organization
-from bevel_tui.network.permanent_facts import predict_facts
-from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.plan.decide.proposal import DraftProposal
 from bevel_tui.plan.observed import fingerprints, stored_records
 from bevel_tui.plan.observed.handoff_copies import find_handoff_copy

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 
+from bevel_tui.network.ledger.services import list_ledger_nodes
+from bevel_tui.network.ledger.stop_rule import make_sentence
 from bevel_tui.network.model import Network
-from bevel_tui.network.services import list_ledger_nodes
-from bevel_tui.network.stop_rule import make_sentence
 from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.gateways.other_networks import find_other_networks

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from bevel_tui.network.change_rules import is_in_genesis
+from bevel_tui.network.changes.change_rules import is_in_genesis
 from bevel_tui.plan.decide.proposal import DraftProposal
 from bevel_tui.plan.observed.observed_state import select_each
 from bevel_tui.plan.step_queries import select_releases

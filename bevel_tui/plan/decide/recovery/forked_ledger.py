@@ -13,9 +13,9 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 
-from bevel_tui.network.ledger_forks import ChannelReadings, describe_timeouts, find_divergences, select_hashes
+from bevel_tui.network.ledger.ledger_forks import ChannelReadings, describe_timeouts, find_divergences, select_hashes
+from bevel_tui.network.ledger.services import list_ledger_nodes
 from bevel_tui.network.model import Network
-from bevel_tui.network.services import list_ledger_nodes
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.recovery.ledger_copies import list_ledger_claims

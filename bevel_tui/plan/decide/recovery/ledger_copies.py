@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from bevel_tui.network.membership import list_memberships
+from bevel_tui.network.changes.membership import list_memberships
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.recovery.node_participation import is_block_overdue, is_stopped, is_taking_part
 from bevel_tui.plan.decide.start_rules.bft_rule import check_bft_start, count_fewest_validators

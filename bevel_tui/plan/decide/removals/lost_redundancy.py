@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from bevel_tui.network.fatal_losses import find_critical_clusters, list_critical_clusters
-from bevel_tui.network.membership import list_absent_members, list_memberships, map_voters
-from bevel_tui.network.services import list_ledger_nodes, list_services
+from bevel_tui.network.changes.membership import list_absent_members, list_memberships, map_voters
+from bevel_tui.network.ledger.fatal_losses import find_critical_clusters, list_critical_clusters
+from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import LedgerNode, Service

@@ -12,9 +12,9 @@ from dataclasses import replace
 from functools import partial
 from typing import NamedTuple
 
-from bevel_tui.network.membership import list_memberships, needs_ledger_lists
+from bevel_tui.network.changes.membership import list_memberships, needs_ledger_lists
+from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
 from bevel_tui.network.model import Network, Organization
-from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.plan.decide.keys.lost_keys import has_keys
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.removals.joined_validators import list_lost_validators

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from dataclasses import replace
 
-from bevel_tui.network.membership import list_memberships
+from bevel_tui.network.changes.membership import list_memberships
 from bevel_tui.network.model import Organization
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists

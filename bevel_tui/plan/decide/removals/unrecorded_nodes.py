@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bevel_tui.network.membership import list_memberships
+from bevel_tui.network.changes.membership import list_memberships
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.observed import fingerprints

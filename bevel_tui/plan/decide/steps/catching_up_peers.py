@@ -11,9 +11,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
-from bevel_tui.network.private_gaps import AT_STAKE
-from bevel_tui.network.services import list_ledger_nodes, list_private_stores
-from bevel_tui.network.stop_rule import list_pauses
+from bevel_tui.network.ledger.private_gaps import AT_STAKE
+from bevel_tui.network.ledger.services import list_ledger_nodes, list_private_stores
+from bevel_tui.network.ledger.stop_rule import list_pauses
 from bevel_tui.plan.decide.proposal import Additions, DecidedProposal, NodeWork, Proposal
 from bevel_tui.plan.decide.recovery.node_participation import is_stopped, is_taking_part
 from bevel_tui.plan.observed import fingerprints

@@ -64,7 +64,7 @@ class ChangeMembers(PlatformNaming):
     list_services: Callable[[Network, Sequence[LedgerNode]], Iterable[Service]] = lambda network, nodes: ()
     """(network, its releases) -> the ledger's services and the nodes that they need.
 
-    Access it through `network.services`.
+    Access it through `network.ledger.services`.
     """
     list_lost_majorities: Callable[[PermanentFacts, Collection[str], Collection[str]], Iterable[Effect]] | None = None
     """(facts, organizations without keys, organizations that lose theirs) -> risks that outsiders gain a veto."""
@@ -85,7 +85,7 @@ class ChangeMembers(PlatformNaming):
         return cast("ChangeRules | None", import_optional(self.modules.get("change_rules")))
 
     def members(self) -> Members | None:
-        """Return the `members` module, if the platform has one. Use `network.membership` to read its lists."""
+        """Return the `members` module, if the platform has one. Use `network.changes.membership` to read its lists."""
         return cast("Members | None", import_optional(self.modules.get("members")))
 
     def member_reader(self) -> MemberReader | None:

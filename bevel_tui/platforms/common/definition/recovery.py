@@ -36,7 +36,7 @@ class RecoveryMembers(PlatformNaming):
     a copy of.
     """
     list_private_stores: Callable[[Network, Sequence[LedgerNode]], Iterable[PrivateStore]] = lambda network, nodes: ()
-    """(network, its releases) -> the data that only some nodes store. Access it through `network.services`."""
+    """(network, its releases) -> the data that only some nodes store. Access it through `network.ledger.services`."""
     read_storage_format: Callable[[PodSpec, Collection[str]], StorageFormat | None] | None = None
     """(a node's pod, its release's patches) -> the format that the node expects in its volume, or None if unknown."""
     genesis_objects: Callable[[Network], Sequence[str]] = lambda network: ()

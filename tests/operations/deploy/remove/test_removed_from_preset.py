@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 import yaml
 
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import RecordedState
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.load import parse
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.gate.destructive_changes import describe_deletions, is_harmless, starts_new_ledger

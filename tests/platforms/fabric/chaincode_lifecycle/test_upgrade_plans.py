@@ -7,8 +7,8 @@ from dataclasses import replace
 
 import pytest
 
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import of_data, to_data
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.history import of_data, to_data
 from bevel_tui.plan.build import build
 from bevel_tui.plan.corrections import revert_missing_corrections
 from bevel_tui.plan.ownership import awaited_steps, owed_steps

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from bevel_tui.network.services import list_services
+from bevel_tui.network.ledger.services import list_services
 from bevel_tui.platforms.common.absence import require_organizations
 from bevel_tui.platforms.common.membership import (
     Member,

@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Collection
 from ipaddress import ip_network
 
-from bevel_tui.network.fatal_losses import describe_cluster_losses, find_critical_clusters
+from bevel_tui.network.changes.surviving_layout import describe_layout, find_surviving_layout
+from bevel_tui.network.ledger.fatal_losses import describe_cluster_losses, find_critical_clusters
+from bevel_tui.network.ledger.services import list_services
 from bevel_tui.network.model import Network
-from bevel_tui.network.services import list_services
-from bevel_tui.network.surviving_layout import describe_layout, find_surviving_layout
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.open_items import OpenAction, OpenItem
 from bevel_tui.text.enumerations import join_names

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from bevel_tui.network.membership import list_memberships
+from bevel_tui.network.changes.membership import list_memberships
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.text.enumerations import join_names

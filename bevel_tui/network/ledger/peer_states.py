@@ -17,7 +17,7 @@ from dataclasses import dataclass
 from itertools import combinations, permutations
 from typing import Literal
 
-from bevel_tui.network.ledger_forks import ChannelReadings, spread_queries
+from bevel_tui.network.ledger.ledger_forks import ChannelReadings, spread_queries
 from bevel_tui.platforms.common.quorums import LedgerNode, count_majority
 from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.text.enumerations import join_names

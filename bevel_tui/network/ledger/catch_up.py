@@ -18,7 +18,7 @@ from collections import Counter, deque
 from collections.abc import Container, Mapping
 from dataclasses import dataclass, field, replace
 
-from bevel_tui.network.time_left import TimeLeft, describe_time_left
+from bevel_tui.network.ledger.time_left import TimeLeft, describe_time_left
 from bevel_tui.platforms.common.checks import LedgerRebuild
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.commands import DIAGNOSE

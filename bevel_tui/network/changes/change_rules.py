@@ -11,11 +11,11 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 
+from bevel_tui.network.changes.gateway_moves import is_gateway_move, list_gateway_effects
+from bevel_tui.network.changes.membership import list_membership_effects
+from bevel_tui.network.changes.rpc_effects import list_rpc_effects
 from bevel_tui.network.defaults import resolve_defaults
-from bevel_tui.network.gateway_moves import is_gateway_move, list_gateway_effects
-from bevel_tui.network.membership import list_membership_effects
 from bevel_tui.network.model import Network, Organization
-from bevel_tui.network.rpc_effects import list_rpc_effects
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform

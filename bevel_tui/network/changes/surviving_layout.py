@@ -10,11 +10,11 @@ from collections.abc import Iterator, Mapping
 from functools import lru_cache
 from typing import cast
 
-from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.fatal_losses import find_critical_clusters
+from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.network.changes.permanent_facts import predict_facts
+from bevel_tui.network.ledger.fatal_losses import find_critical_clusters
+from bevel_tui.network.ledger.services import list_services
 from bevel_tui.network.model import Network
-from bevel_tui.network.permanent_facts import predict_facts
-from bevel_tui.network.services import list_services
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import MIN_CLUSTERS
 from bevel_tui.platforms.registry import platform

@@ -12,9 +12,9 @@ from collections.abc import Callable, Container, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Literal, cast
 
+from bevel_tui.network.changes.permanent_facts import TakenPorts, predict_facts
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network, Organization
-from bevel_tui.network.permanent_facts import TakenPorts, predict_facts
 from bevel_tui.platforms.common.history_hooks import HistoryHooks
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.names_and_ports import parse_ports

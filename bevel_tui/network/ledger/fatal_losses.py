@@ -10,8 +10,8 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from bevel_tui.network.services import list_ledger_nodes, list_private_stores, list_services
-from bevel_tui.network.stop_rule import is_stoppable, list_paused_services
+from bevel_tui.network.ledger.services import list_ledger_nodes, list_private_stores, list_services
+from bevel_tui.network.ledger.stop_rule import is_stoppable, list_paused_services
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.records.network import Network
 from bevel_tui.text.enumerations import join_names, sort_names

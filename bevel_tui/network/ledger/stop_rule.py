@@ -16,7 +16,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-from bevel_tui.network.services import list_ledger_nodes, list_services
+from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
 from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.network import Network
