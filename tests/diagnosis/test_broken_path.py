@@ -162,7 +162,7 @@ def test_unavailable_log_is_not_an_empty_one():
 def test_corrupt_database_is_only_discarded_if_another_node_has_the_ledger():
     snapshot = read("besu-damaged-database")
     _, _, stop, save, _, delete_claim, deploy = diagnose(snapshot).roots[0].remedy.splitlines()
-    assert stop.endswith("-n beta-bes scale statefulset besu-node-validator-beta-1 --replicas=0")
+    assert stop.endswith("-n beta-bes scale --replicas=0 statefulset besu-node-validator-beta-1")
     assert " --release validator-beta-1 --volumes copy " in save
     assert delete_claim.endswith("-n beta-bes delete pvc data-besu-node-validator-beta-1-0")
     assert deploy.startswith("  bevel-tui deploy ")

@@ -237,6 +237,31 @@ def test_peers_without_a_majority_only_differ():
     assert read_health(snapshot).answer == "unknown" and not read_health(snapshot).blocked
 
 
+def test_peer_that_has_lost_a_database_is_not_part_of_a_majority():
+    snapshot = compare_peers(**OTHER_CODES)
+    east = snapshot.clusters[0]
+    pod = next(pod for pod in east.objects["Pod"] if pod["metadata"]["name"] == "fabric-peernode-peer0-0")
+    pod["status"]["containerStatuses"] = [
+        {"name": "peer0", "ready": True, "lastState": {"terminated": {"exitCode": 2}}}
+    ]
+    crash = "panic: Cannot commit block to the ledger due to error handling CouchDB request. Database does not exist."
+    east = replace(east, logs={"maker-net/fabric-peernode-peer0-0/peer0": (crash,)})
+    findings = diagnose(replace(snapshot, clusters=(east, *snapshot.clusters[1:]))).findings
+    deletions = re.findall(r"-n (\S+) delete pvc (.*)", "\n".join(finding.remedy for finding in findings))
+    assert deletions == [("maker-net", "data-fabric-peernode-peer0-0")]
+
+
+def test_repair_deletes_an_orphaned_pod_to_stop_it():
+    snapshot = compare_peers(**OTHER_CODES)
+    east, west = snapshot.clusters
+    sets = tuple(one for one in west.objects["StatefulSet"] if one["metadata"]["name"] != "fabric-peernode-peer0")
+    west = replace(west, objects={**west.objects, "StatefulSet": sets})
+    (finding,) = (
+        one for one in diagnose(replace(snapshot, clusters=(east, west))).findings if one.code == "LEDGER-STATE"
+    )
+    assert "-n carrier-net delete pod fabric-peernode-peer0-0" in finding.remedy and " scale " not in finding.remedy
+
+
 def test_fork_explains_a_different_state():
     snapshot = compare_peers(hashes={7: "77", 8: "99"}, **OTHER_CODES)
     assert list_links(change(snapshot, "maker/peer1", hashes={})) == {"carrier/peer0": "fork"}

@@ -44,7 +44,7 @@ def collect_readings(
 def find_state_links(snapshot: Snapshot, network: NetworkFacts, states: Sequence[NodeState]) -> Iterator[BrokenLink]:
     """Yield a link for each peer and channel whose state differs. It is unconfirmed unless a majority contradicts it.
 
-    A peer that has lost a database comes last, since a comparison tells more. It is no witness against other peers.
+    A peer that has lost a database is not compared, so that it cannot help to outvote a peer with the right state.
     """
     shape = read_shape(network.document)
     peers = {state.node: state for state in states if state.node.role == "peer" and state.state != "absent"}
@@ -53,9 +53,8 @@ def find_state_links(snapshot: Snapshot, network: NetworkFacts, states: Sequence
     lost = {node: link for node, state in peers.items() for link in _find_lost_state(snapshot, state)}
     for channel, readings in sorted(collect_readings(snapshot, network, list(peers.values())).items()):
         members = [state for node, state in peers.items() if channel in shape.metrics.list_channels(node)]
-        for difference in find_state_differences(readings, len(members)):
-            if all(other in lost for other in difference.others):
-                continue
+        witnesses = {node: reading for node, reading in readings.items() if node not in lost}
+        for difference in find_state_differences(witnesses, len(members)):
             yield BrokenLink(
                 "state",
                 peers[difference.node],

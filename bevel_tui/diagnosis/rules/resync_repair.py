@@ -12,8 +12,9 @@ from dataclasses import replace
 
 from bevel_tui.diagnosis.finding import find_access
 from bevel_tui.diagnosis.health.model import Health, join_node_names
-from bevel_tui.diagnosis.object_fields import list_claim_names
+from bevel_tui.diagnosis.object_fields import identify_object, list_claim_names
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods, read_shape
+from bevel_tui.kubernetes_objects.workload_pods import build_stop_commands, list_deleted_sets
 from bevel_tui.platforms.common.quorums import LedgerNode, count_majority
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
 from bevel_tui.records.labels import PEER_STATE
@@ -68,13 +69,14 @@ def list_resync_steps(
         access = find_access(snapshot, state.cluster, None)
         cluster = snapshot.cluster(state.cluster)
         node = state.node
-        sets = [key.rpartition("/")[2] for key in state.workloads]
         # Any further workload is Tessera, whose payloads are not in the blocks, and give the node its private state back.
         pods = list_node_pods(cluster, replace(state, workloads=state.workloads[:1])) if cluster else []
         claims = " ".join(name for pod in pods for name in list_claim_names(pod))
-        if not claims:
+        if cluster is None or not claims:
             return Remedy(" See docs/recovery.md#a-volume-is-lost for the steps.")
-        stops.append(kubectl(node.namespace, f"scale statefulset {' '.join(sets)} --replicas=0").bind(access))
+        sets = [one for one in cluster.of("StatefulSet") if identify_object("StatefulSet", one) in state.workloads]
+        sets += list_deleted_sets(sets, (pod.json for pod in list_node_pods(cluster, state)))
+        stops += (command.bind(access) for command in build_stop_commands(node.namespace, sets))
         if has_wrong_state:
             stops.append(kubectl(node.namespace, f"annotate pvc {claims} {PEER_STATE}=wrong --overwrite").bind(access))
         selection = f"--context {quoted(access.context)} --as {node.organization} --release {node.release}"
