@@ -2,11 +2,13 @@
 
 from dataclasses import replace
 from datetime import UTC, datetime
+from types import SimpleNamespace
 
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.knowledge.entries import load_table
+from bevel_tui.operations.watch.cluster_feed import ClusterFeed
 from bevel_tui.views.local_findings import adapt_findings
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from tests.diagnosis.ledger_snapshots import BESU, NOW, besu_pages, describe_network, per_cluster, take_snapshot
@@ -58,9 +60,9 @@ def make_event(reason, message, seconds_ago, uid=""):
     return {"metadata": {"name": f"{reason}{uid}", "namespace": "bank-bes"}, "involvedObject": subject, **fields}
 
 
-def observe_restarts(code, restarts, lifetime, quiet):
+def observe_restarts(code, restarts, lifetime, quiet, **ending):
     times = {"startedAt": format_time(quiet + lifetime), "finishedAt": format_time(quiet)}
-    ended = {"exitCode": 137, "reason": "OOMKilled" if code == "POD-OOM" else "Error", **times}
+    ended = {"exitCode": 137, "reason": "OOMKilled" if code == "POD-OOM" else "Error", **times, **ending}
     kill = make_event("Killing", "Container besu failed liveness probe, will be restarted", quiet)
     return observe(
         events=(kill,) if code == "POD-LIVENESS" else (),
@@ -80,8 +82,34 @@ def assert_degraded(snapshot, code):
 
 @pytest.mark.parametrize("code", ["POD-OOM", "POD-CRASH", "POD-LIVENESS"])
 def test_a_recurring_failure_counts_until_a_quiet_time_has_passed(code):
-    assert_degraded(observe_restarts(code, restarts=2, lifetime=60, quiet=100), code)
-    assert list_codes(observe_restarts(code, restarts=2, lifetime=60, quiet=200)) == []
+    restarts = 3 if code == "POD-CRASH" else 2
+    assert_degraded(observe_restarts(code, restarts, lifetime=60, quiet=100), code)
+    assert list_codes(observe_restarts(code, restarts, lifetime=60, quiet=200)) == []
+
+
+@pytest.mark.parametrize("code", ["POD-OOM", "POD-CRASH", "POD-LIVENESS"])
+def test_a_failure_that_recurs_after_long_runs_counts_and_names_its_node(code):
+    snapshot = observe_restarts(code, restarts=40, lifetime=660, quiet=30)
+    assert_degraded(snapshot, code)
+    assert diagnose(snapshot).roots[0].cause.startswith("bank/validator-1: ")
+
+
+@pytest.mark.parametrize(
+    ("restarts", "ending"),
+    [(2, {"exitCode": 2}), (3, {"exitCode": 0, "reason": "Completed"}), (3, {"exitCode": 255, "reason": "Unknown"})],
+    ids=["waited-for-server", "clean-exits", "reboots"],
+)
+def test_a_recovered_container_is_not_crashing(restarts, ending):
+    assert list_codes(observe_restarts("POD-CRASH", restarts, lifetime=125, quiet=300, **ending)) == []
+
+
+@pytest.mark.parametrize(("quiet", "lines"), [(100, ("panic: out of range",)), (200, None)])
+def test_the_previous_log_is_kept_while_the_crashes_count(quiet, lines):
+    east = observe_restarts("POD-CRASH", restarts=3, lifetime=60, quiet=quiet).clusters[0]
+    feed = ClusterFeed(SimpleNamespace(context="east"), None, changed=None, inventory=None)
+    feed._objects["Pod"] = {(pod.namespace, pod.name): pod.json for pod in east.of("Pod")}
+    feed._logs.lines[f"bank-bes/{POD}/besu"] = ("panic: out of range",)
+    assert feed._build_snapshot(NOW).logs.get(f"bank-bes/{POD}/besu") == lines
 
 
 @pytest.mark.parametrize("code", ["POD-OOM", "POD-CRASH", "POD-LIVENESS"])

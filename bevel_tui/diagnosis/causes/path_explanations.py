@@ -15,6 +15,7 @@ from bevel_tui.diagnosis.causes.root_causes import order_findings
 from bevel_tui.diagnosis.health.broken_path import PathPod
 from bevel_tui.diagnosis.health.compared_states import LOST_STATE
 from bevel_tui.diagnosis.knowledge.advice import load_advice
+from bevel_tui.diagnosis.relations.ledger_nodes import list_node_pods
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, locate_finding
 from bevel_tui.diagnosis.rules.outages import OUTAGE
 from bevel_tui.diagnosis.rules.resync_repair import advise_on_resync
@@ -27,6 +28,8 @@ from bevel_tui.text.enumerations import join_names
 
 #: maximum number of unrecognized log messages that a finding quotes
 _QUOTED_LOGS = 4
+#: the failures that also count between their occurrences, when the node is on no broken path
+_RECURRING_CODES = frozenset({"POD-OOM", "POD-CRASH", "POD-LIVENESS", "POD-EVICT"})
 _SUGGEST_TRACE = " To find out whether the load balancer, kube-proxy or the gateway is at fault, run `"
 
 
@@ -61,8 +64,18 @@ def explain_paths(
                 cause = None if root.id in lost_connections else lost_connections[0]
                 by_id[root.id] = replace(by_id[root.id], severity="error", caused_by=cause)
                 needs_sorting = True
+        _name_failing_nodes(snapshot, ledger, by_id)
     _copy_traces_to_roots(by_id)
     return list(order_findings(DependencyGraph(snapshot), by_id) if needs_sorting else by_id.values())
+
+
+def _name_failing_nodes(snapshot: Snapshot, ledger: LedgerCauses, by_id: dict[str, FindingDraft]) -> None:
+    for root in [one for one in by_id.values() if one.code in _RECURRING_CODES and not one.caused_by]:
+        cluster = snapshot.cluster(root.cluster)
+        for state in (one for one in ledger.health.nodes if one.cluster == root.cluster):
+            pods = list_node_pods(cluster, state) if cluster else []
+            if any((pod.namespace, pod.name) == (root.namespace, root.name) for pod in pods):
+                by_id[root.id] = _add_name(root, str(state.node))
 
 
 def _copy_traces_to_roots(by_id: dict[str, FindingDraft]) -> None:
@@ -102,9 +115,13 @@ def _add_node_facts(snapshot: Snapshot, ledger: LedgerCauses, root: FindingDraft
     if is_lost or root.advice.includes(load_advice("corrupt-database")):
         remedy = advise_on_resync(snapshot, ledger.network, ledger.health, [path_pod.state], has_wrong_state=is_lost)
         root = root.add(Clue(remedy=remedy, basis=Basis.RELATED))
+    return _add_name(root, path_pod.name)
+
+
+def _add_name(root: FindingDraft, node_name: str) -> FindingDraft:
     if root.facts.names_node:
         return root
-    prefix = f"{path_pod.name}: "
+    prefix = f"{node_name}: "
     facts = replace(root.facts, problem=root.facts.problem and prefix + root.facts.problem, names_node=True)
     return replace(root, sentences=(prefix + root.sentences[0], *root.sentences[1:]), facts=facts)
 

@@ -84,6 +84,8 @@ _SIGKILL_EXIT_CODE = 137
 #: load, so they also need a minimum of quiet seconds, which crashes while waiting for another server do not.
 _QUIET_RUNS = 3
 _QUIET_AFTER_KILL = 120.0
+#: after `TRIES` restarts, a failure counts as recurring unless the last run lasted this many seconds
+_STABLE_RUN = 86400.0
 #: exit codes of processes that were killed before they could log an error: 128 plus the signal number [signal(7)]
 _SIGNALS = {
     132: "the CPU does not support one of its instructions (SIGILL)",
@@ -157,31 +159,40 @@ def _report_container(
     if was_refused or container.waiting.reason in {"RunContainerError", "StartError"}:
         message = ended.message or container.waiting.message  # a back-off message only describes the next attempt
         return report_message("start", snapshot, pod, message, f"Container {container.name} cannot be started")
-    if ended.reason == "OOMKilled" and (
-        not container.is_ready or _is_between_failures(snapshot, container, was_killed=True)
-    ):
+    if ended.reason == "OOMKilled" and (not container.is_ready or _is_between_kills(snapshot, container)):
         return report_memory_kill(snapshot, pod, container)
     return _report_crash(snapshot, pod, container) if _keeps_crashing(snapshot, pod, container, tries) else None
 
 
 def _keeps_crashing(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus, tries: int) -> bool:
     if container.running and container.is_ready:
-        is_failing = _is_between_failures(snapshot, container, was_killed=False)
+        is_failing = is_between_crashes(snapshot, container)
     else:
         is_failing = has_failed_last_run(container) and count_failures(container) >= tries
     # a kill by a probe is reported as POD-LIVENESS instead
     return is_failing and (pod.phase != "Running" or _find_probe_kill(snapshot, pod) is None)
 
 
-def _is_between_failures(snapshot: ClusterSnapshot, container: ContainerStatus, *, was_killed: bool) -> bool:
-    """Return whether a container has failed twice in a row, and has not been quiet for long enough since.
+def is_between_crashes(snapshot: ClusterSnapshot, container: ContainerStatus) -> bool:
+    """Return whether a running container has crashed so often and so recently that it will probably crash again."""
+    return has_failed_last_run(container) and container.restarts >= TRIES and _is_recurring(snapshot, container, 0.0)
+
+
+def _is_between_kills(snapshot: ClusterSnapshot, container: ContainerStatus) -> bool:
+    return container.restarts >= 2 and _is_recurring(snapshot, container, _QUIET_AFTER_KILL)
+
+
+def _is_recurring(snapshot: ClusterSnapshot, container: ContainerStatus, min_quiet_time: float) -> bool:
+    """Return whether a container's last failure followed an earlier one, and it has not been quiet for long enough since.
 
     Kubernetes only keeps the last run. If that was a long one, the failure before it is too old to count.
     """
     ended = container.last_terminated
-    if container.restarts < 2 or (lifetime := _measure_lifetime(snapshot, ended)) >= MAX_EVENT_AGE_SECONDS:
+    lifetime = _measure_lifetime(snapshot, ended)
+    max_lifetime = _STABLE_RUN if container.restarts >= TRIES else MAX_EVENT_AGE_SECONDS
+    if lifetime >= max_lifetime or ended.reason == "Unknown":  # the runtime's reason after a reboot of the machine
         return False
-    quiet_time = max(_QUIET_RUNS * lifetime, _QUIET_AFTER_KILL if was_killed else 0.0)
+    quiet_time = max(_QUIET_RUNS * lifetime, min_quiet_time)
     quiet_since = max(container.running.started_at or 0.0, ended.finished_at or 0.0)
     return age(snapshot, quiet_since) < min(quiet_time, MAX_EVENT_AGE_SECONDS)
 
@@ -448,7 +459,7 @@ def report_unready_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
         ready = pod.condition("Ready")
         kill = _find_probe_kill(snapshot, pod) if restarts else None
         if kill:
-            is_recurring = any(_is_between_failures(snapshot, one, was_killed=True) for one in pod.all_statuses)
+            is_recurring = any(_is_between_kills(snapshot, one) for one in pod.all_statuses)
             if is_recurring or not pod.is_ready or is_newly_ready(snapshot, pod, _RECOVERY_SECONDS):
                 yield _report_probe_kill(snapshot, pod, kill)
         elif ready.is_false:

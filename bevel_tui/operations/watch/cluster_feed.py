@@ -10,6 +10,7 @@ import asyncio
 import contextlib
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
+from dataclasses import replace
 from itertools import starmap
 from typing import TypeVar
 
@@ -25,6 +26,7 @@ from bevel_tui.diagnosis.health.compared_states import select_lost_state_lines
 from bevel_tui.diagnosis.relations.awaited_controllers import PROGRAMS, has_stopped_serving
 from bevel_tui.diagnosis.relations.ledger_nodes import is_on_dead_machine
 from bevel_tui.diagnosis.rules.dependencies import ROUTES
+from bevel_tui.diagnosis.rules.failing_containers import is_between_crashes
 from bevel_tui.diagnosis.suspects import ComparedPod, Suspects
 from bevel_tui.operations.watch import container_logs, release_and_vault_details
 from bevel_tui.operations.watch.api_access import describe_unusable_access, measure_access
@@ -154,11 +156,11 @@ class ClusterFeed:
         for kind, objects in self._objects.items():
             if kind not in self._tuples and kind not in self._unlisted:
                 self._tuples[kind] = tuple(objects.values())
-        return ClusterSnapshot(
+        snapshot = ClusterSnapshot(
             self.name,
             cluster_time,
             self._evidence.merge_objects(self._tuples),
-            self._evidence.merge_logs(self._log_lines()),
+            {},
             self.context,
             self.access,
             {watched.kind: message for watched, (_, message) in self._refused.items() if not watched.extra},
@@ -173,11 +175,13 @@ class ClusterFeed:
             self._measurements,
             self._readings,
         )
+        return replace(snapshot, logs=self._evidence.merge_logs(self._select_log_lines(snapshot)))
 
-    def _log_lines(self) -> dict[str, tuple[str, ...]]:
+    def _select_log_lines(self, snapshot: ClusterSnapshot) -> dict[str, tuple[str, ...]]:
         """Return the last log lines by container, for running components and for failed containers that are not ready.
 
-        A container that is ready again only keeps the lines about damage that a restart does not repair.
+        A container that is ready again keeps its previous log while its crashes count. After that, it only keeps the
+        lines about damage that a restart does not repair.
         """
         pods = self._objects.get("Pod", {})
         lines_by_container = dict(self._running.lines)
@@ -187,6 +191,8 @@ class ClusterFeed:
             ready = next((status for status in statuses if status.name == container and status.is_ready), None)
             if ready is None:
                 lines_by_container[key] = lines
+            elif is_between_crashes(snapshot, ready):
+                lines_by_container[key] = (*lines, *lines_by_container.get(key, ()))
             elif lasting_lines := select_lost_state_lines(ready, lines):
                 lines_by_container[key] = (lasting_lines[0], *lines_by_container.get(key, ()))
         return lines_by_container
