@@ -204,6 +204,14 @@ class LedgerCauses:
         hangs = (one for one in self._findings.values() if one.code == HUNG)
         return next((hang for hang in hangs if hang.namespace in peers and hang.name in servers), None)
 
+    def list_partner_faults(self, finding: FindingDraft) -> Iterator[FindingDraft]:
+        """For an inactive voter, yield the findings about the broken links of the organizations that may own it."""
+        if (finding.code, finding.name) != ("LEDGER-VOTERS", self.network.name):
+            return
+        owners = {state.node.organization for state in self.health.missed_nodes}
+        for broken in (one for one in sort_links(self.health) if one.state.node.organization in owners):
+            yield from (one for one in self._findings.values() if _describes(one, broken))
+
     def list_changes(self, finding: FindingDraft) -> Iterator[FindingDraft]:
         """Yield the changes to objects and to the ledger's settings that may explain a finding, most likely first.
 

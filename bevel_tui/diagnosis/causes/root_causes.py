@@ -241,6 +241,7 @@ class _CauseSearch:
         changes = (change for ledger in self._ledgers for change in ledger.list_changes(finding))
         yield from (one for one in self._resolvers if is_explained_by_resolver(finding, one))
         yield from filter(None, (ledger.find_hanging_link(finding) for ledger in self._ledgers))
+        yield from (fault for ledger in self._ledgers for fault in ledger.list_partner_faults(finding))
         clocks = (clock for ledger in self._ledgers for clock in ledger.list_wrong_clocks(finding))
         if finding.code in list_codes("awaits-link"):
             yield from (one for one in self._ranked if (one.code, one.severity) == (LINK_FINDING, "error"))

@@ -81,6 +81,10 @@ async def test_another_operators_peer_is_missed_although_the_others_can_endorse(
     assert states == ["degraded", "failed", {"carrier": "ok", "maker": "external", "bank": "failed"}]
     assert root.remedy == "Ask the operator of bank to check that bank/peer0 is running and reachable."
 
+    await stop(deployed, "StatefulSet", "fabric-orderernode", "north")
+    *_, roots = await read_status(deployed, tmp_path)
+    assert [(one.code, one.remedy) for one in roots] == [("LEDGER-REQUESTS", root.remedy)]
+
 
 @with_deployed_copy(TRADE)
 async def test_missing_votes_belong_to_the_operators_of_the_other_orderers(deployed, tmp_path):
