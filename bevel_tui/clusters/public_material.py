@@ -14,6 +14,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.require_members import require_members
 from bevel_tui.network.model import Network
+from bevel_tui.plan.ownership import list_own_clusters
 from bevel_tui.plan.private_material_filter import looks_private
 from bevel_tui.platforms.common.certificates.enrolment_records import leads_to_root
 from bevel_tui.records.objects import KubeObject
@@ -68,7 +69,9 @@ async def read(
     missing = []
     for place in sorted_places:
         data = objects[sources.index((place.cluster, place.ref))]
-        if data is None:
+        if data is None and place.cluster in failures and place.cluster not in list_own_clusters(network):
+            missing.append(f"cluster {place.cluster} is run by another operator, so its certificates were not read")
+        elif data is None:
             error = failures.get(place.cluster)
             reason = error.message if error else "it is not in the preset"
             missing.append(f"cluster {place.cluster} cannot be used: {reason}")
