@@ -136,7 +136,8 @@ def _list_exclusions(ledger: LedgerCauses, symptom: FindingDraft) -> Clue | None
     states = [one.state for one in pods if one.state is not None]
     if states and all(state.has_answered for state in states):
         ruled_out.insert(0, "a crashed or hung node")
-    sentences = [f"Ruled out: {join_names(ruled_out)}."] if ruled_out else []
+    scope = " on our side" if any(state.is_external for state in ledger.health.nodes) else ""
+    sentences = [f"Ruled out{scope}: {join_names(ruled_out)}."] if ruled_out else []
     sentences += [f"Not measured: {join_names(unmeasured)}."] if unmeasured else []
     busy = sorted({one.pod.pod_spec.node_name for one in pods if is_machine_busy(one)})
     if busy:
