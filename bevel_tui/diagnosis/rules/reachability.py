@@ -126,8 +126,10 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """
     waiting = _list_waiting_clusters(snapshot)
     results_by_subject: dict[tuple[str, ClusterItem], list[CheckResult]] = {}
+    failing_here = {one.cluster for one in snapshot.checks if (one.vantage, one.status) == ("here", "failed")}
     for result in snapshot.checks:
-        code = choose_finding_code(result)
+        is_repetition = result.code == "path-everywhere" and result.cluster in failing_here
+        code = None if is_repetition else choose_finding_code(result)
         if code is not None and (result.cluster not in waiting or result.code in _PERSISTENT_ERRORS):
             results_by_subject.setdefault((code, locate_check_subject(snapshot, result, code)), []).append(result)
     failing_clusters = {subject.cluster for _, subject in results_by_subject}
@@ -392,6 +394,8 @@ def choose_finding_code(result: CheckResult) -> str | None:
         return _ROUTE_CODES.get(code, "GW-ROUTE")
     if code in _DNS_CODES:
         return _DNS_CODES[code]
+    if result.id == "cluster-path" and result.trace is not None and result.trace.outcome in ("answer", "route"):
+        return "NET-ANSWER"
     if result.status == "warning":
         return "DNS-STALE" if result.id == "dns-resolves" else None
     return _LEDGER_CODES.get(code) or _CODE_BY_CHECK.get(result.id) or _CODE_BY_CATEGORY.get(result.category)

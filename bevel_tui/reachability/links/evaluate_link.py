@@ -69,7 +69,7 @@ class Link:
     is_uncompared: bool = False
     #: whether another operator's name leads to the address of a different gateway
     is_covered: bool = False
-    #: whether this machine cannot connect to a blocked port either
+    #: whether this machine cannot connect to the blocked port either, or fails in the same way
     is_local_blocked: bool = False
 
     def is_cutting_off(self, endpoint: Endpoint) -> bool:
@@ -222,6 +222,7 @@ class _LinkEvidence:
         return replace(link, state="blocked", fault="link-dns", outcome=outcome)
 
     def _blame_path(self, link: Link, failure: PortFailure) -> Link:
+        local_outcome = self._list_outcomes(HERE, failure.host, failure.port).get(failure.address)
         link = replace(
             link,
             state="blocked",
@@ -230,7 +231,7 @@ class _LinkEvidence:
             host=failure.host,
             addresses=tuple(dict.fromkeys(one.address for one in link.failures)),
             open_ports=frozenset(port for port in link.ports if self._read_port(port) & _ACCEPTED),
-            is_local_blocked=self._list_outcomes(HERE, failure.host, failure.port).get(failure.address) in UNCONNECTED,
+            is_local_blocked=local_outcome in UNCONNECTED or local_outcome == failure.outcome,
         )
         target = self._target
         is_dark = link.fault == "link-balancer" and len(link.ports) == len(target.ports) and link.outcome in _DROPPED

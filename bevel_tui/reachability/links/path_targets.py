@@ -10,6 +10,7 @@ from dataclasses import dataclass
 
 from bevel_tui.reachability.links.link_target import LinkTarget
 from bevel_tui.reachability.probe_pod.script import LinkProbe, PortReading, ProbeLog
+from bevel_tui.reachability.trace.failures import read_outcome
 from bevel_tui.records.checks import FORWARDED_FACT, SOURCE_RANGES_FACT, CheckResult, split_target
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.records.trace import PathFacts
@@ -84,8 +85,9 @@ def _read_ports(
     connections = {result.target: result.status for result in results if result.id == "tcp-connect"}
     answers: dict[tuple[str, int | None], PortReading] = {}
     for result in results:
-        if result.id in ("tls-handshake", "protocol") and result.status in ("ok", "warning"):
-            answers.setdefault(split_target(result.target), PortReading("ok", "", result.facts.get("certificate", "")))
+        if result.id in ("tls-handshake", "protocol") and result.status != "skipped":
+            reading = PortReading(read_outcome(result), "", result.facts.get("certificate", ""))
+            answers.setdefault(split_target(result.target), reading)
     links: dict[tuple[str, int], dict[str, PortReading]] = {}
     for endpoint in endpoints:
         key = (endpoint.host, endpoint.port)

@@ -316,3 +316,14 @@ def test_pod_is_repeated_only_for_a_failure_that_this_machine_does_not_have():
 )
 def test_hosts_have_their_own_results(outcome, facts):
     assert matrix(with_outcome(outcome, "west"), well())["east -> west"].facts[f"host {host('west')}"] == facts
+
+
+def test_wrong_answer_that_this_machine_gets_too_is_wrong_from_everywhere():
+    peer = endpoint("west", port=15010)
+    failure = CheckResult(
+        id="protocol", cluster="west", target=peer.url, status="failed", summary="", code="protocol-answer"
+    )
+    gateways = describe_gateways({"west": [peer]}, [*here("west"), failure], "rlpx")
+    log = ProbeLog(well().names, links={(peer.host, 15010): {ADDRESS["west"]: PortReading("answer")}})
+    _, path = evaluate_paths(PodReport("east", log), gateways)
+    assert (path.status, path.code) == ("failed", "path-everywhere")
