@@ -85,6 +85,20 @@ def test_an_idle_chain_whose_clocks_stay_ahead_is_not_down():
     assert judge_slow_chain(-900, (replace(EXECUTABLE, since=NOW - 30),)).answer == "no"
 
 
+def set_clocks_back(snapshot, clusters):
+    ledgers = (replace(one, has_future_block=one.cluster in clusters) for one in snapshot.ledgers)
+    return replace(snapshot, ledgers=tuple(ledgers))
+
+
+@pytest.mark.parametrize("clusters", [(), *LOSSES])
+def test_a_future_block_is_an_outage_at_once_if_no_quorum_has_reached_its_time(clusters):
+    snapshot = observe("besu", -900)
+    first = judge(set_clocks_back(snapshot, clusters))
+    assert first.answer == ("no" if len(clusters) == 2 else "unknown")
+    assert judge(snapshot, first).answer == first.answer, "a watch only reads the clocks in its first round"
+    assert judge(set_figures(snapshot, height=24), first).answer == "unknown"
+
+
 def test_a_future_block_is_an_outage_whatever_this_machines_clock_says():
     for age, skew in product((-(10**12), -3600, -41, -5, 1), (-7200, -41, 0, 41, 7200)):
         health = judge(set_access(miss_block(observe("besu", age - skew)), OWNERS, skew=skew))

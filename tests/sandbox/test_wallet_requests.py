@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import time
 
 import pytest
 
 from bevel_tui import api
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.platforms.ethereum.signing import Account, encode
+from bevel_tui.sandbox.apiserver.command_result import CommandResult
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
@@ -46,24 +49,45 @@ async def test_goquorums_nodes_report_their_validators(deployed):
     assert (health.answer, health.reason, api.diagnose(snapshot).findings) == ("yes", "", ())
 
 
+async def observe_future_block(deployed):
+    """Return the ledger's answer, the causes, and the seconds that `status` takes."""
+    await asyncio.sleep(30)
+    await activate_fault(deployed.sandbox.runtime.world, deployed.sandbox.clusters, "future-block")
+    started = time.monotonic()
+    snapshot = await api.snapshot([deployed.network], kubeconfig=deployed.options.kubeconfig, probe=True)
+    seconds = time.monotonic() - started
+    causes = [(root.code, root.severity) for root in api.diagnose(snapshot).roots]
+    return evaluate_health(snapshot, snapshot.networks[0]).answer, causes, seconds
+
+
 @pytest.mark.repeated
 @with_deployed_copy("quorum-one-cluster")
 async def test_a_block_in_the_future_is_a_warning_while_goquorum_is_idle(deployed):
-    await asyncio.sleep(30)
-    await activate_fault(deployed.sandbox.runtime.world, deployed.sandbox.clusters, "future-block")
-    snapshot = await api.snapshot([deployed.network], kubeconfig=deployed.options.kubeconfig, probe=True)
-    assert evaluate_health(snapshot, snapshot.networks[0]).answer == "unknown"
-    assert [(root.code, root.severity) for root in api.diagnose(snapshot).roots] == [("LEDGER-FUTURE", "warning")]
+    answer, causes, _ = await observe_future_block(deployed)
+    assert (answer, causes) == ("unknown", [("LEDGER-FUTURE", "warning")])
+
+
+@with_deployed_copy("besu-one-cluster")
+async def test_a_block_ahead_of_the_validators_clocks_is_an_outage_without_waiting_for_the_next(deployed):
+    answer, causes, seconds = await observe_future_block(deployed)
+    assert (answer, causes) == ("no", [("LEDGER-FUTURE", "error")])
+    assert seconds < 1
 
 
 @pytest.mark.repeated
+@pytest.mark.parametrize("clock", ["ahead", "missing", "forbidden"])
 @with_deployed_copy("besu-one-cluster")
-async def test_a_block_in_the_future_is_an_outage_once_the_next_one_is_missed(deployed):
-    await asyncio.sleep(30)
-    await activate_fault(deployed.sandbox.runtime.world, deployed.sandbox.clusters, "future-block")
-    snapshot = await api.snapshot([deployed.network], kubeconfig=deployed.options.kubeconfig, probe=True)
-    assert evaluate_health(snapshot, snapshot.networks[0]).answer == "no"
-    assert [(root.code, root.severity) for root in api.diagnose(snapshot).roots] == [("LEDGER-FUTURE", "error")]
+async def test_a_block_in_the_future_is_otherwise_an_outage_once_the_next_one_is_missed(deployed, clock):
+    async def run_date(*_):
+        if clock == "forbidden":
+            raise ApiRefusal(403, "pods/exec is forbidden")
+        return CommandResult(0, f"{int(time.time()) + 600}\n") if clock == "ahead" else CommandResult(127)
+
+    for server in deployed.sandbox.clusters.values():
+        server.commands = run_date
+    answer, causes, seconds = await observe_future_block(deployed)
+    assert (answer, causes) == ("no", [("LEDGER-FUTURE", "error")])
+    assert seconds > 20
 
 
 @with_deployed_copy("besu-one-cluster")

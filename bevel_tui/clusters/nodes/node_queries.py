@@ -17,6 +17,7 @@ from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AsyncExitStack
 from dataclasses import dataclass, field, replace
+from functools import partial
 from itertools import chain, starmap
 from typing import NamedTuple
 
@@ -40,7 +41,7 @@ from bevel_tui.clusters.nodes.node_sessions import (
     share_resources,
 )
 from bevel_tui.clusters.nodes.unmetered_nodes import ask_nodes_without_metrics
-from bevel_tui.diagnosis.health.judge.consensus import ELECTION_SECONDS
+from bevel_tui.diagnosis.health.judge.consensus import ELECTION_SECONDS, is_stopped_by
 from bevel_tui.diagnosis.health.lagging_voters import list_inactive_followers
 from bevel_tui.diagnosis.health.lost_clusters import list_silent_nodes
 from bevel_tui.diagnosis.health.model import Health
@@ -50,6 +51,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_stat
 from bevel_tui.masking.redaction import mask_text
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, ReadOutcome, Relay, RelayedRead
 from bevel_tui.platforms.common.node_questions import NodeReply, NotAskedError, QuestionSession
+from bevel_tui.platforms.common.quorums import NodeQuorum
 from bevel_tui.reachability.channel_health import LATENESS, STUCK, evaluate_channels
 from bevel_tui.reachability.ledger_facts import UNNAMED
 from bevel_tui.reachability.protocols.http import http
@@ -621,6 +623,8 @@ class _NodeQuerier:
         shape = read_shape(self.network.document)
         quorums = [service.quorum for service in (shape.services if shape else ()) if service.kind == "consensus"]
         age = correct_block_age(snapshot, age)
+        if age < -LATENESS and quorums and await self._is_stopped_by_clocks(snapshot, witnesses, quorums[0]):
+            return
         period = self.metrics.longest_pause if self.hung else self.metrics.block_period  # busy voters miss rounds
         is_unproven = age <= period and not all(quorum.is_met(heard) for quorum in quorums)
         if is_unproven or age < -LATENESS:
@@ -628,6 +632,21 @@ class _NodeQuerier:
             if age < -LATENESS and self.metrics.longest_pause < _MAX_AWAITED_PAUSE:
                 seconds = self.metrics.longest_pause + LATENESS + _POLL_INTERVAL
             await self._poll(witnesses[0], seconds, lambda one: one.since)
+
+    async def _is_stopped_by_clocks(self, snapshot: Snapshot, states: Sequence[NodeState], quorum: NodeQuorum) -> bool:
+        """Read the voters' clocks, and return whether too many are behind their latest block for another to follow."""
+        from bevel_tui.clusters.measure_pods import run_optional  # a healthy network needs neither module here
+        from bevel_tui.clusters.nodes.node_clocks import compare_with_clock
+
+        async def read_clock(state: NodeState) -> None:
+            (figures,) = self.figures[state.node.id]
+            self.figures[state.node.id] = (
+                await compare_with_clock(self.clients[state.cluster], snapshot, state, figures),
+            )
+
+        voters = [state for state in states if state.node in quorum.list_nodes()]
+        await run_optional([partial(read_clock, state) for state in voters])
+        return is_stopped_by(quorum, {one.node for one in voters if self.figures[one.node.id][0].has_future_block})
 
     async def poll_leaderless_voters(self, states: Sequence[NodeState]) -> None:
         """Keep polling voters without a leader for as long as an election takes, if nothing else can settle that."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import time
 from collections.abc import Sequence
 
 from bevel_tui.records.objects import Object
@@ -44,6 +45,8 @@ async def run_command(
             return CommandResult(1)
         case ("echo", *_):
             return CommandResult(0, " ".join(arguments) + "\n")
+        case ("date", "+%s"):
+            return CommandResult(0, f"{int(time.time())}\n")
         case ("env",):
             variables = environment(view, obj, container_run.spec)
             return CommandResult(0, "".join(f"{key}={value}\n" for key, value in variables.items()))

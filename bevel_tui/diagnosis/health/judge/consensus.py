@@ -7,14 +7,14 @@ contradicts them. A leader or a block from before the voters fell silent proves 
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Sequence, Set
 
 from bevel_tui.diagnosis.health.judge.figures import describe_impossible_count, format_block_time
 from bevel_tui.diagnosis.health.judge.members import ServiceMembers, describe_absent, describe_unqueried
 from bevel_tui.diagnosis.health.model import YES, Availability, QuorumCount, join_node_names, join_reasons
 from bevel_tui.diagnosis.health.peer_counts import count_seen, list_peer_reports, list_reports
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
-from bevel_tui.platforms.common.quorums import LedgerNode, Service
+from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.reachability.channel_health import LATENESS
 from bevel_tui.text.enumerations import join_names
 
@@ -103,7 +103,7 @@ class ConsensusJudge:
 
         A block must be later than its parent, and validators reject one that is ahead of their clocks
         [besu: TimestampMoreRecentThanParent.java, TimestampBoundedByFutureParameter.java]. The chain therefore keeps
-        working while their clocks stay ahead, and only a missed block shows that they were set back.
+        working while their clocks stay ahead, and only those clocks or a missed block show that they were set back.
         """
         evidence = self._evidence
         if self._block_age is None or not evidence.is_in_future(self._block_age):
@@ -115,7 +115,9 @@ class ConsensusJudge:
             return None if self._has_advanced() else Availability("unknown", reason)
         block_time = self._block_time or evidence.now - self._block_age
         symptom = f"the latest block is dated {format_block_time(block_time + evidence.clock.offset)}"
-        if evidence.joins_chain or not self._has_missed_block():
+        set_back = {report.source.node for report in self._reports if report.figures.has_future_block}
+        is_stopped = is_stopped_by(self._service.quorum, set_back) or self._is_awaiting_block()
+        if evidence.joins_chain or not (is_stopped or self._has_missed_block()):
             return Availability("unknown", f"{symptom}, which is {lead} ahead of the clusters' clocks")
         return Availability("no", f"{symptom}, which is in the future, so writes can only resume in {lead}")
 
@@ -360,6 +362,11 @@ class ConsensusJudge:
         counted = [report for report in self._reports if report.figures.peers is not None]
         is_apart = 0 < count_seen(counted) < self._service.quorum.needed
         return "the validators are not connected to each other" if is_apart else ""
+
+
+def is_stopped_by(quorum: NodeQuorum, nodes: Set[LedgerNode]) -> bool:
+    """Return whether the quorum cannot be met without `nodes`, even if all other voters take part."""
+    return bool(nodes) and not quorum.is_met(set(quorum.list_nodes()) - nodes)
 
 
 def list_needed_outsiders(
