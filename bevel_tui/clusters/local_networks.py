@@ -162,4 +162,7 @@ def save(local: LocalNetwork) -> None:
 def replace_file(path: Path, text: str) -> None:
     """Write a file atomically, in a folder that only the user can read."""
     path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-    text_files.replace_file(path, text, is_private=True)
+    draft = path.with_name(f"{path.name}.new")
+    draft.touch(mode=0o600)
+    draft.write_text(text, "utf-8")
+    draft.replace(path)
