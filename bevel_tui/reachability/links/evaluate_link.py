@@ -248,7 +248,9 @@ class _LinkEvidence:
             is_alone = self._origin == HERE and is_unconnected and not any(tested.values())
             return "link-blocked" if is_alone else "link-balancer"
         # If the other clusters are shut out too, the gateway only admits this machine.
-        clusters = [outcomes for name, outcomes in tested.items() if outcomes and name != HERE]
-        is_shared = bool(clusters) and all(failure.outcome in outcomes for outcomes in clusters)
+        ports = {one.port for one in failures if not self._target.is_idle(one.port)}
+        clusters = [name for name, outcomes in tested.items() if outcomes and name != HERE]
+        shut_out = {name for name in clusters for port in ports if self._read_port(port, name) & UNCONNECTED}
+        is_shared = bool(clusters) and shut_out.issuperset(clusters)
         is_hairpin = self._origin == self._target.cluster and is_unconnected and not is_shared
         return "link-hairpin" if is_hairpin else "link-blocked"
