@@ -21,7 +21,7 @@ _END = re.compile(r"(?:\)|[.,;:](?= |$)|,? (?:then|and|if|or|which|deletes|shows
 #: options that a refusal asks for in addition to those of the one before: for a lost cluster, and for a foreign release
 _ONE_MORE = re.compile(r"--forget-cluster |--allow-destructive [\w-]+/[\w-]+/[\w-]+$")
 #: the commands with which a refusal has a node stopped and saved, so that its blocks can be read and copied
-_SAVES_NODE = re.compile(r"kubectl .* --replicas=0$|bevel-tui backup .* --to PUBLIC-KEY$", re.MULTILINE)
+_SAVES_NODE = re.compile(r"kubectl .* scale --replicas=0 .*|bevel-tui backup .* --to PUBLIC-KEY$", re.MULTILINE)
 _ROLLS_BACK = re.compile(r" rollback | delete pod ")
 _READS = re.compile(
     r"kubectl .*\b(get|describe|logs|events)\b|bevel-tui (diagnose|check|plan|status|logs|dns|doctor|report)"
