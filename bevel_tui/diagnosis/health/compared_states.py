@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from itertools import zip_longest
 
 from bevel_tui.diagnosis.health.model import BrokenLink, join_node_names
@@ -44,7 +44,7 @@ def collect_readings(
 def find_state_links(snapshot: Snapshot, network: NetworkFacts, states: Sequence[NodeState]) -> Iterator[BrokenLink]:
     """Yield a link for each peer and channel whose state differs. It is unconfirmed unless a majority contradicts it.
 
-    A peer that has lost a database is not compared, so that it cannot help to outvote a peer with the right state.
+    The links of peers that have lost a database come last, because a comparison also names the first wrong block.
     """
     shape = read_shape(network.document)
     peers = {state.node: state for state in states if state.node.role == "peer" and state.state != "absent"}
@@ -53,8 +53,7 @@ def find_state_links(snapshot: Snapshot, network: NetworkFacts, states: Sequence
     lost = {node: link for node, state in peers.items() for link in _find_lost_state(snapshot, state)}
     for channel, readings in sorted(collect_readings(snapshot, network, list(peers.values())).items()):
         members = [state for node, state in peers.items() if channel in shape.metrics.list_channels(node)]
-        witnesses = {node: reading for node, reading in readings.items() if node not in lost}
-        for difference in find_state_differences(witnesses, len(members)):
+        for difference in _compare_states(readings, len(members), lost):
             yield BrokenLink(
                 "state",
                 peers[difference.node],
@@ -65,6 +64,18 @@ def find_state_links(snapshot: Snapshot, network: NetworkFacts, states: Sequence
             )
         yield from _find_suspects(channel, members)
     yield from lost.values()
+
+
+def _compare_states(
+    readings: ChannelReadings, peer_count: int, lost: Collection[LedgerNode]
+) -> Iterator[StateDifference]:
+    """Yield the differences in a channel. A `lost` peer can be outvoted, but cannot help to outvote another."""
+    witnesses = {node: reading for node, reading in readings.items() if node not in lost}
+    yield from find_state_differences(witnesses, peer_count)
+    for node in readings:
+        if node in lost:
+            differences = find_state_differences({**witnesses, node: readings[node]}, peer_count)
+            yield from (one for one in differences if one.node == node and one.is_wrong)
 
 
 def select_lost_state_lines(container: ContainerStatus, log: Sequence[str]) -> list[str]:
