@@ -18,6 +18,7 @@ import functools
 import selectors
 import time
 from collections.abc import Callable, Coroutine, Iterator, Mapping
+from datetime import datetime, tzinfo
 from pathlib import Path
 from typing import Any, TypeVar, cast
 from unittest import mock
@@ -212,6 +213,17 @@ class _CountedContext(zmq.asyncio.Context):
         cast("VirtualLoop", asyncio.get_running_loop()).zmq_clients += difference
 
 
+class _EarlierDatetime(datetime):
+    """Dates the sandbox's certificates, which must be valid on both clocks: OpenSSL uses the real one.
+
+    The virtual clock is behind the real one if its loop was paused for long, as it is in a saved state.
+    """
+
+    @classmethod
+    def now(cls, tz: tzinfo | None = None) -> Any:
+        return datetime.fromtimestamp(min(_time(), time.time()), tz)
+
+
 def run_in_virtual_time(what: Coroutine[Any, Any, T]) -> T:
     """Run a coroutine to completion in virtual time, and return its result."""
     with virtual_time() as runner:
@@ -234,7 +246,8 @@ def virtual_time() -> Iterator[asyncio.Runner]:
     loop = VirtualLoop()
     before: Mapping[str, Any] = {name: getattr(time, name) for name in ("time", "monotonic", "perf_counter")}
     context, zmq.asyncio.Context = zmq.asyncio.Context, _CountedContext
-    with keep_helm_processes(), asyncio.Runner(loop_factory=lambda: loop) as runner:
+    date_certificates = mock.patch("bevel_tui.sandbox.ledger_certificates.datetime", _EarlierDatetime)
+    with keep_helm_processes(), date_certificates, asyncio.Runner(loop_factory=lambda: loop) as runner:
         try:
             time.time, time.monotonic, time.perf_counter = loop.now, loop.time, loop.time
             yield runner

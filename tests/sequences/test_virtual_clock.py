@@ -6,7 +6,9 @@ import sys
 import time
 
 import pytest
+from cryptography import x509
 
+from bevel_tui.sandbox.ledger_certificates import self_signed
 from tests.virtual_clock import run_in_virtual_time
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
@@ -41,3 +43,13 @@ def test_waiting_for_a_core_does_not_advance_the_clock(monkeypatch):
 
     monkeypatch.setattr(selectors.DefaultSelector, "select", select_on_busy_machine)
     assert run_in_virtual_time(measure_child("sleep", "0.5")) < 5
+
+
+@pytest.mark.parametrize("lead", [-3600, 3600])
+def test_new_certificate_is_valid_on_both_clocks(lead):
+    async def issue():
+        asyncio.get_running_loop().passed += lead
+        return self_signed("node")[0], time.time()
+
+    pem, virtual_now = run_in_virtual_time(issue())
+    assert x509.load_pem_x509_certificate(pem).not_valid_before_utc.timestamp() < min(virtual_now, time.time())
