@@ -14,7 +14,7 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding
 
 from bevel_tui.backup.backup_file import Backup
-from bevel_tui.backup.decide.decide_restore import _read_recorded_keys
+from bevel_tui.backup.decide.decide_restore import _read_later_entries
 from bevel_tui.backup.decide.restore_conflicts import (
     OrganizationIdentity,
     contradicts,
@@ -115,5 +115,5 @@ def test_a_replaced_certificate_is_restored_unless_a_later_deployment_has_record
     saved["data"] = make_founding("1111")
     saved["metadata"]["labels"] = network_labels("trade")
     backup = Backup(network="trade", organization="org", cluster="east", context="east", taken="", objects=(saved,))
-    keys = _read_recorded_keys(backup, StoredHistory(founding=make_founding(recorded)))
+    keys = _read_later_entries(backup, StoredHistory(founding=make_founding(recorded)))
     assert fingerprints.is_replaced(keys, make_secret("bevel-rpc-tls", **{"tls.key": "own"})) != is_restored

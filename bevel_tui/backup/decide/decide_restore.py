@@ -117,7 +117,7 @@ def list_missing_objects(backup: Backup, running: ObservedState) -> list[Object]
     answers = apply_to_each(lambda obj: running.get(backup.cluster, obj.ref), objects)
     history = running.records_in(backup.cluster)
     identity = _read_identity(backup)
-    recorded = _read_recorded_keys(backup, history)
+    recorded = _read_later_entries(backup, history)
     missing: list[Object] = []
     effects = []
     for obj, present in zip(objects, answers, strict=True):
@@ -170,12 +170,18 @@ def _read_identity(backup: Backup) -> OrganizationIdentity | None:
 
 
 def _read_recorded_keys(backup: Backup, history: StoredHistory) -> fingerprints.Fingerprint:
+    """Return the organization's recorded fingerprint, or an empty one if the records come from an older backup."""
+    is_record_older = backup.taken > history.founding_backup != ""
+    return {} if is_record_older else fingerprints.read_recorded(history.founding).get(backup.organization, {})
+
+
+def _read_later_entries(backup: Backup, history: StoredHistory) -> fingerprints.Fingerprint:
     """Return the entries of the organization's fingerprint that were recorded after the backup.
 
-    An older entry proves nothing, because the user may have replaced a token or certificate without deploying.
+    Only these show that a password was replaced, because the user may have changed a token or certificate without
+    deploying. They cannot identify the organization, since they leave out the keys that still match.
     """
-    is_record_older = backup.taken > history.founding_backup != ""
-    recorded = {} if is_record_older else fingerprints.read_recorded(history.founding).get(backup.organization, {})
+    recorded = _read_recorded_keys(backup, history)
     saved = fingerprints.read_recorded(read_saved_records(backup).founding).get(backup.organization, {})
     return dict(recorded.items() - saved.items())
 
