@@ -44,7 +44,9 @@ def assert_deployed_own_cluster(operator: Operator) -> None:
     # the operator who is done first cannot send a transaction to the other one yet, and neither sees the other's nodes
     unknown = {("ledger-transaction", "skipped"), ("ledger-works", "skipped")}
     asked = [check for check in checks if (check["id"], check["status"]) not in unknown]
-    assert {(check["cluster"], check["status"]) for check in asked} == {(operator.cluster, "ok")}
+    links = [check for check in asked if check["id"] == "cluster-path" and check["cluster"] != operator.cluster]
+    assert [check["status"] for check in links] in (["ok"], ["skipped"])  # the other's nodes may not be up yet
+    assert {(check["cluster"], check["status"]) for check in asked if check not in links} == {(operator.cluster, "ok")}
     acted = {event["cluster"] for event in operator.events if event["type"] == "release-applied"}
     assert acted == {operator.cluster}
 
