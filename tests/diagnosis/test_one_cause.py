@@ -17,7 +17,7 @@ from bevel_tui.records.network_record import HOME, UNFINISHED, inventory_name
 from bevel_tui.records.snapshot import ClusterSnapshot, ProcessQueryResult, Snapshot
 from bevel_tui.views.snapshots.overview import overview
 from tests.diagnosis.ledger_snapshots import NOW, describe_network, read_line
-from tests.diagnosis.test_real_faults import read
+from tests.diagnosis.stored_snapshots import read
 
 HUNG_SERVER = "fabric-hung-server-lost-queries"
 

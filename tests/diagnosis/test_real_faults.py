@@ -1,8 +1,6 @@
 """Snapshots of real nodes with a fault, which `benchmarks/real_faults.py --snapshots` has saved."""
 
 from dataclasses import replace
-from functools import cache
-from pathlib import Path
 
 import pytest
 
@@ -13,9 +11,8 @@ from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.refused_deployments import REFUSAL_CHECK
 from bevel_tui.diagnosis.snapshot_file import load
 from tests.diagnosis.ledger_snapshots import locate_first_cause
+from tests.diagnosis.stored_snapshots import SNAPSHOTS, read
 
-REAL = Path(__file__).parent / "real"
-SNAPSHOTS = {path.name.removesuffix(".json.gz"): path for path in REAL.parents[1].rglob("*.json.gz")}
 #: the code of the first cause and its place in the network, for every snapshot that the project stores
 FIRST_CAUSES = {
     "besu-absent-validators": "LEDGER-OUTAGE nodes alpha/validator-1 beta/validator-beta-1",
@@ -102,11 +99,6 @@ FIRST_CAUSES = {
     "fabric-forwarder-wrong-port": "TLS-SERVED gateway west",
     "fabric-kubelet-stopped": "NODE-NOTREADY nodes carrier/peer0",
 }
-
-
-@cache
-def read(name):
-    return load(SNAPSHOTS[name])
 
 
 def describe_first_cause(snapshot):

@@ -12,7 +12,7 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import KubeObject, Pod
 from tests.deployed import with_deployed_copy
-from tests.operations.deploy.install.test_upgrades_keep_consensus import NEW_TOLERATIONS, parse_variants
+from tests.operations.preset_variants import NEW_TOLERATIONS, parse_variants
 
 pytestmark = pytest.mark.sandbox
 

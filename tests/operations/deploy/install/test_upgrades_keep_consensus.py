@@ -23,13 +23,12 @@ from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from tests.deployed import with_deployed_copy
 from tests.operations.deploy.raft_logs import log_leadership
+from tests.operations.preset_variants import NEW_TOLERATIONS, parse_variants
 from tests.operations.simulated_runs import make_options
 from tests.virtual_clock import in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
-#: Fabric has one version without a system channel, so its nodes are replaced for another reason
-NEW_TOLERATIONS = ("platform:\n", "placement:\n  tolerations: [{key: ledger, operator: Exists}]\nplatform:\n")
 #: how the section `platform` begins before and after
 UPGRADES = {
     "besu-one-cluster": ("platform:\n  version: 23.10.2\n", "platform:\n  version: 26.8.0\n"),
@@ -68,11 +67,6 @@ class Nodes:
 async def deploy(network: Network, running: RunningSandbox, **options: Any) -> None:
     last: Any = [event async for event in api.deploy(network, make_options(running, **options))][-1]
     assert isinstance(last, RunFinished) and last.exit_code == 0, last
-
-
-def parse_variants(preset: str, beginnings: tuple[str, str]) -> list[Network]:
-    text = Path(f"presets/{preset}.yaml").read_text()
-    return [parse(text.replace("platform:\n", beginning, 1), source=preset) for beginning in beginnings]
 
 
 async def replace_one_at_a_time(network: Network, running: RunningSandbox) -> list[str]:

@@ -91,6 +91,7 @@ def propose(answers, decision=None, *others):
     return SimpleNamespace(
         running=ObservedState("trade", answers=answers), plan=SimpleNamespace(steps=(STEP, *others)), former_state=None,
         decisions={STEP.id: decision}, removals=RemovalSteps(), returning=ReturningNodes(), removed=(STEP,),
+        prepared=frozenset(),
     )  # fmt: skip
 
 
