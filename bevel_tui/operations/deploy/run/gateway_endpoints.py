@@ -22,10 +22,11 @@ def list_own_endpoints(steps: Sequence[Step]) -> list[Endpoint]:
 
 
 def list_foreign_endpoints(proposal: Proposal) -> list[Endpoint]:
-    """Return the endpoints behind the gateways that this run does not manage, unless their cluster is known to be away.
+    """Return the endpoints behind the other operators' gateways.
 
-    Only a gateway's operator can look up an address that the preset does not state.
+    This operator leaves out a cluster of their own to work around its outage, so that one is not tested. Only a
+    gateway's operator can look up an address that the preset does not state.
     """
     own_clusters = {step.cluster for step in proposal.plan.steps if isinstance(step, AddressStep) and step.managed}
     endpoints = [one for one in list_gateway_endpoints(proposal.plan.steps) if one.cluster not in own_clusters]
-    return [one for one in endpoints if one.address is None and not proposal.attendance.is_away(one.organization)]
+    return [one for one in endpoints if one.address is None and not proposal.attendance.is_absent(one.organization)]
