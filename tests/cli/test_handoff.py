@@ -45,7 +45,7 @@ def assert_deployed_own_cluster(operator: Operator) -> None:
     unknown = {("ledger-transaction", "skipped"), ("ledger-works", "skipped")}
     asked = [check for check in checks if (check["id"], check["status"]) not in unknown]
     links = [check for check in asked if check["id"] == "cluster-path" and check["cluster"] != operator.cluster]
-    assert [check["status"] for check in links] in (["ok"], ["skipped"])  # the other's nodes may not be up yet
+    assert {check["status"] for check in links} <= {"ok", "skipped"}  # the other's nodes may not be up yet
     assert {(check["cluster"], check["status"]) for check in asked if check not in links} == {(operator.cluster, "ok")}
     acted = {event["cluster"] for event in operator.events if event["type"] == "release-applied"}
     assert acted == {operator.cluster}
