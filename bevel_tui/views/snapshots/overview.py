@@ -107,6 +107,7 @@ class Overview:
     """The data for the overview tables."""
 
     networks: tuple[str, ...] = ()
+    platforms: tuple[str, ...] = ()
     clusters: tuple[ClusterRow, ...] = ()
     simulated: bool = False
     #: the networks that were removed but whose data was retained
@@ -139,6 +140,7 @@ def overview(snapshot: Snapshot, diagnosis: Diagnosis, *, unfinished: Collection
     rows += tuple(_build_missing_cluster_row(name, context) for name, context in snapshot.unseen.items())
     return Overview(
         tuple(network.name for network in snapshot.networks),
+        tuple(network.platform for network in snapshot.networks),
         rows,
         any(cluster.simulated for cluster in snapshot.clusters),
         stopped,

@@ -28,7 +28,7 @@ def seen(snapshot: Snapshot) -> Overview:
 
 def test_a_network_that_is_well() -> None:
     known = seen(healthy())
-    assert known.networks == ("besu-two-clusters",)
+    assert known.networks == ("besu-two-clusters",) and known.platforms == ("besu",)
     assert known.state == "ok" and known.simulated
     east, west = known.clusters
     assert (east.cluster, west.cluster) == ("east", "west")
