@@ -9,11 +9,12 @@ strings.
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Any
 
 import yaml
 
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error
 from bevel_tui.text.printable import printable
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from pathlib import Path
 
 from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.records.simulation import Simulation
 
 

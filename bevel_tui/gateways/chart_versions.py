@@ -16,7 +16,9 @@ The planner, `clusters.helm.chart_sources` and `plan` all use this table. The en
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
+from dataclasses import replace
+
+from bevel_tui.deferred_dataclass import dataclass
 
 
 @dataclass(frozen=True, slots=True)

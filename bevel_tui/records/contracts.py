@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.records.ledger import DetailValue
 
 if TYPE_CHECKING:

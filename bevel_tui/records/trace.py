@@ -5,8 +5,10 @@ A trace contains only names, addresses and fixed words. It never quotes a respon
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Literal
+
+from bevel_tui.deferred_dataclass import dataclass
 
 #: in order from the client to the node
 HopKind = Literal["dns", "address", "node-port", "gateway", "service", "pod"]

@@ -10,9 +10,11 @@ import base64
 import os
 import tempfile
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import field
 from pathlib import Path
 from typing import Any
+
+from bevel_tui.deferred_dataclass import dataclass
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,12 +10,13 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from enum import IntEnum
 from typing import NamedTuple
 
 from rich.cells import cell_len
 
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.text.display.state_labels import CAUSE, SUSPECT, Line, Span, draw_sign, glyph, plural, style
 from bevel_tui.text.display.text_width import Canvas, draw_frame, measure
 from bevel_tui.text.enumerations import join_names, sort_names

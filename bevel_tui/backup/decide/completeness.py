@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Collection, Iterable, Iterator
-from dataclasses import dataclass
 
 from bevel_tui.backup.backup_file import Backup
 from bevel_tui.backup.decide.backup_source import read_saved_records
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.network.changes.permanent_facts import resolve_network
 from bevel_tui.network.context_option import has_edits
 from bevel_tui.network.ledger.services import list_private_stores

@@ -6,13 +6,14 @@ A backup is complete if it includes every claim of the requested nodes, whether 
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import UTC, datetime
 from functools import partial
 from typing import Literal
 
 from bevel_tui.backup.backup_file import SavedVolume
 from bevel_tui.backup.decide.volume_nodes import WORKLOAD_KINDS, OrganizationLocation, VolumeNode, list_volume_nodes
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.kubernetes_objects.argocd import get_argocd_application
 from bevel_tui.kubernetes_objects.workload_pods import refuse_orphans
 from bevel_tui.network.model import Network, Organization

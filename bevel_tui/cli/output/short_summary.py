@@ -9,7 +9,6 @@ from __future__ import annotations
 import math
 from collections import Counter
 from collections.abc import Sequence
-from dataclasses import dataclass
 
 from bevel_tui.cli.output.addresses import list_main_addresses, name_target
 from bevel_tui.cli.output.changes import make_canvas
@@ -18,6 +17,7 @@ from bevel_tui.cli.output.open_items import OpenSteps, print_open_items
 from bevel_tui.cli.output.summary import describe_verdict
 from bevel_tui.cli.output.summary_labels import LABEL_WIDTH, draw_label
 from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.records.checks import STATED_FACT
 from bevel_tui.records.events import EndpointSummary, RunFinished
 from bevel_tui.text.display.state_labels import Line, glyph, plural

@@ -16,7 +16,7 @@ import time
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AsyncExitStack
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from functools import partial
 from itertools import chain, starmap
 from typing import NamedTuple
@@ -41,6 +41,7 @@ from bevel_tui.clusters.nodes.node_sessions import (
     share_resources,
 )
 from bevel_tui.clusters.nodes.unmetered_nodes import ask_nodes_without_metrics
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.diagnosis.health.judge.consensus import ELECTION_SECONDS, is_stopped_by
 from bevel_tui.diagnosis.health.lagging_voters import list_inactive_followers
 from bevel_tui.diagnosis.health.lost_clusters import list_silent_nodes

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from typing import Literal
 
@@ -16,6 +16,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.catch_up_watch import IDLE_POLL_SECONDS, CatchUpWatch
 from bevel_tui.clusters.nodes.ledger_voters import VoterReader
 from bevel_tui.clusters.nodes.node_states import NodeReader
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.stop_states import UNJOINED, select_states
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 from typing import Literal, NamedTuple
 
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.diagnosis.explanation.finding_subject import name_cause
 from bevel_tui.diagnosis.explanation.groups import (
     describe_locations,

@@ -7,9 +7,10 @@ point to a different cluster. Comparing the object's UID detects both.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass, field
+from dataclasses import field
 
 from bevel_tui.clusters.kube.guarded_client import is_irreplaceable
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.kubernetes_objects.permit import Permit
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.gate import loss_gate

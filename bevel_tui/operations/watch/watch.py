@@ -12,7 +12,7 @@ import asyncio
 import contextlib
 import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import cache, partial
 from itertools import chain, starmap
 from typing import TYPE_CHECKING, NamedTuple
@@ -28,6 +28,7 @@ from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.clusters.nodes.node_queries import NodeAnswers
 from bevel_tui.clusters.shared_connections import end_observation, share_connections
 from bevel_tui.clusters.stop_pause_retry import limit_time
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.diagnosis.relations.merged_metrics import merge_metrics
 from bevel_tui.diagnosis.relations.network_presence import is_run_active, is_stopped
 from bevel_tui.diagnosis.rules.flux import KUSTOMIZE_API

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Literal, NamedTuple
 
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.network.changes.permanent_facts import resolve_network
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build

@@ -9,8 +9,9 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable
-from dataclasses import asdict, dataclass
+from dataclasses import asdict
 
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.records.labels import RESTORED, UNFINISHED
 from bevel_tui.records.objects import KubeObject, PodSpec, Workload

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
 from functools import partial
 
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.observed import volume_marks
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, collect_each

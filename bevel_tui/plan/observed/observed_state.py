@@ -13,10 +13,11 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import field
 from functools import cached_property
 from typing import Any, ClassVar, Generic, TypeVar, cast
 
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.kubernetes_objects.workload_pods import is_pod_of, list_deleted_sets
 from bevel_tui.plan.observed import cluster_identities, stored_records
 from bevel_tui.plan.observed.placement import NetworkPlacement, NetworkSite, Standing, resolve_placement

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from functools import cache
 from importlib import import_module
 from types import ModuleType
 from typing import Literal, Protocol, cast
 
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.records.network import Network, Organization
 
 #: (cluster, namespace, release) -> p2p port

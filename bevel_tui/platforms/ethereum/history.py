@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import field, replace
 
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.platforms.common.history_hooks import HistoryHooks
 from bevel_tui.platforms.common.membership import Member
 from bevel_tui.platforms.common.organizations import founder, identify_release

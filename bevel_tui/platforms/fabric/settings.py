@@ -5,11 +5,12 @@ from __future__ import annotations
 import hashlib
 import pathlib
 import re
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import Annotated, ClassVar, Literal
 
 from pydantic import BeforeValidator, Field, PrivateAttr, field_validator, model_validator
 
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.platforms.common.service_names import ServiceNames
 from bevel_tui.platforms.fabric import images
 from bevel_tui.platforms.fabric.organization_file import OrganizationFile, is_address

@@ -11,9 +11,10 @@ import errno
 import socket
 import ssl
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import field
 from ipaddress import ip_address
 
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.text.name_syntax import is_ip
 
 

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.reachability import connection_probes
 from bevel_tui.reachability.ledger_probes import ProtocolProbe
 from bevel_tui.reachability.protocols.dialer import Dialer

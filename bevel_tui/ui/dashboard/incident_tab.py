@@ -7,7 +7,7 @@ of the selected link stand on the right. While the ledger is healthy, the tab li
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import ClassVar, NamedTuple
 
 from textual import events, on
@@ -17,6 +17,7 @@ from textual.containers import Horizontal, Vertical
 from textual.geometry import Region
 from textual.message import Message
 
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import Line, draw_sign, strip_styles
 from bevel_tui.text.display.text_width import Canvas, wrap

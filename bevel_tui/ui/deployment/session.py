@@ -22,6 +22,7 @@ from typing import TYPE_CHECKING, Protocol, cast
 from bevel_tui import api
 from bevel_tui.api.simulation import read_loopback_routes
 from bevel_tui.bug_reports import report_bug
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.events import AnyEvent, Notice, RunFinished
 from bevel_tui.records.steps import CheckStep
@@ -50,7 +51,7 @@ Clusters = Callable[["Network"], AbstractAsyncContextManager["tuple[Network, str
 StartClusters = Callable[["Network", Callable[[AnyEvent], None]], Awaitable["Network"]]
 
 
-@dataclasses.dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Deployment:
     """Describes what to deploy and how.
 

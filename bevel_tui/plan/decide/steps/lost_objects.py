@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
 
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.plan.decide.decision import Decision, LostResults, pair_releases
 from bevel_tui.plan.decide.keys.reissued_certificates import list_reissued
 from bevel_tui.plan.decide.proposal import Additions, DecidedProposal, ReviewedProposal

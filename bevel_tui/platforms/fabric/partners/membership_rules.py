@@ -7,8 +7,8 @@ its admission, a partner maintains its own part of the configuration. This modul
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
 
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric.channel_members import Update, list_admitted, name_list, name_msp_list
 from bevel_tui.platforms.fabric.definitions.policies import is_channel_policy_met, is_custom_rule, list_named_msps

@@ -17,8 +17,9 @@ from __future__ import annotations
 import json
 import zlib
 from collections.abc import Container, Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import namespace_of, place_release
@@ -49,7 +50,7 @@ _DOWNLOAD_SECONDS = 6 * 3600
 class BatchUpdate(Update):
     """An update of a channel's batch settings. It is not recorded, because its number is derived from the settings."""
 
-    batch: Batch = Batch()  # noqa: RUF009 - immutable
+    batch: Batch = Batch()
 
 
 @dataclass(frozen=True, slots=True)

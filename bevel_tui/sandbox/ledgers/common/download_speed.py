@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Hashable
-from dataclasses import dataclass, field
+from dataclasses import field
+
+from bevel_tui.deferred_dataclass import dataclass
 
 
 @dataclass(slots=True)

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, field
+from dataclasses import field
 from typing import NamedTuple
+
+from bevel_tui.deferred_dataclass import dataclass
 
 
 class CastVote(NamedTuple):

@@ -7,9 +7,10 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Literal
 
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.platforms.ethereum.explorer.abi import Entry
 from bevel_tui.platforms.ethereum.explorer.contract_records import ContractRecord
 from bevel_tui.records.errors import BevelError, Code

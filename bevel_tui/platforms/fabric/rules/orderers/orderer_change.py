@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
+from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.platforms.fabric.channel_members import Update, consenters_of_channel, owner_of
 from bevel_tui.platforms.fabric.history import ChannelHistory
 from bevel_tui.platforms.fabric.names import channels
