@@ -14,7 +14,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections import defaultdict
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Container, Mapping, Sequence
 from contextlib import AsyncExitStack
 from dataclasses import field, replace
 from functools import partial
@@ -40,6 +40,7 @@ from bevel_tui.clusters.nodes.node_sessions import (
     open_node,
     share_resources,
 )
+from bevel_tui.clusters.nodes.past_errors import identify_errors, read_past_errors, store_past_errors
 from bevel_tui.clusters.nodes.unmetered_nodes import ask_nodes_without_metrics
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.diagnosis.health.judge.consensus import ELECTION_SECONDS, is_stopped_by
@@ -47,6 +48,7 @@ from bevel_tui.diagnosis.health.lagging_voters import list_inactive_followers
 from bevel_tui.diagnosis.health.lost_clusters import list_silent_nodes
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.peer_counts import list_suspect_pools
+from bevel_tui.diagnosis.health.request_errors import is_frequent
 from bevel_tui.diagnosis.relations.clocks import correct_block_age
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.masking.redaction import mask_text
@@ -240,22 +242,37 @@ async def recount_requests(
     """Update `nodes` with whether client requests are currently succeeding.
 
     This is for callers that query the nodes only once, because a single sample of a counter does not show when it
-    increased. If any request has ever failed or is pending, the nodes are sampled repeatedly until requests succeed, no
-    requests arrive, or the pending ones are overdue.
+    increased. If a request is pending, or has failed since `past_errors` were stored, the nodes are sampled repeatedly
+    until requests succeed, no requests arrive, or the pending ones are overdue.
     """
     suspects = [counts for answer in nodes.answers for counts in answer.requests if has_failed_or_pending(counts)]
     trials = [trial for answer in nodes.answers for trial in answer.trials if trial.contract or trial.refusals]
     # if the nodes refuse even our own requests, those of other clients can add nothing
     if not suspects or (trials and all(trial.refusals > 1 and not trial.collection for trial in trials)):
         return nodes
+    may_be_failing = _has_new_errors(nodes.answers, read_past_errors(network.name))
     querier = _NodeQuerier.create(network, clients, nodes)
-    if querier is None:
+    if querier is None or not (may_be_failing or any(counts.waiting for counts in suspects)):
         return nodes
-    await querier.recount(querier.list_states(snapshot), since=max(counts.asked for counts in suspects))
-    answers = (
+    since = max(counts.asked for counts in suspects)
+    # a pending request has usually finished by now, whereas errors only recur with a client's next request
+    await querier.recount(querier.list_states(snapshot), since, _SAMPLE_INTERVAL if may_be_failing else 0.0)
+    answers = [
         replace(one, requests=querier.requests[_identify_answer(one)]) if one.requests else one for one in nodes.answers
-    )
+    ]
+    if may_be_failing:
+        store_past_errors(network.name, answers)
     return nodes._replace(answers=tuple(map(_drop_pool_counts, answers)))
+
+
+def _has_new_errors(answers: Sequence[ProcessQueryResult], past_errors: Container[str]) -> bool:
+    """Return whether any errors are not known to be over. Frequent ones never are, because clients may have given up."""
+    for answer in answers:
+        for counts in answer.requests:
+            errors = counts.failed + counts.refused
+            if errors and (identify_errors(answer, counts) not in past_errors or is_frequent(errors, counts)):
+                return True
+    return False
 
 
 async def query_contracts(
@@ -507,8 +524,11 @@ class _NodeQuerier:
     async def read_metrics(self, state: NodeState) -> None:
         await self.ask(state, next(program for program in state.programs if program.port == self.metrics.port))
 
-    async def recount(self, states: Sequence[NodeState], since: float) -> None:
-        """Resample the nodes that have clients until all counts are conclusive or the pending requests are overdue."""
+    async def recount(self, states: Sequence[NodeState], since: float, pause: float) -> None:
+        """Resample the nodes that have clients until all counts are conclusive or the pending requests are overdue.
+
+        The first new sample is taken `pause` seconds after `since`.
+        """
         used = {
             start
             for start, own in self.requests.items()
@@ -519,7 +539,8 @@ class _NodeQuerier:
         asked = since
         deadline = since + min(self.metrics.choose_request_timeout(self.seconds), _MAX_SAMPLING_SECONDS)
         while asked <= deadline:
-            await asyncio.sleep(asked + _SAMPLE_INTERVAL - time.time())
+            await asyncio.sleep(asked + pause - time.time())
+            pause = _SAMPLE_INTERVAL
             asked = time.time()
             await gather_all(map(self.read_metrics, states))
             all_counts = [
