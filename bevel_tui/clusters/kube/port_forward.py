@@ -77,7 +77,7 @@ async def forward_port(
     finally:
         server.close()
         await stop_tasks(*connections)
-        await gather_outcomes(socket.close() for socket in unused_sockets)
+        await gather_outcomes(map(_close_at_once, unused_sockets))
 
 
 async def _open_socket(client: Transport, namespace: str, pod: str, port: int) -> ClientWebSocketResponse:
@@ -139,4 +139,11 @@ async def relay(
         async with run_tasks(send(), receive()) as directions:
             await asyncio.wait(directions, return_when=asyncio.FIRST_COMPLETED)
     finally:
-        await socket.close()
+        await _close_at_once(socket)
+
+
+async def _close_at_once(socket: ClientWebSocketResponse | web.WebSocketResponse) -> None:
+    """Send the closing message, without spending a round trip on the reply."""
+    with contextlib.suppress(TimeoutError):
+        async with asyncio.timeout(0):
+            await socket.close()

@@ -60,7 +60,7 @@ class SharedResources:
         return await self._stacks.setdefault(owner, AsyncExitStack()).enter_async_context(resource)
 
     async def close(self) -> None:
-        """Close everything. Owners are closed concurrently, because each port costs a round trip."""
+        """Close everything."""
         await self._values.close()
         await gather_all(stack.aclose() for stack in self._stacks.values())
 

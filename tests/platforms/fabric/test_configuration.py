@@ -27,11 +27,13 @@ from bevel_tui.platforms.fabric.configuration.block_contents import (
     read_config_block,
     read_last_config,
 )
+from bevel_tui.platforms.fabric.configuration.channel_settings import decode_config
 from bevel_tui.platforms.fabric.configuration.evaluate_configuration import (
     evaluate_channel,
     evaluate_definition,
     evaluate_undelivered,
 )
+from bevel_tui.platforms.fabric.configuration.preset_differences import list_owners
 from bevel_tui.platforms.fabric.definitions.ledger_messages import LedgerDefinition
 from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.protobuf import decode_fields, encode, read_bytes, read_text
@@ -112,7 +114,7 @@ SLOW = edit(DEPLOYED, "Orderer/BatchTimeout", VALUES, encode((1, "500m")))
 def evaluate(*configs: bytes, channel: str = "orders"):
     """Evaluate a channel that had these configurations, the oldest first."""
     blocks = [ConfigBlock(BlockOrigin(411 + index, 760.0, ("ordMSP",)), one) for index, one in enumerate(configs)]
-    return evaluate_channel(NETWORK, channel, blocks[::-1])[0]
+    return evaluate_channel(NETWORK, channel, blocks[::-1])
 
 
 def take_snapshot(*configurations) -> Snapshot:
@@ -235,7 +237,7 @@ def test_a_change_to_an_unknown_value_is_described():
 
 
 def evaluate_policy(policy: str, **fields):
-    config = evaluate_channel(NETWORK, "orders", [ConfigBlock(BlockOrigin(0, None, ()), DEPLOYED)])[1]
+    config = decode_config(DEPLOYED, list_owners(NETWORK))
     definition = replace(LedgerDefinition("assets", "1", 2, False, {"signaturePolicy": policy}, []), **fields)
     return evaluate_definition(NETWORK, chaincodes(NETWORK)[0], definition, config)
 
@@ -267,7 +269,7 @@ def take_snapshot_without_new_orderers(annotations) -> Snapshot:
     endpoints = encode(*((1, f"orderer{number}.ord-net:7050") for number in (1, 2, 3, 4)))
     config = edit(config, "Orderer/ordMSP/Endpoints", VALUES, endpoints)
     blocks = [ConfigBlock(BlockOrigin(411, 760.0, ("ordMSP",)), config)]
-    snapshot = take_snapshot(evaluate_channel(Network.model_validate(document), "orders", blocks)[0])
+    snapshot = take_snapshot(evaluate_channel(Network.model_validate(document), "orders", blocks))
     metadata = {"name": inventory_name("trade"), "namespace": HOME, "annotations": annotations}
     inventory = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}
     return replace(snapshot, clusters=(ClusterSnapshot("east", now=1000.0, objects={"ConfigMap": (inventory,)}),))

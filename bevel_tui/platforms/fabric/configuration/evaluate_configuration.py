@@ -54,10 +54,8 @@ _OVERRIDE_AND_DEPLOY = (
 )
 
 
-def evaluate_channel(
-    network: Network, channel: str, blocks: Sequence[ConfigBlock]
-) -> tuple[LedgerConfiguration, ChannelConfig]:
-    """Return the record and the decoded configuration of a channel. `blocks` are consecutive, the newest first."""
+def evaluate_channel(network: Network, channel: str, blocks: Sequence[ConfigBlock]) -> LedgerConfiguration:
+    """Return the record of a channel's configuration. `blocks` are consecutive, the newest first."""
     owners = list_owners(network)
     configs = [decode_config(block.config, owners) for block in blocks]
     current = configs[0]
@@ -82,7 +80,7 @@ def evaluate_channel(
             replace(one, advice=one.advice or _OVERRIDE_AND_DEPLOY) if _is_about_endpoints(one.change) else one
             for one in records
         ]
-    configuration = LedgerConfiguration(
+    return LedgerConfiguration(
         channel,
         sequence=current.sequence,
         settings=tuple(setting.to_record() for setting in current.settings.values()),
@@ -90,18 +88,17 @@ def evaluate_channel(
         blocking=blocking,
         differences=tuple(records),
     )
-    return configuration, current
 
 
 def evaluate_undelivered(
     network: Network, channel: str, blocks: Sequence[ConfigBlock], newest_of_peers: int
 ) -> LedgerConfiguration:
     """Return the record of a configuration that the peers have not received. Their own endpoints may keep them from it."""
-    configuration, _ = evaluate_channel(network, channel, blocks)
+    configuration = evaluate_channel(network, channel, blocks)
     delivered = [block for block in blocks if block.origin.number <= newest_of_peers]
     if not delivered or any(map(_is_about_endpoints, configuration.blocking)):
         return configuration
-    outdated, _ = evaluate_channel(network, channel, delivered)
+    outdated = evaluate_channel(network, channel, delivered)
     reason = "The peers still have orderer endpoints that lead to no orderer, so they cannot receive the correction"
     stuck = [replace(one, reason=reason, advice=_OVERRIDE) for one in outdated.blocking if _is_about_endpoints(one)]
     return replace(configuration, blocking=(*configuration.blocking, *stuck))

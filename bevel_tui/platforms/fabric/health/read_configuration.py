@@ -20,13 +20,14 @@ from bevel_tui.platforms.fabric.configuration.block_contents import (
     read_config_block,
     read_last_config,
 )
-from bevel_tui.platforms.fabric.configuration.channel_settings import ChannelConfig
+from bevel_tui.platforms.fabric.configuration.channel_settings import ChannelConfig, decode_config
 from bevel_tui.platforms.fabric.configuration.evaluate_configuration import (
     evaluate_channel,
     evaluate_definition,
     evaluate_undelivered,
     list_definition_differences,
 )
+from bevel_tui.platforms.fabric.configuration.preset_differences import list_owners
 from bevel_tui.platforms.fabric.definitions.committed import list_places
 from bevel_tui.platforms.fabric.definitions.ledger_messages import (
     LedgerDefinition,
@@ -138,11 +139,13 @@ async def _read_from_peer(session: QuestionSession, channel: str) -> list[Ledger
         reader, newest = await _open_reader(session, channel)
     except _READ_ERRORS as error:
         return [LedgerConfiguration(channel, unread=_describe_error(session, error))]
-    blocks = await _read_history(newest, reader.fetch_block, session.read_time())
-    configuration, config = evaluate_channel(session.network, channel, blocks)
+    config = decode_config(newest.config, list_owners(session.network))
     chaincodes = [chaincode for _, chaincode in list_places(session.network) if chaincode.channel == channel]
-    definitions = await gather_or_stop(*(reader.read_definition(chaincode, config) for chaincode in chaincodes))
-    return [configuration, *filter(None, definitions)]
+    blocks, definitions = await gather_or_stop(
+        _read_history(newest, reader.fetch_block, session.read_time()),
+        gather_or_stop(*(reader.read_definition(chaincode, config) for chaincode in chaincodes)),
+    )
+    return [evaluate_channel(session.network, channel, blocks), *filter(None, definitions)]
 
 
 async def _open_reader(session: QuestionSession, channel: str) -> tuple[_PeerReader, ConfigBlock]:
