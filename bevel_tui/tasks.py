@@ -9,26 +9,42 @@ from __future__ import annotations
 
 import asyncio
 import math
-from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Iterable
-from contextlib import asynccontextmanager
+from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Iterable, Iterator
+from contextlib import asynccontextmanager, closing, contextmanager
+from contextvars import ContextVar, copy_context
 from typing import Any, Generic, TypeVar, overload
 
 Result = TypeVar("Result")
 Second = TypeVar("Second")
 Third = TypeVar("Third")
+_SHARED_RUNNER: ContextVar[asyncio.Runner | None] = ContextVar("shared_runner", default=None)
+
+
+@contextmanager
+def share_event_loop() -> Iterator[None]:
+    """Use one event loop for all calls of `run_blocking` in the block, so that sockets and tasks outlive a call."""
+    with closing(asyncio.Runner()) as runner:
+        token = _SHARED_RUNNER.set(runner)
+        try:
+            yield
+        finally:
+            _SHARED_RUNNER.reset(token)
 
 
 def run_blocking(work: Awaitable[Result]) -> Result:
-    """Run `work` like `asyncio.run`, for a large result.
-
-    When `asyncio.run` restores the SIGINT handler, Python 3.11 formats the main task, including its result.
-    """
+    """Run `work` like `asyncio.run`, but in the loop of `share_event_loop` if there is one."""
     results: list[Result] = []
 
+    # When a runner restores the SIGINT handler, Python 3.11 formats the main task, including its result.
     async def keep_result() -> None:
+        _SHARED_RUNNER.set(None)  # a thread that `work` starts needs its own loop
         results.append(await work)
 
-    asyncio.run(keep_result())
+    runner = _SHARED_RUNNER.get()
+    if runner is None:
+        asyncio.run(keep_result())
+    else:
+        runner.run(keep_result(), context=copy_context())
     return results[0]
 
 

@@ -13,6 +13,7 @@ if TYPE_CHECKING:
     from bevel_tui.operations.watch.watch import Watching, WatchScope
     from bevel_tui.records.actions import Action, ActionDone, Subject
     from bevel_tui.records.findings import Diagnosis
+    from bevel_tui.records.objects import Pod
     from bevel_tui.records.snapshot import Snapshot
 
 
@@ -87,6 +88,20 @@ async def snapshot(
     scope.probes_others = probe_others
     scope.probes_endpoints = probe_endpoints
     return await take_snapshot(scope, probe=probe, show=on_progress)
+
+
+def read_ahead() -> None:
+    """Have a command request what `snapshot` needs from each cluster as soon as it first connects to it."""
+    from bevel_tui.operations.watch.read_ahead import start_reading_ahead
+
+    start_reading_ahead()
+
+
+async def read_pods(network: Network, *, kubeconfig: str | None = None) -> dict[str, list[Pod]]:
+    """Return the pods of each managed organization whose cluster responds within half a second."""
+    from bevel_tui.operations.watch import read_ahead
+
+    return await read_ahead.read_pods(network, kubeconfig)
 
 
 def diagnose(snapshot: Snapshot, *, kubeconfig: str | None = None) -> Diagnosis:

@@ -33,7 +33,7 @@ async def read_deployed(network: Network, *, kubeconfig: str | None = None) -> N
 
     The result uses the same contexts as `network`. Returns None if no reachable cluster has a network of that name.
     """
-    from bevel_tui.operations.deploy.inspection.read_running_network import read_deployed_network
+    from bevel_tui.operations.deploy.inspection.stored_preset import read_deployed_network
 
     return await read_deployed_network(network, kubeconfig)
 

@@ -17,7 +17,6 @@ from bevel_tui.cli.common import options as shared
 from bevel_tui.cli.common.command_names import ALIASES, COMMANDS, EVERYDAY, HIDDEN, MODULES, SECTIONS, SHOWS_ALL
 from bevel_tui.cli.common.record_invocation import record_invocation
 from bevel_tui.cli.common.run_settings import SettingsDefaults, require_valid_settings
-from bevel_tui.clusters.shared_connections import share_connections
 from bevel_tui.clusters.silent_contexts import remember_silence
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.invocation import RETRY_OPTIONS, get_invocation
@@ -118,7 +117,9 @@ def cli(ctx: click.Context, /, preset: str | None, **options: Any) -> None:
     if ctx.invoked_subcommand is not None:
         _refuse_misplaced_options(ctx, ("own", *options, "preset", "contexts", "namespaces"))
         if ctx.invoked_subcommand in _OBSERVING_COMMANDS:
-            ctx.with_resource(share_connections())
+            from bevel_tui.clusters.shared_connections import keep_connections  # `--help` needs no event loop
+
+            ctx.with_resource(keep_connections())
         if ctx.invoked_subcommand in _RECONNECTING_COMMANDS:
             ctx.with_resource(remember_silence())
         return

@@ -5,7 +5,6 @@ Simulated clusters run in a child process, so a deployment treats them like any 
 
 from __future__ import annotations
 
-import asyncio
 import sys
 import time
 from collections.abc import AsyncIterator, Callable
@@ -29,6 +28,7 @@ from bevel_tui.clusters.kube.tls_buffers import shrink_tls_buffers
 from bevel_tui.clusters.shared_connections import end_observation
 from bevel_tui.locations import expand_home
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.tasks import run_blocking
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.stop_pause_retry import Cancellation
@@ -80,7 +80,7 @@ def deploy(preset: str, **given: Any) -> int:
     """
     shrink_tls_buffers()
     options = DeployArguments(*map(given.pop, DeployArguments._fields))
-    return asyncio.run(_run_deployment(preset, options, api.RunOptions(**given)))
+    return run_blocking(_run_deployment(preset, options, api.RunOptions(**given)))
 
 
 async def _run_deployment(preset: str, options: DeployArguments, given_options: api.RunOptions) -> int:

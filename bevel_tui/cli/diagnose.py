@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-import asyncio
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
 
 from bevel_tui import api
+from bevel_tui.api.diagnosis import read_ahead, read_pods
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.records.commands import CHECK
 from bevel_tui.records.errors import BevelError, Code, ExitCode
@@ -62,13 +63,14 @@ def command(
       bevel-tui diagnose my-network -o json
       bevel-tui diagnose --save now.json         save for another machine
     """
+    snapshot, network = get_snapshot(file, preset, kubeconfig, probe=not no_checks, probe_others=save is not None)
+    # imported now, so that the first requests do not wait for them
     from bevel_tui.cli.output import status
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.cli.output.pager import paged
     from bevel_tui.views.local_findings import adapt_findings
     from bevel_tui.views.snapshots.one_network import select_network
 
-    snapshot, network = get_snapshot(file, preset, kubeconfig, probe=not no_checks, probe_others=save is not None)
     if save is not None:
         with explain_failed_write(save):
             api.save_snapshot(snapshot, save)
@@ -100,11 +102,15 @@ def get_snapshot(
     """
     from bevel_tui.cli.common.status_preview import open_preview
 
-    networks, contexts, namespaces = options.choose_scope(file, preset)
     if file is not None:
+        options.choose_scope(file, preset)
         return api.load_snapshot(file), None
-    name = networks[0].name if networks else None
-    with open_preview(name) as show:
+    read_ahead()
+    with open_preview(click.get_current_context().params.get("color", "auto")) as preview:
+        networks, contexts, namespaces = options.choose_scope(file, preset)
+        name = networks[0].name if networks else None
+        if preview and networks:
+            preview.show_pods(networks[0], run_blocking(read_pods(networks[0], kubeconfig=kubeconfig)))
         snapshot = run_blocking(
             api.snapshot(
                 networks,
@@ -112,7 +118,7 @@ def get_snapshot(
                 kubeconfig=kubeconfig,
                 probe=probe,
                 namespaces=namespaces,
-                on_progress=show,
+                on_progress=partial(preview.show_snapshot, name) if preview else None,
                 probe_others=probe_others,
             )
         )
@@ -132,7 +138,7 @@ def _print_prompt(snapshot: Snapshot, diagnosis: Diagnosis, kubeconfig: str | No
     from bevel_tui.api.evidence import read_secret_values
     from bevel_tui.views.report.assistant_text import write_prompt
 
-    secret_values = asyncio.run(read_secret_values(snapshot, kubeconfig)) if is_live else ()
+    secret_values = run_blocking(read_secret_values(snapshot, kubeconfig)) if is_live else ()
     sys.stdout.write(write_prompt(snapshot, diagnosis, secret_values))
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import sys
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
@@ -16,6 +15,7 @@ from bevel_tui.cli.output.text_stream import TextStream, fit_to_terminal, print_
 from bevel_tui.garbage_collection import pause_garbage_collection
 from bevel_tui.records.commands import retry_command
 from bevel_tui.records.errors import BevelError, Code, ExitCode
+from bevel_tui.tasks import run_blocking
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
@@ -58,7 +58,7 @@ def command(
                 raise BevelError(Code.USAGE, "--manifests cannot be combined with --diff, --exit-code or -o mermaid.")
             from bevel_tui.cli.output.manifests import print_manifests
 
-            asyncio.run(print_manifests(network, manifests, run_options, as_json=output == "json"))
+            run_blocking(print_manifests(network, manifests, run_options, as_json=output == "json"))
         elif diff or exit_code:
             return _print_changes(network, run_options, output, exit_code=exit_code)
         else:
@@ -96,7 +96,7 @@ def _warn_about_exposure(network: Network, kubeconfig: str | None) -> None:
     from bevel_tui.operations.deploy.probe.exposure import read_warnings
     from bevel_tui.views.findings.problems import from_check, merge_equal
 
-    warnings = asyncio.run(read_warnings(network, kubeconfig))
+    warnings = run_blocking(read_warnings(network, kubeconfig))
     printer = TextStream(sys.stderr)
     problems = [replace(from_check(warning), places=(warning.facts["organization"],)) for warning in warnings]
     for problem in merge_equal(problems):

@@ -32,13 +32,14 @@ def command(
       bevel-tui status                              networks in all contexts
       bevel-tui status my-network.yaml              the network in a preset
     """
+    snapshot, network = get_snapshot(file, preset, kubeconfig, probe=not no_checks, probe_others=False)
+    # imported now, so that the first requests do not wait for them
     from bevel_tui.cli.output import status
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.views.network_state import evaluate_networks, list_unfinished
     from bevel_tui.views.snapshots.one_network import select_network
     from bevel_tui.views.snapshots.overview import overview
 
-    snapshot, network = get_snapshot(file, preset, kubeconfig, probe=not no_checks, probe_others=False)
     snapshot, diagnosis = select_network(snapshot, api.diagnose(snapshot, kubeconfig=kubeconfig), network)
     if output == "json":
         if diagnosis.findings:

@@ -39,37 +39,39 @@ async def connect_client(context: str, kubeconfig: str | None) -> KubeClient:
 
     Inside `share_connections`, all callers get the same client and share its request cache.
     """
-    shared = get_shared_connections()
-    if shared is None:
-        return await _connect_unless_silent(context, kubeconfig)
-    key = (kubeconfig_paths(kubeconfig), context)
-    if key not in shared.clients:
-        client = await _connect_unless_silent(context, kubeconfig)
-        if shared.has_ended:
-            return client
-        if shared.clients.setdefault(key, client) is client:
-            client.start_cache()
-            return client
-        await client.close()  # a concurrent caller connected first
-        return await connect_client(context, kubeconfig)
-    client = shared.clients[key]
-    client.add_user()
-    client.credentials.is_chosen |= not logins.is_listing.get()
-    return client
-
-
-async def _connect_unless_silent(context: str, kubeconfig: str | None) -> GuardedClient:
     known_error = find_silence(context, kubeconfig)
     if known_error is not None:
         raise known_error
     loop = asyncio.get_running_loop()
     started = loop.time()
+    client = await _open_client(context, kubeconfig)
     try:
-        return await GuardedClient.connect(context, kubeconfig)
+        await client.verify()
     except BevelError as error:
         if error.code is Code.CLUSTER_UNREACHABLE and loop.time() - started >= transport.FIRST_RESPONSE_TIMEOUT:
             record_silence(context, kubeconfig, error)
         raise
+    return client
+
+
+async def _open_client(context: str, kubeconfig: str | None) -> GuardedClient:
+    """Return the observation's client for a context, or a new one. This logs in, but waits for no request."""
+    shared = get_shared_connections()
+    key = (kubeconfig_paths(kubeconfig), context)
+    if shared is not None and key in shared.clients:
+        client = shared.clients[key]
+        client.add_user()
+        client.credentials.is_chosen |= not logins.is_listing.get()
+    else:
+        client = await GuardedClient.connect(context, kubeconfig, verify=False)
+        if shared is None or shared.has_ended:
+            return client
+        if key in shared.clients:  # a concurrent caller was faster
+            await client.close()
+            return await _open_client(context, kubeconfig)
+        shared.add(key, client)
+    shared.start_reading_ahead(client)
+    return client
 
 
 async def connect_all(

@@ -8,12 +8,16 @@ once. The caches are dropped at the end of the block, or as soon as the command 
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
-from collections.abc import Hashable, Iterator
+from collections.abc import Awaitable, Callable, Hashable, Iterator
 from contextvars import ContextVar
 from typing import TYPE_CHECKING
 
+from bevel_tui.tasks import gather_outcomes, run_blocking, share_event_loop, stop_tasks
+
 if TYPE_CHECKING:
+    from bevel_tui.clusters.kube.caching_client import CachingClient
     from bevel_tui.clusters.kube.guarded_client import GuardedClient
 
 
@@ -23,6 +27,35 @@ class SharedConnections:
     def __init__(self) -> None:
         self.clients: dict[Hashable, GuardedClient] = {}
         self.has_ended = False
+        #: fills the cache of each client that is used from now on, in the background
+        self.read_ahead: Callable[[CachingClient], Awaitable[None]] | None = None
+        #: the clients whose sockets stay open between their users, or None if each user has its own event loop
+        self.kept: list[GuardedClient] | None = None
+        self._reads: dict[GuardedClient, asyncio.Task[None]] = {}
+
+    def add(self, key: Hashable, client: GuardedClient) -> None:
+        """Share a new client."""
+        self.clients[key] = client
+        client.start_cache()
+        if self.kept is not None:
+            client.add_user()
+            self.kept.append(client)
+
+    def start_reading_ahead(self, client: GuardedClient) -> None:
+        """Run `read_ahead` for a client, unless it has run before."""
+
+        async def read(read_ahead: Callable[[CachingClient], Awaitable[None]]) -> None:
+            client.add_user()
+            async with client:
+                await read_ahead(client)
+
+        if self.read_ahead is not None and client not in self._reads:
+            self._reads[client] = asyncio.create_task(read(self.read_ahead))
+
+    async def stop_reading_ahead(self) -> None:
+        """Cancel the reads that nobody has waited for."""
+        self.read_ahead = None
+        await stop_tasks(*self._reads.values())
 
 
 _CURRENT: ContextVar[SharedConnections | None] = ContextVar("shared_connections", default=None)
@@ -35,14 +68,32 @@ def get_shared_connections() -> SharedConnections | None:
 
 
 @contextlib.contextmanager
-def share_connections() -> Iterator[None]:
+def share_connections() -> Iterator[SharedConnections]:
     """Start an observation, or join the one in progress. In both cases, the observation ends when the block exits."""
-    token = _CURRENT.set(get_shared_connections() or SharedConnections())
+    shared = get_shared_connections() or SharedConnections()
+    token = _CURRENT.set(shared)
     try:
-        yield
+        yield shared
     finally:
         end_observation()
         _CURRENT.reset(token)
+
+
+@contextlib.contextmanager
+def keep_connections() -> Iterator[None]:
+    """Like `share_connections`, for a whole command. Its calls of `run_blocking` also share their sockets."""
+
+    async def close(clients: list[GuardedClient]) -> None:
+        await shared.stop_reading_ahead()
+        await gather_outcomes(client.close() for client in clients)
+
+    with share_event_loop(), share_connections() as shared:
+        shared.kept = []
+        try:
+            yield
+        finally:
+            if shared.kept:
+                run_blocking(close(shared.kept))
 
 
 def end_observation() -> None:

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+KUSTOMIZE_API = "kustomize.toolkit.fluxcd.io/v1"
+
 
 class Resource(NamedTuple):
     """The API resource for a kind. `plural` is its name in URLs, and `namespaced` is False if it is cluster-scoped."""

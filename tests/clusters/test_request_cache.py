@@ -14,7 +14,7 @@ from bevel_tui import api
 from bevel_tui.clusters.connect_clusters import connect_client
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.shared_connections import end_observation, share_connections
+from bevel_tui.clusters.shared_connections import end_observation, keep_connections, share_connections
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
@@ -22,6 +22,7 @@ from bevel_tui.plan.decide.command import Command
 from bevel_tui.records.events import StepWaiting
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
+from bevel_tui.tasks import run_blocking
 
 REF = ObjectRef("v1", "ConfigMap", "settings", "default")
 SETTINGS = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings", "namespace": "default"}}
@@ -238,3 +239,28 @@ async def test_clusters_behind_different_proxies_do_not_share_a_cache(serve, tmp
     with share_connections():
         assert await read_through_proxy("east") == {"cluster": "east"}
         assert await read_through_proxy("west") == {"cluster": "west"}
+
+
+async def test_the_phases_of_a_command_share_one_socket(serve, tmp_path):
+    sockets = []
+
+    async def respond(request):
+        sockets.append(request.transport)
+        return web.json_response({})
+
+    kubeconfig = write_single_context(tmp_path / "kubeconfig", server=await serve(respond))
+
+    async def read(path):
+        async with await connect_client("default", kubeconfig) as client:
+            await client.request("GET", path)
+
+    def run_command():
+        with keep_connections():
+            run_blocking(read("/first"))
+            run_blocking(read("/second"))
+
+    await asyncio.to_thread(run_command)
+    assert (len(sockets), len(set(sockets))) == (3, 1)
+    async with asyncio.timeout(10):
+        while not sockets[0].is_closing():
+            await asyncio.sleep(0.01)

@@ -92,7 +92,7 @@ class RecordedCluster:
         return None
 
     async def watch(
-        self, api_version: str, kind: str, namespace: str | None = None, *, metadata_only: bool = False
+        self, api_version: str, kind: str, namespace: str | None = None, *, metadata_only: bool = False, **_: object
     ) -> AsyncIterator[tuple[str, dict[str, Any]]]:
         for obj in await self.list(api_version, kind, namespace):
             yield "ADDED", {"metadata": obj["metadata"]} if metadata_only else obj

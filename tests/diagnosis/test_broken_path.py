@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from bevel_tui.cli.common.status_preview import describe_progress
+from bevel_tui.cli.common.status_preview import describe_pending
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.broken_path import list_all_path_pods
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
@@ -208,13 +208,9 @@ def test_certain_fault_is_not_an_unknown_state(name):
 
 def test_preview_names_what_it_waits_for():
     snapshot = read("node-loss")
-    assert list(describe_progress(replace(snapshot, checks=())))[-1] == (
-        "Waiting for the reachability checks in east and west ..."
-    )
+    assert describe_pending(replace(snapshot, checks=())) == "the reachability checks in east and west"
     silent = tuple(answer for answer in snapshot.answers if answer.node != "orderer2")
-    assert list(describe_progress(replace(snapshot, answers=silent)))[-1] == (
-        "Waiting for supplychain/orderer2 to respond ..."
-    )
+    assert describe_pending(replace(snapshot, answers=silent)) == "supplychain/orderer2 to respond"
 
 
 def lose_packets(snapshot, counts):

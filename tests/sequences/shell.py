@@ -11,6 +11,8 @@ import shlex
 import signal
 from collections.abc import Callable, Coroutine, Iterator
 from dataclasses import dataclass
+from functools import partial
+from types import SimpleNamespace
 from typing import Any, ClassVar
 from unittest import mock
 
@@ -201,6 +203,7 @@ class Shell:
             contextlib.redirect_stderr(errors(printed, encoding="utf-8", write_through=True)),
             mock.patch("sys.stdin", io.StringIO() if on_question is None else _Keyboard(answer)),
             mock.patch("asyncio.run", self._run_coroutine),
+            mock.patch("asyncio.Runner", self._make_runner),
         ):
             try:
                 cli.main("bevel-tui", arguments)
@@ -208,12 +211,21 @@ class Shell:
                 code = int(end.code or 0)
         return code, printed.getvalue().decode()
 
-    def _run_coroutine(self, work: Coroutine[Any, Any, Any], **_: object) -> Any:
+    def _make_runner(self) -> SimpleNamespace:
+        """`asyncio.Runner`, whose tasks last until it is closed."""
+        command = _Command()
+
+        def close() -> None:
+            self._run_coroutine(self._end_tasks(command))
+
+        return SimpleNamespace(run=partial(self._run_coroutine, shared=command), close=close)
+
+    def _run_coroutine(self, work: Coroutine[Any, Any, Any], shared: _Command | None = None, **_: object) -> Any:
         """`asyncio.run` for a thread that is not the loop's. The clock goes on while the thread waits."""
         context = click.get_current_context(silent=True)
 
         async def run() -> Any:
-            command = self._running = _Command()
+            command = self._running = shared or _Command()
             _COMMAND.set(command)
             self.loop.threads -= 1
             try:
@@ -228,7 +240,8 @@ class Shell:
                     return ended.result()
             finally:
                 self._running = None
-                await self._end_tasks(command)
+                if shared is None:
+                    await self._end_tasks(command)
                 self.loop.threads += 1
 
         return asyncio.run_coroutine_threadsafe(run(), self.loop).result()

@@ -5,7 +5,6 @@ The network is looked up by name. The name can be omitted if only one network is
 
 from __future__ import annotations
 
-import asyncio
 import re
 from collections.abc import Sequence
 from pathlib import Path
@@ -197,7 +196,7 @@ def require_complete_records(deployed: DeployedNetwork, kubeconfig: str | None, 
     if found.state != "unrecorded":
         return
     missing = read_facts(found.founding).joined.keys() - {organization.name for organization in network.organizations}
-    is_running = not missing and asyncio.run(has_releases(network, kubeconfig))
+    is_running = not missing and run_blocking(has_releases(network, kubeconfig))
     if missing or is_running:
         raise BevelError(
             Code.USAGE,

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import sys
 from collections.abc import Sequence
 from dataclasses import replace
@@ -12,6 +11,7 @@ from bevel_tui import api
 from bevel_tui.cli.common.confirmation import can_prompt, confirm
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.errors import BevelError, Code, ExitCode
+from bevel_tui.tasks import run_blocking
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
@@ -85,7 +85,7 @@ def print_preview(network: Network, options: RunOptions, *, as_json: bool, wide:
     from bevel_tui.cli.output import changes
     from bevel_tui.cli.output.choose_renderer import results
 
-    preview = asyncio.run(api.preview(network, options))
+    preview = run_blocking(api.preview(network, options))
     if as_json:
         sys.stdout.write(changes.to_json(network.name, preview) + "\n")
     else:

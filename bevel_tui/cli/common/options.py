@@ -505,11 +505,10 @@ def _decide_domains(network: Network, kubeconfig: str | None) -> Network:
 
     if not (network.has_undecided_domains or has_example_domains(network)):
         return network
-    import asyncio
-
     from bevel_tui.operations.deploy.inspection.read_running_network import read_decided_network
+    from bevel_tui.tasks import run_blocking
 
-    return asyncio.run(read_decided_network(network, kubeconfig))
+    return run_blocking(read_decided_network(network, kubeconfig))
 
 
 def _choose_organizations(deployed: DeployedNetwork, chosen: set[str]) -> Network:
@@ -547,13 +546,12 @@ def load_deployed(preset: str | None, *, decide: bool = True) -> Network:
     network = load_network(preset, decide=False)
     if get_found_network() is not None:
         return network
-    import asyncio
-
     from bevel_tui.api.inventory import read_deployed
     from bevel_tui.network.context_option import has_edits
+    from bevel_tui.tasks import run_blocking
 
     kubeconfig = click.get_current_context().params.get("kubeconfig")
-    deployed = asyncio.run(read_deployed(network, kubeconfig=kubeconfig))
+    deployed = run_blocking(read_deployed(network, kubeconfig=kubeconfig))
     if deployed is not None and has_edits(network, deployed):
         _write_note(f"{preset} differs from the deployed preset, which this command uses instead.")
         _write_note(f"To see the difference: {bevel_tui_command(ANY_PRESET, 'plan --diff').spell()}")

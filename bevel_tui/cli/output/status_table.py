@@ -6,19 +6,29 @@ releases.
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING
+
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.text.display.state_labels import Span, plural
-from bevel_tui.views.snapshots.overview import ClusterRow, OrganizationRow, Overview
+
+if TYPE_CHECKING:
+    from bevel_tui.views.snapshots.overview import ClusterRow, OrganizationRow, Overview
 
 
 def print_organizations(printer: TextStream, overview: Overview, network: str, *, wide: bool) -> None:
-    """Print one network's table, omitting empty columns."""
+    """Print one network's table."""
     rows = [
         _list_cells(printer, cluster, row, wide=wide)
         for cluster in overview.clusters
         for row in cluster.organizations
         if row.place.network == network and (wide or row.place.organization or row.state != "ok")
     ]
+    print_table(printer, rows)
+
+
+def print_table(printer: TextStream, rows: Sequence[Mapping[str, Span]]) -> None:
+    """Print rows of cells by title, omitting empty columns."""
     if not rows:
         return
     titles = [title for title in rows[0] if any(row[title][0] for row in rows)]

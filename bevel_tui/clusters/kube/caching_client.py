@@ -14,7 +14,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Hashable
 from functools import partial
 from typing import Any, NamedTuple, TypeGuard, TypeVar, cast
 
-from bevel_tui.clusters.kube.client import ApiError, Key, KubeClient, Objects, Selection, WatchEvent, identify
+from bevel_tui.clusters.kube.client import TOO_MANY, ApiError, Key, KubeClient, Objects, Selection, WatchEvent, identify
 from bevel_tui.clusters.kube.credentials import Credentials
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, JsonView, MutableObject
 from bevel_tui.records.steps import ObjectRef
@@ -48,13 +48,13 @@ class _RequestCache:
         return self._responses.get(key)
 
     async def fetch(self, key: Hashable, send: Callable[[], Awaitable[T]]) -> T:
-        """Cache the response, including 403 and 404. Other errors may be transient, so they aren't cached."""
+        """Cache the response, including 403, 404 and `TOO_MANY`. Other errors may be transient, so they aren't cached."""
         if await self.find(key) is None:
             self._in_flight[key] = asyncio.Event()
             try:
                 self._responses[key] = await send()
             except ApiError as error:
-                if error.status not in {403, 404}:
+                if error.status not in {403, 404, TOO_MANY}:
                     raise
                 self._responses[key] = error
             finally:
@@ -151,7 +151,7 @@ class CachingClient(KubeClient):
         return await super().path(ref, named=named)
 
     async def _list(self, selection: Selection) -> tuple[Objects, str]:
-        if self._cache is None or selection.is_metadata_only:
+        if self._cache is None:
             return await super()._list(selection)
         cached = await self._fetch_list(self._cache, selection)
         wanted = selection.namespace
@@ -174,7 +174,8 @@ class CachingClient(KubeClient):
 
     async def _find_list(self, selection: Selection) -> _CachedList | None:
         """Return a cached list that covers the selection, either for its namespace or for all namespaces."""
-        for key in (selection, selection._replace(namespace=None)):
+        everywhere = selection._replace(namespace=None)
+        for key in (selection, everywhere._replace(is_bounded=True), everywhere._replace(is_bounded=False)):
             cached = await self._cache.find(key) if self._cache is not None else None
             if isinstance(cached, _CachedList):
                 return cached

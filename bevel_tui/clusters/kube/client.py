@@ -48,6 +48,9 @@ _PATCH = {
 #: Accept headers that request only the metadata of objects, in watches and lists (meta.k8s.io/v1)
 _METADATA = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json"
 _METADATA_LIST = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
+#: the status for a bounded list that is too long. API servers only use it for the body of a request.
+TOO_MANY = 413
+_BOUND = 200
 
 
 class Selection(NamedTuple):
@@ -59,6 +62,8 @@ class Selection(NamedTuple):
     labels: str | None = None
     fields: str | None = None
     is_metadata_only: bool = False
+    #: whether listing raises ApiError (`TOO_MANY`) instead of reading more than `_BOUND` objects
+    is_bounded: bool = False
 
     @property
     def collection(self) -> ObjectRef:
@@ -90,14 +95,18 @@ class KubeClient(Transport):
         """
         client = cls(await load_credentials(read(kubeconfig), context))
         if verify:
-            try:
-                await client.version()
-            except BaseException as error:  # including cancellation, because the caller has no client to close yet
-                await client.close()
-                if isinstance(error, ApiError):
-                    raise client.unusable(error) from None
-                raise
+            await client.verify()
         return client
+
+    async def verify(self) -> None:
+        """Request the server version. If the cluster is unusable, close the client and raise BevelError."""
+        try:
+            await self.version()
+        except BaseException as error:  # including cancellation, because the caller has no client to close yet
+            await self.close()
+            if isinstance(error, ApiError):
+                raise self.unusable(error) from None
+            raise
 
     def unusable(self, error: ApiError) -> BevelError:
         """Return the error to show to the user when `error` makes this cluster unusable."""
@@ -332,16 +341,18 @@ class KubeClient(Transport):
         labels: str | None = None,
         fields: str | None = None,
         metadata_only: bool = False,
+        is_bounded: bool = False,
     ) -> AsyncIterator[tuple[Change, MutableObject]]:
         """Yield the existing objects of a kind as ADDED, then a single SYNCED, and then all changes indefinitely.
 
-        With `metadata_only`, the server sends only ``metadata``, so Secret values are never transferred.
+        With `metadata_only`, the server sends only ``metadata``, so Secret values are never transferred. For
+        `is_bounded`, see `Selection`.
 
         The watch resumes if the connection is lost. If the resource version has expired (410), the client relists the
         objects and yields the differences. Raise ApiError if the kind cannot be watched (403 or 404), or if the server
         does not respond for about a minute.
         """
-        selection = Selection(api_version, kind, namespace, labels, fields, metadata_only)
+        selection = Selection(api_version, kind, namespace, labels, fields, metadata_only, is_bounded)
         known_objects: dict[Key, MutableObject] = {}
         is_synced = False
         while True:
@@ -408,7 +419,7 @@ class KubeClient(Transport):
     async def _list(self, selection: Selection) -> tuple[Objects, str]:
         path = await self.path(selection.collection, named=False)
         accept = _METADATA_LIST if selection.is_metadata_only else None
-        query = selection.query | {"limit": "500"}
+        query = selection.query | {"limit": str(_BOUND if selection.is_bounded else 500)}
         items: Objects = []
         while True:
             try:
@@ -432,6 +443,8 @@ class KubeClient(Transport):
                 items.append(item)
             if not page.meta.flag("continue"):
                 return items, page.resource_version
+            if selection.is_bounded:
+                raise ApiError(TOO_MANY, "TooMany", f"there are more than {_BOUND} objects of kind {selection.kind}")
             query["continue"] = page.meta.text("continue")
 
     async def _find_served_version(self, kind: str) -> str:

@@ -9,6 +9,7 @@ from bevel_tui.diagnosis.finding import Pending, cluster_rule, has_no_remedy, lo
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import Subject, explain, extract_core_message, find_meaning
 from bevel_tui.diagnosis.object_fields import identify_object, quote
+from bevel_tui.kubernetes_objects.kinds import KUSTOMIZE_API
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.objects import KubeObject, ObjectReference
@@ -16,8 +17,7 @@ from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef
 
 _SOURCE_API = "source.toolkit.fluxcd.io/v1"
-_KUSTOMIZE = "kustomize.toolkit.fluxcd.io"
-KUSTOMIZE_API = f"{_KUSTOMIZE}/v1"
+_KUSTOMIZE = KUSTOMIZE_API.partition("/")[0]
 #: reasons that mean a Kustomization is only waiting for other objects
 _WAITING = frozenset({"DependencyNotReady", "HealthCheckFailed"})
 #: reasons that mean a HelmRelease's chart is unavailable [helm-controller: internal/controller]

@@ -16,7 +16,7 @@ from typing import TypeVar
 
 from bevel_tui.bug_reports import report_bug
 from bevel_tui.clusters.connect_clusters import read_simulation
-from bevel_tui.clusters.kube.client import ApiError, KubeClient
+from bevel_tui.clusters.kube.client import TOO_MANY, ApiError, KubeClient
 from bevel_tui.clusters.kube.contexts import ContextChoice
 from bevel_tui.clusters.kube.logins import time_limit
 from bevel_tui.clusters.measure_pods import measure_pods
@@ -34,6 +34,7 @@ from bevel_tui.operations.watch.investigation import FurtherEvidence, investigat
 from bevel_tui.operations.watch.suspect_logs import LogReader
 from bevel_tui.operations.watch.watched_kinds import (
     KINDS,
+    SYSTEM_NAMESPACE,
     WatchedKind,
     is_definition_of,
     reduce_object,
@@ -62,7 +63,8 @@ _MEASUREMENT_TTL = 8.0
 _READING_TTL = 100.0
 #: concurrent list requests per cluster; each extra connection needs a TLS handshake, which takes longer than most lists
 _LISTS_AT_ONCE = 8
-_SYSTEM = "kube-system"
+#: with more namespaces than this, listing each one would cost more than the objects of other tenants do
+_MAX_LISTED_NAMESPACES = 8
 #: controllers that serve all namespaces
 _CLUSTER_WIDE_CONTROLLERS = frozenset({"external-dns", "emissary-ingress", "edge-stack"})
 T = TypeVar("T")
@@ -365,14 +367,20 @@ class ClusterFeed:
             self._report_change()
 
     async def _follow(self, client: KubeClient, watched: WatchedKind, synced: asyncio.Event) -> None:
-        """Watch one kind cluster-wide or, if that is forbidden, in each relevant namespace."""
+        """Watch one kind cluster-wide or, if that is forbidden or too much, in each relevant namespace."""
+        own = self.namespaces or frozenset()
+        is_bounded = watched.shared_namespaces is not None and 0 < len(own) <= _MAX_LISTED_NAMESPACES
         try:
-            await self._watch_objects(client, watched, watched.place, synced)
+            await self._watch_objects(client, watched, watched.place, synced, is_bounded=is_bounded)
         except ApiError as error:
             if error.status in {0, 401}:
                 self._broken.set()  # reconnecting will reveal the reason
             elif error.status == 403 and watched.namespaced and not watched.place and self.namespaces:
-                await self._watch_each_namespace(client, watched, synced)
+                await self._watch_each_namespace(client, watched, sorted(self.namespaces), synced)
+            elif error.status == TOO_MANY:
+                await self._watch_each_namespace(
+                    client, watched, sorted(own.union(watched.shared_namespaces or ())), synced
+                )
             elif error.status == 404:
                 await self._wait_for_definition(watched, synced)
             else:
@@ -382,9 +390,10 @@ class ClusterFeed:
             synced.set()
             self._report_change()
 
-    async def _watch_each_namespace(self, client: KubeClient, watched: WatchedKind, synced: asyncio.Event) -> None:
-        """Watch a kind in each relevant namespace. If any namespace is forbidden, the kind is marked as incomplete."""
-        places = sorted(self.namespaces or ())
+    async def _watch_each_namespace(
+        self, client: KubeClient, watched: WatchedKind, places: Sequence[str], synced: asyncio.Event
+    ) -> None:
+        """Watch a kind in each of these namespaces. If any is forbidden, the kind is marked as incomplete."""
         events = [asyncio.Event() for _ in places]
         refusals: dict[str, str] = {}
 
@@ -427,14 +436,22 @@ class ClusterFeed:
         self._refilter.set()
 
     async def _watch_objects(
-        self, client: KubeClient, watched: WatchedKind, place: str | None, synced: asyncio.Event
+        self,
+        client: KubeClient,
+        watched: WatchedKind,
+        place: str | None,
+        synced: asyncio.Event,
+        *,
+        is_bounded: bool = False,
     ) -> None:
         if watched.kind not in self._objects:
             self._unlisted.add(watched.kind)
         objects = self._objects.setdefault(watched.kind, {})
         #: any keys left when the list completes were deleted while the watch was interrupted
         missing = {key for key in objects if place in {None, key[0]}}
-        stream = client.watch(watched.api_version, watched.kind, place, metadata_only=watched.metadata_only)
+        stream = client.watch(
+            watched.api_version, watched.kind, place, metadata_only=watched.metadata_only, is_bounded=is_bounded
+        )
         async for change, obj in _limit_first_item(stream, self._list_limit):
             if change == "SYNCED":
                 while missing:
@@ -564,7 +581,7 @@ def _affects_others(obj: KubeObject) -> bool:
         return True
     if obj.kind == "Prometheus":  # it usually has its own namespace, and selects monitors in all others
         return True
-    if obj.namespace == _SYSTEM:  # the cluster's DNS and other services that all pods depend on
+    if obj.namespace == SYSTEM_NAMESPACE:  # the cluster's DNS and other services that all pods depend on
         is_failing_pod = obj.kind == "Pod" and not obj.is_ready and obj.phase != "Succeeded"
         return is_failing_pod or obj.kind in {"Deployment", "DaemonSet", "Service", "EndpointSlice"}
     if obj.kind in PROGRAMS:  # controllers that create DNS records or serve routes for all namespaces

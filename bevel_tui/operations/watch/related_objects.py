@@ -12,7 +12,6 @@ from bevel_tui.diagnosis.relations.failed_checks import is_unreached_address
 from bevel_tui.diagnosis.relations.secret_operators import SECRET_DEFINITIONS, find_store, identify_secret
 from bevel_tui.diagnosis.rules.failing_containers import has_killed_container
 from bevel_tui.diagnosis.rules.flux import (
-    KUSTOMIZE_API,
     find_target_namespace,
     has_failed,
     is_network_kustomization,
@@ -20,6 +19,7 @@ from bevel_tui.diagnosis.rules.flux import (
     list_suspect_sources,
 )
 from bevel_tui.diagnosis.rules.load_balancers import METALLB_KINDS
+from bevel_tui.kubernetes_objects.kinds import KUSTOMIZE_API
 from bevel_tui.operations.watch.watched_kinds import is_definition_of, reduce_object, reduce_related
 from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import (

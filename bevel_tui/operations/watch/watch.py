@@ -14,15 +14,14 @@ import time
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import cache, partial
-from itertools import chain, starmap
+from itertools import chain
 from typing import TYPE_CHECKING, NamedTuple
 
 from bevel_tui.bug_reports import report_task_failure
-from bevel_tui.clusters.connect_clusters import connect_client, read_simulation
+from bevel_tui.clusters.connect_clusters import connect_client
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube import logins
-from bevel_tui.clusters.kube.caching_client import CachingClient, is_caching
-from bevel_tui.clusters.kube.client import ApiError, KubeClient, Selection
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.contexts import ContextChoice, explain_missing_contexts, read
 from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.clusters.nodes.node_queries import NodeAnswers
@@ -31,7 +30,6 @@ from bevel_tui.clusters.stop_pause_retry import limit_time
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.diagnosis.relations.merged_metrics import merge_metrics
 from bevel_tui.diagnosis.relations.network_presence import is_run_active, is_stopped
-from bevel_tui.diagnosis.rules.flux import KUSTOMIZE_API
 from bevel_tui.diagnosis.suspects import Suspects, find_suspects, list_compared_pods
 from bevel_tui.network.context_option import use_operator_settings
 from bevel_tui.network.load import parse_stored
@@ -50,7 +48,8 @@ from bevel_tui.operations.watch.cluster_matching import (
     snapshot_names,
 )
 from bevel_tui.operations.watch.last_run import read_last_run
-from bevel_tui.operations.watch.watched_kinds import API_VERSION, KINDS
+from bevel_tui.operations.watch.read_ahead import start_reading_ahead
+from bevel_tui.operations.watch.watched_kinds import API_VERSION
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.command import Planner, make_caching_planner
 from bevel_tui.plan.network_facts import build_network_facts, rename_clusters
@@ -60,11 +59,10 @@ from bevel_tui.plan.ownership import list_own_clusters
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import MutableObject, get_mutable
 from bevel_tui.records.snapshot import LedgerMetrics, ListedVoters, NetworkFacts, Snapshot
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.tasks import gather_or_stop, gather_outcomes, run_tasks, stop_tasks
+from bevel_tui.tasks import gather_or_stop, run_tasks, stop_tasks
 
 if TYPE_CHECKING:
     from bevel_tui.records.chain_reading import ChainReading
@@ -80,8 +78,6 @@ _REUSE_SECONDS = 0.5
 TIMEOUT_SECONDS = 4.0
 #: seconds after which a single snapshot starts on the clusters that have responded
 _HEAD_START_SECONDS = 1.0
-#: concurrent list requests per cluster; each extra connection costs a TLS handshake, and each extra batch a round trip
-_MAX_CONCURRENT_LISTS = 12
 #: timeout in seconds for comparing all clusters with their releases
 _COMPARISON_TIMEOUT = 30.0
 #: timeout in seconds for the metrics API, so that a lost cluster does not hold up the others
@@ -460,7 +456,7 @@ class Watching:
             return
         feed = ClusterFeed(
             way,
-            self._connect_and_prefetch if self._is_single else self.wanted.connect,
+            self.wanted.connect,
             changed=self._changed.set,
             inventory=partial(self._update_records, way),
             follows_changes=not self._is_single,
@@ -468,13 +464,6 @@ class Watching:
         feed.own_kubeconfig = "" if way == self._choose_way(context, self.wanted.kubeconfig) else way.kubeconfig or ""
         self.feeds[way] = feed
         self._tasks[way] = asyncio.create_task(feed.run(), name=f"feed {context}")
-
-    async def _connect_and_prefetch(self, context: str, kubeconfig: str | None) -> KubeClient:
-        """Connect to a cluster, and prefetch in parallel the lists that the feed would otherwise request one by one."""
-        client = await self.wanted.connect(context, kubeconfig)
-        if is_caching(client):
-            self._probers.append(asyncio.create_task(_prefetch_lists(client)))
-        return client
 
     def _update_records(self, way: ContextChoice, histories: Mapping[str, StoredHistory]) -> None:
         """Store a cluster's current records, and update each network from the records of its member clusters."""
@@ -651,20 +640,6 @@ def _explain_failed_read(subject: str) -> Iterator[None]:
         raise BevelError(Code.CLUSTER_UNREACHABLE, f"{subject} cannot be read: {error.message}") from None
 
 
-async def _prefetch_lists(client: CachingClient) -> None:
-    limit = asyncio.Semaphore(_MAX_CONCURRENT_LISTS)
-
-    async def prefetch(api_version: str, kind: str, namespace: str | None) -> None:
-        async with limit:
-            await client.prefetch_list(Selection(api_version, kind, namespace))
-
-    kinds = [(each.api_version, each.kind, each.place) for each in KINDS if not each.metadata_only]
-    # a group with a dot in its name waits for the server's groups, which would waste a place in the first batch
-    kinds.sort(key=lambda kind: "." in kind[0])
-    lists = starmap(prefetch, [("v1", "ConfigMap", HOME), *kinds, (KUSTOMIZE_API, "Kustomization", None)])
-    await gather_outcomes([client.prefetch_groups(), read_simulation(client), *lists])
-
-
 def _select_namespaces(facts: NetworkFacts, cluster: str, wanted: frozenset[str]) -> set[str]:
     """Return a network's namespaces in a cluster.
 
@@ -697,8 +672,12 @@ async def take_snapshot(
     `show` is called with partial snapshots in the meantime. Raises BevelError: CONTEXT_UNKNOWN, KUBECONFIG, or USAGE if
     no network is found.
     """
-    with share_connections():
-        return await _read_once(wanted, within, probe, show)
+    with share_connections() as shared:
+        start_reading_ahead()
+        try:
+            return await _read_once(wanted, within, probe, show)
+        finally:
+            await shared.stop_reading_ahead()
 
 
 async def _read_once(
@@ -768,7 +747,7 @@ async def _examine_networks(watching: Watching, within: float, probe: bool) -> l
 
 async def _show_partial_snapshots(watching: Watching, show: Callable[[Snapshot], None] | None) -> None:
     if show is not None:
-        async for snapshot in watching.snapshots(patience=0.5):
+        async for snapshot in watching.snapshots(patience=0.3):
             show(snapshot)
 
 

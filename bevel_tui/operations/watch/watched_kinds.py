@@ -13,6 +13,7 @@ from sys import intern
 from typing import NamedTuple
 
 from bevel_tui.kubernetes_objects.argocd import TRACKING
+from bevel_tui.kubernetes_objects.kinds import KUSTOMIZE_API
 from bevel_tui.plan.observed.installed_values import FLUX_NAME
 from bevel_tui.plan.observed.stored_records import BACKED_UP, FAILED_CHECKS, OWED
 from bevel_tui.records.gateways.facts import AMBASSADOR_API, GATEWAY_API, GATEWAY_API_ROUTES
@@ -33,7 +34,8 @@ class WatchedKind(NamedTuple):
 
     With `metadata_only`, the server sends only metadata, so Secret values are never transferred. `place` limits the
     watch to one namespace. `extra` marks a kind that only helps to explain problems, so missing permissions for it are
-    not reported.
+    not reported. A kind has `shared_namespaces` if its objects only matter there and in the networks' namespaces, so
+    that those of other tenants need not be listed.
     """
 
     api_version: str
@@ -42,19 +44,21 @@ class WatchedKind(NamedTuple):
     metadata_only: bool = False
     place: str | None = None
     extra: bool = False
+    shared_namespaces: tuple[str, ...] | None = None
 
 
+SYSTEM_NAMESPACE = "kube-system"
 _ADMISSION = "admissionregistration.k8s.io/v1"
 
 KINDS: tuple[WatchedKind, ...] = (
-    WatchedKind("v1", "Pod"),
-    WatchedKind("v1", "Event"),
+    WatchedKind("v1", "Pod", shared_namespaces=(SYSTEM_NAMESPACE,)),
+    WatchedKind("v1", "Event", shared_namespaces=()),
     WatchedKind("v1", "Service"),
-    WatchedKind("v1", "PersistentVolumeClaim"),
-    WatchedKind("v1", "Secret", metadata_only=True),
-    WatchedKind("v1", "ConfigMap", metadata_only=True),
-    WatchedKind("v1", "ServiceAccount", metadata_only=True),
-    WatchedKind("v1", "ResourceQuota"),
+    WatchedKind("v1", "PersistentVolumeClaim", shared_namespaces=()),
+    WatchedKind("v1", "Secret", metadata_only=True, shared_namespaces=()),
+    WatchedKind("v1", "ConfigMap", metadata_only=True, shared_namespaces=(HOME,)),
+    WatchedKind("v1", "ServiceAccount", metadata_only=True, shared_namespaces=()),
+    WatchedKind("v1", "ResourceQuota", shared_namespaces=()),
     WatchedKind("coordination.k8s.io/v1", "Lease", place=HOME),
     WatchedKind("v1", "Node", namespaced=False),
     WatchedKind("v1", "PersistentVolume", namespaced=False, extra=True),
@@ -62,12 +66,12 @@ KINDS: tuple[WatchedKind, ...] = (
     WatchedKind("apps/v1", "Deployment"),
     WatchedKind("apps/v1", "StatefulSet"),
     WatchedKind("apps/v1", "DaemonSet"),
-    WatchedKind("apps/v1", "ReplicaSet"),
-    WatchedKind("batch/v1", "Job"),
+    WatchedKind("apps/v1", "ReplicaSet", shared_namespaces=()),
+    WatchedKind("batch/v1", "Job", shared_namespaces=()),
     WatchedKind("discovery.k8s.io/v1", "EndpointSlice"),
     WatchedKind("networking.k8s.io/v1", "Ingress"),
     WatchedKind("networking.k8s.io/v1", "IngressClass", namespaced=False),
-    WatchedKind("networking.k8s.io/v1", "NetworkPolicy", extra=True),
+    WatchedKind("networking.k8s.io/v1", "NetworkPolicy", extra=True, shared_namespaces=()),
     WatchedKind("storage.k8s.io/v1", "StorageClass", namespaced=False),
     WatchedKind("apiextensions.k8s.io/v1", "CustomResourceDefinition", namespaced=False),
     WatchedKind(_ADMISSION, "ValidatingWebhookConfiguration", namespaced=False),
@@ -82,6 +86,9 @@ KINDS: tuple[WatchedKind, ...] = (
     WatchedKind("monitoring.coreos.com/v1", "ServiceMonitor", extra=True),
     WatchedKind("monitoring.coreos.com/v1", "PrometheusRule", extra=True),
 )
+
+#: Flux's Kustomizations are not watched, but every snapshot lists them once
+KUSTOMIZATIONS = WatchedKind(KUSTOMIZE_API, "Kustomization")
 
 API_VERSION = {watched.kind: watched.api_version for watched in KINDS}
 

@@ -30,6 +30,7 @@ from bevel_tui.text.display.state_labels import plural
 from bevel_tui.text.display.tally import CheckTally, count_outcomes
 from bevel_tui.views.snapshots import object_health
 from bevel_tui.views.snapshots.one_network import find_network_name
+from bevel_tui.views.snapshots.pod_counts import ENDED_PHASES, count_ready_pods
 
 State = Literal["ok", "waiting", "warning", "failed", "unknown", "absent", "stopped", "affected", "suspect", "external"]
 
@@ -39,7 +40,6 @@ _ORDER: tuple[State, ...] = (
 )  # fmt: skip
 #: nodes are not read at the same instant, so healthy ones can differ by this many blocks
 _BLOCKS_IN_FLIGHT = 2
-_ENDED_PHASES = frozenset({"Succeeded", "Failed"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -282,7 +282,7 @@ def _build_organization_row(
     snapshot: Snapshot, cluster: ClusterSnapshot, place: OverviewPlace, findings: Iterable[Finding]
 ) -> OrganizationRow:
     own_findings = [finding for finding in findings if belongs(finding, place)]
-    (ready, pods) = _count_pods(cluster, place)
+    ready, pods = count_ready_pods(pod for pod in cluster.of("Pod") if pod.namespace in place.namespaces)
     statuses = _read_release_statuses(snapshot, cluster, place)
     releases = _count_deployed_releases(snapshot, place, statuses)
     has_started = bool(statuses)
@@ -344,17 +344,9 @@ def _count_missing_pods(cluster: ClusterSnapshot, place: OverviewPlace, health: 
                 wanted[f"{kind}/{workload.namespace}/{workload.name}"] = max(workload.replicas, 1)
     missing = 0
     for key, count in wanted.items():
-        existing = sum(pod.phase not in _ENDED_PHASES for pod in index_pods(cluster).get(key, ()))
+        existing = sum(pod.phase not in ENDED_PHASES for pod in index_pods(cluster).get(key, ()))
         missing += max(count - existing, 0)
     return missing
-
-
-def _count_pods(cluster: ClusterSnapshot, place: OverviewPlace) -> tuple[int, int]:
-    """Return (ready, total) for the long-running pods, ignoring those that belong to Jobs or were evicted."""
-    pods = [pod for pod in cluster.of("Pod") if pod.namespace in place.namespaces]
-    pods = [pod for pod in pods if all(owner.kind != "Job" for owner in pod.owners)]
-    pods = [pod for pod in pods if pod.phase not in _ENDED_PHASES]
-    return sum(pod.is_ready for pod in pods), len(pods)
 
 
 def _read_release_statuses(

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import io
 from dataclasses import replace
 
-from bevel_tui.cli.common.status_preview import describe_progress
+from bevel_tui.cli.common.status_preview import print_progress
+from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
@@ -69,7 +71,10 @@ def test_findings_without_a_namespace_are_left_out_of_other_networks() -> None:
 
 
 def test_the_preview_waits_only_for_the_selected_network() -> None:
-    assert list(describe_progress(two_networks(), "besu-two-clusters")) == list(describe_progress(healthy()))
+    selected, alone = io.StringIO(), io.StringIO()
+    print_progress(TextStream(selected), two_networks(), "besu-two-clusters")
+    print_progress(TextStream(alone), healthy())
+    assert selected.getvalue() == alone.getvalue()
 
 
 def test_a_manual_change_is_shown_only_for_its_own_network() -> None:

@@ -1,0 +1,95 @@
+"""Read the preset that a network's clusters have stored. Most commands begin with this, so it needs no planner."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from contextlib import suppress
+
+from bevel_tui.clusters.connect_clusters import connect_client
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.kube.logins import time_limit, wait_for_logins
+from bevel_tui.clusters.state import recorded_state_store
+from bevel_tui.network.context_option import use_operator_settings
+from bevel_tui.network.model import Network
+from bevel_tui.network.ownership import managed_organizations, seen_by
+from bevel_tui.plan.observed.operators import read_operators
+from bevel_tui.plan.ownership import list_own_clusters
+from bevel_tui.records.errors import BevelError
+from bevel_tui.tasks import run_tasks
+
+#: How long to wait for an inventory, which may replace the preset's example domains.
+_INVENTORY_TIMEOUT_SECONDS = 10.0
+#: How long to wait for more clusters after the first, whose inventory is outdated if it was away during a deployment.
+_GRACE_SECONDS = 2.0
+
+
+async def read_deployed_network(network: Network, kubeconfig: str | None = None) -> Network | None:
+    """Return the preset stored in the network's clusters, using the contexts of `network`.
+
+    An organization that the responding clusters record as someone else's is not managed, just as with ``--as``.
+    Return None if none of them has a preset.
+    """
+    histories = await read_histories(network, kubeconfig)
+    deployed = _select_preset(network.name, histories)
+    if deployed is None:
+        return None
+    deployed = use_operator_settings(network, deployed)
+    return seen_by(deployed, _list_operated(network.name, histories).intersection(managed_organizations(deployed)))
+
+
+async def read_newest_preset(network: Network, kubeconfig: str | None) -> Network | None:
+    """Return the network from the newest inventory, without waiting long for a cluster that does not respond.
+
+    If no cluster has a current inventory, fall back to the inventory of a stopped network or a backup.
+    """
+    return _select_preset(network.name, await read_histories(network, kubeconfig))
+
+
+def _select_preset(name: str, histories: Sequence[recorded_state_store.StoredHistory]) -> Network | None:
+    with suppress(BevelError):  # written by a newer version; the command reports that
+        if recorded_state_store.select_inventory(histories):
+            return recorded_state_store.load_last_preset(name, histories)
+    return None
+
+
+def _list_operated(name: str, histories: Sequence[recorded_state_store.StoredHistory]) -> set[str]:
+    """Return all organizations of the operators of these clusters, or none if a record is unreadable."""
+    with suppress(BevelError):
+        return set[str]().union(*read_operators(name, histories).values())
+    return set()
+
+
+async def read_histories(network: Network, kubeconfig: str | None) -> list[recorded_state_store.StoredHistory]:
+    """Return the network's records from enough of this operator's clusters to include the newest."""
+    used = list_own_clusters(network)
+    reads = [
+        _read_history(network.name, cluster.context, cluster.kubeconfig or kubeconfig)
+        for cluster in network.clusters
+        if cluster.name in used
+    ]
+    histories = []
+    async with run_tasks(*reads) as tasks:
+        with suppress(TimeoutError):  # the command itself reports unresponsive clusters
+            async with time_limit(_INVENTORY_TIMEOUT_SECONDS) as limit:
+                for read in asyncio.as_completed(tasks):
+                    histories.append(await read)
+                    current = [one for one in histories if one.inventory and not one.inventory_backup]
+                    # Any majority has the newest inventory, but only of the operators that it belongs to.
+                    is_complete = _list_operated(network.name, current).issuperset(managed_organizations(network))
+                    if is_complete and 2 * len(current) > len(used):
+                        break
+                    if current and limit.when() is not None:  # the limit is paused during a login
+                        limit.reschedule(asyncio.get_running_loop().time() + _GRACE_SECONDS)
+            await wait_for_logins()
+    return histories
+
+
+async def _read_history(network: str, context: str, kubeconfig: str | None) -> recorded_state_store.StoredHistory:
+    with suppress(BevelError, ApiError):
+        client = await connect_client(context, kubeconfig)
+        try:
+            return await recorded_state_store.read_history(client, network)
+        finally:
+            await client.close()
+    return recorded_state_store.StoredHistory()
