@@ -7,14 +7,20 @@ These steps check one cluster each, from this machine. The checks that involve a
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Collection
+from collections.abc import AsyncIterator, Awaitable, Callable, Collection
 from dataclasses import replace
 from functools import partial
 
 from bevel_tui.clusters.endpoint_addresses import find_gateway_step, locate_endpoints
+from bevel_tui.clusters.shared_connections import get_shared_connections
 from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.probe.round_timeouts import reset_grown_round_timeouts
+from bevel_tui.operations.deploy.probe.ledger_health import read_health
+from bevel_tui.operations.deploy.probe.round_timeouts import (
+    list_timed_validators,
+    may_need_reset,
+    reset_grown_round_timeouts,
+)
 from bevel_tui.operations.deploy.run.check_results import CheckResults
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_context import RunContext
@@ -85,8 +91,11 @@ async def _check_components(ctx: RunContext, step: CheckStep) -> Result:
     needs = ctx.progress.needs.get(step.id, ())
     retry = choose_retry_time(ctx.network)
     must_wait = ctx.progress.find_unfinished(needs) or _list_rebuilding_candidates(ctx, needs)
-    await reset_grown_round_timeouts(ctx, step)
-    result = await _check_once(ctx, step, retry, partial(_wait_for_endpoint, ctx, step) if must_wait else None)
+    check = partial(_check_once, ctx, step, retry, partial(_wait_for_endpoint, ctx, step) if must_wait else None)
+    result = await _check_and_query_nodes(ctx, check) if _should_query_nodes(ctx, step) else None
+    if result is None:
+        await reset_grown_round_timeouts(ctx, step)
+        result = await check()
     if result.outcome == "failed" and ctx.progress.find_unfinished(needs):
         await ctx.progress.wait_for_success(needs)  # they can take minutes, and may fix the failure
         result = await _check_once(ctx, step, 0.0)
@@ -96,6 +105,27 @@ async def _check_components(ctx: RunContext, step: CheckStep) -> Result:
     if result.outcome == "failed":
         await _report_crashing_pods(ctx, step)
     return result
+
+
+def _should_query_nodes(ctx: RunContext, step: CheckStep) -> bool:
+    """Return whether this step queries the nodes for the whole run, which needs a run that leaves them as they are."""
+    if ctx.leases or get_shared_connections() is None:
+        return False
+    validators = list_timed_validators(ctx)
+    if validators:
+        return step.cluster == validators[0].cluster
+    has_metrics = platform(ctx.network.platform.type).checks().node_metrics(ctx.network) is not None
+    return has_metrics and step.cluster == min(final.cluster for final in ctx.checks.final_steps)
+
+
+async def _check_and_query_nodes(ctx: RunContext, check: Callable[[], Awaitable[Result]]) -> Result | None:
+    """Query the nodes during `check`, as `status` does. Return None if the validators may have to restart first."""
+    async with run_tasks(check()) as (checking,):
+        snapshot, health = await read_health(ctx.proposal, ctx.clusters, (), holds_lease=True)
+        if may_need_reset(health):
+            return None
+        ctx.checks.early_snapshot = snapshot
+        return await checking
 
 
 async def _check_once(ctx: RunContext, step: CheckStep, retry: float, ready: Ready | None = None) -> Result:

@@ -26,7 +26,7 @@ from bevel_tui.clusters.endpoint_addresses import find_gateway_step
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.operations.deploy.probe import check_step
 from bevel_tui.operations.deploy.probe.check_step import STOPPED, choose_retry_time, summarize_results
-from bevel_tui.operations.deploy.probe.ledger_health import check_ledger_health, list_ledger_faults
+from bevel_tui.operations.deploy.probe.ledger_health import STALE_AFTER_SECONDS, check_ledger_health, list_ledger_faults
 from bevel_tui.operations.deploy.run.check_results import CheckResults, select_latest
 from bevel_tui.operations.deploy.run.check_round import CheckRound
 from bevel_tui.operations.deploy.run.gateway_endpoints import list_foreign_endpoints
@@ -47,8 +47,6 @@ from bevel_tui.tasks import stop_tasks
 
 #: The estimated duration of the in-cluster checks.
 SECONDS = 10.0
-#: A failed check older than this is repeated before it fails the run, because pods and transactions can take minutes.
-_STALE_AFTER_SECONDS = 15.0
 WITHOUT = advise("nothing changed, so no pods were started; to test from inside the clusters, run ", CHECK)
 
 
@@ -211,7 +209,7 @@ class _FinalRound(CheckRound):
         if self._ctx.options.close:
             self.add_results(step, await _check_after_closing(self._ctx, step))
         has_failed = any((one.status, one.vantage) == ("failed", "here") for one in self.reported[step.cluster])
-        if has_failed and asyncio.get_running_loop().time() - self._checked_at[step.cluster] > _STALE_AFTER_SECONDS:
+        if has_failed and asyncio.get_running_loop().time() - self._checked_at[step.cluster] > STALE_AFTER_SECONDS:
             await self._check_nodes(step, 0.0)
 
     async def report_ledger(self, step: CheckStep, summary: CheckResult | None) -> None:
@@ -225,7 +223,14 @@ class _FinalRound(CheckRound):
             ctx.progress.changed or ctx.proposal.removed or ctx.proposal.repairs or ctx.checks.pending_clusters
         )
         line = await check_ledger_health(
-            ctx.proposal, ctx.clusters, results, revise, retry, holds_lease=True, is_unchanged=not has_changed
+            ctx.proposal,
+            ctx.clusters,
+            results,
+            revise,
+            retry,
+            holds_lease=True,
+            is_unchanged=not has_changed,
+            early=ctx.checks.early_snapshot,
         )
         if line.status == "failed":
             for cause in await list_ledger_faults(ctx, results):

@@ -20,7 +20,7 @@ from bevel_tui.clusters.measure_pods import measure_pods
 from bevel_tui.clusters.nodes.health_evidence import list_objects, query_ledger, read_cluster
 from bevel_tui.clusters.nodes.ledger_voters import read_listed_voters
 from bevel_tui.clusters.nodes.node_queries import query_contracts
-from bevel_tui.clusters.shared_connections import end_observation
+from bevel_tui.clusters.shared_connections import end_observation, get_shared_connections
 from bevel_tui.diagnosis.health.broken_path import list_all_path_pods
 from bevel_tui.diagnosis.health.client_trials import PLAN_STEP
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
@@ -50,6 +50,8 @@ _KINDS = ("Pod", "StatefulSet", "Deployment", "Job")
 _RETRY_INTERVAL_SECONDS = 5.0
 #: How long the cluster's DNS may remember that a name does not exist. This is CoreDNS's default, plus a margin.
 _DNS_CACHE_SECONDS = 35.0
+#: Older evidence is collected again before it decides a run, because pods and transactions can take minutes.
+STALE_AFTER_SECONDS = 15.0
 _SEVERITY = {"warning": 1, "failed": 2}
 
 
@@ -62,6 +64,7 @@ async def check_ledger_health(
     *,
     holds_lease: bool = False,
     is_unchanged: bool = False,
+    early: Snapshot | None = None,
 ) -> CheckResult:
     """Run the ``ledger-works`` check, taking the `results` of the other checks into account.
 
@@ -72,6 +75,7 @@ async def check_ledger_health(
     `revise` receives a new version of each result whose cause the other results and the nodes have narrowed down.
     Set `holds_lease` if the caller is the run that is changing the network. If that run `is_unchanged`, only a node
     that has just started is a reason to retry, so that one lucky reading does not hide a lasting fault.
+    `early` holds the nodes' responses from the time of the other checks. They are not asked again if all is well.
     """
     loop = asyncio.get_running_loop()
     deadline = loop.time() + retry
@@ -79,7 +83,8 @@ async def check_ledger_health(
     worst_other = max((_SEVERITY.get(result.status, 0) for result in results), default=0)
     while True:
         began_in_time = loop.time() < deadline
-        snapshot, health = await read_health(proposal, clusters, results, holds_lease=holds_lease)
+        reading = _judge_early_snapshot(early, results) if early is not None and not attempts else None
+        snapshot, health = reading or await read_health(proposal, clusters, results, holds_lease=holds_lease)
         (line,) = list_ledger_lines(snapshot)
         attempts += 1
         awaits_others = holds_lease and (_has_missing_operator(proposal, health) or _is_waiting_for_partner(health))
@@ -103,6 +108,20 @@ async def check_ledger_health(
     line = _name_silent_clusters(line, proposal)
     is_new_failure = line.status == "failed" and worst_other < _SEVERITY["failed"]
     return line.model_copy(update={"status": "warning"}) if awaits_others and is_new_failure else line
+
+
+def _judge_early_snapshot(early: Snapshot, results: Sequence[CheckResult]) -> tuple[Snapshot, Health] | None:
+    """Add the checks' `results` to a snapshot and judge it. Return None unless it is current and shows no problem.
+
+    A problem needs a new snapshot, because the failed checks determine what the nodes are asked.
+    """
+    has_waited = get_shared_connections() is None or time.time() - early.taken > STALE_AFTER_SECONDS
+    if has_waited or any(result.status == "failed" for result in results):
+        return None
+    snapshot = replace(early, checks=tuple(results))
+    (network,) = snapshot.networks
+    health = evaluate_health(snapshot, network)
+    return (snapshot, health) if health.answer == "yes" and not (health.reason or health.broken_links) else None
 
 
 def _is_too_early_to_tell(health: Health) -> bool:

@@ -18,6 +18,7 @@ from bevel_tui.clusters.nodes.node_pods import NodePods
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.operations.deploy.probe.ledger_health import read_health
 from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.plan.decide.decision import NOTHING
 from bevel_tui.plan.observed.node_roles import list_consensus_sets
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
@@ -37,8 +38,7 @@ async def reset_grown_round_timeouts(ctx: RunContext, step: Step) -> None:
 
     Only the step in the first validator's cluster does this, so that they are restarted just once.
     """
-    validators = list_validators(ctx) if platform(ctx.network.platform.type).checks().round_timers else []
-    running = [node for node in validators if _was_installed(ctx, node)]
+    running = list_timed_validators(ctx)
     if not running or running[0].cluster != step.cluster:
         return
     await ctx.progress.wait_for_success([node.id for node in running if node.cluster == step.cluster])
@@ -55,11 +55,18 @@ async def reset_grown_round_timeouts(ctx: RunContext, step: Step) -> None:
 
     await wait_until(ctx, is_decided, _TIMEOUT_SECONDS)
     if health.has_grown_rounds:
-        await restart_validators(ctx, step, validators, has_blocks)
+        await restart_validators(ctx, step, list_validators(ctx), has_blocks)
 
 
-def _was_installed(ctx: RunContext, node: ReleaseStep) -> bool:
-    return node.managed and node.id in ctx.decisions and bool(ctx.decisions[node.id].records)
+def list_timed_validators(ctx: RunContext) -> list[ReleaseStep]:
+    """Return this operator's validators that were installed before this run, if they have round timers."""
+    validators = list_validators(ctx) if platform(ctx.network.platform.type).checks().round_timers else []
+    return [node for node in validators if node.managed and ctx.decisions.get(node.id, NOTHING).records]
+
+
+def may_need_reset(health: Health) -> bool:
+    """Return whether the round timeouts have grown, or it is too early to tell."""
+    return health.has_grown_rounds or _may_still_change(health)
 
 
 def _may_still_change(health: Health) -> bool:

@@ -32,6 +32,7 @@ from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.events import Notice, StepWaiting
+from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.steps import CheckStep, ObjectRef, Step, StepNeed
 
 T = TypeVar("T")
@@ -58,7 +59,7 @@ class Schedule:
 class CheckProgress:
     """The state of a deployment's checks.
 
-    The first five fields are set when the checks are planned, and `cross_cluster_checks` updates the others.
+    The first five fields are set when the checks are planned, and the check steps update the others.
     """
 
     #: The check steps at the end of a deployment, which are not part of the plan.
@@ -74,6 +75,8 @@ class CheckProgress:
     results: CheckResults = field(default_factory=CheckResults)
     #: The round that the final steps share, once the first of them has started.
     final_round: CheckRound | None = None
+    #: What the nodes have responded during the plan's check steps, in a run that changes nothing.
+    early_snapshot: Snapshot | None = None
 
     @property
     def pending_mark(self) -> str | None:
