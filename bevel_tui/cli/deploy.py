@@ -100,12 +100,11 @@ async def _run_deployment(preset: str, options: DeployArguments, given_options: 
         start_clusters = None
     run_options = replace(given_options, left_alone=shared.get_left_alone())
     if options.needs_consent:
-        plan = api.plan(network)
         run_options = await confirm_effects(
             f"Deploy network {network.name} to {describe_contexts(network)}?",
             network,
             run_options,
-            notes=spell_notes(plan),
+            list_notes=lambda: spell_notes(api.plan(network)),
             is_wide=options.output == "wide",
             remedy="Add --yes to deploy without a prompt, or --sandbox to rehearse on simulated clusters.",
         )

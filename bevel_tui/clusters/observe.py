@@ -15,6 +15,7 @@ from dataclasses import replace
 from functools import partial
 from itertools import chain
 from typing import Any, TypeVar
+from weakref import WeakKeyDictionary
 
 from bevel_tui.bug_reports import report_bug
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
@@ -27,13 +28,16 @@ from bevel_tui.clusters.read_answers import (
     read_answers,
     start_observation,
 )
+from bevel_tui.clusters.shared_connections import SharedConnections, get_shared_connections
 from bevel_tui.clusters.state.lease import lease_ref
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.final_plan import plan_recorded
 from bevel_tui.plan.decide.proposal import DraftProposal
-from bevel_tui.plan.observed.observed_state import NotObserved, ObjectList, ObservedState, OneObject, Question
+from bevel_tui.plan.observed.ledger_members import LedgerMembers
+from bevel_tui.plan.observed.observed_state import NotObserved, ObjectList, ObservedState, OneObject, Question, Releases
+from bevel_tui.plan.observed.step_questions import UnpackedRecord
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError, Code
@@ -51,6 +55,10 @@ _LIKELY_KINDS = {
     "networking.k8s.io/v1": ("Ingress",),
     "rbac.authorization.k8s.io/v1": ("Role", "RoleBinding"),
 }
+#: the state of each observation's preview, until a run continues it
+_PREVIEWED: WeakKeyDictionary[SharedConnections, ObservedState] = WeakKeyDictionary()
+#: the queries whose results don't depend on the command, and whose readers set nothing up for it
+_FACTS: tuple[type[Question[Any]], ...] = (OneObject, ObjectList, Releases, UnpackedRecord, LedgerMembers)
 
 
 async def observe(
@@ -58,11 +66,32 @@ async def observe(
 ) -> ObservedState:
     """Return the observed state that `decide` needs for a command.
 
-    `readers` run the queries that go to something other than the Kubernetes API.
+    `readers` run the queries that go to something other than the Kubernetes API. A run that follows its preview
+    within one observation starts from what the preview has read.
     """
     running = start_observation(network, clusters)
-    first_round = read_answers(list_first_questions(network, clusters, command), running, clusters, {})
-    _, running = await gather_or_stop(_prefetch(network, running, clusters, command), first_round)
+    shared = get_shared_connections()
+    previewed = _PREVIEWED.pop(shared, None) if shared else None
+    if previewed is not None and (previewed.network, previewed.clusters) == (running.network, running.clusters):
+        running = replace(running, answers=previewed.answers)
+    else:
+        first_round = read_answers(list_first_questions(network, clusters, command), running, clusters, {})
+        _, running = await gather_or_stop(_prefetch(network, running, clusters, command), first_round)
+    running = await _complete_state(network, running, clusters, command, readers or {})
+    if shared and command.scope == "preview":
+        facts = {question: answer for question, answer in running.answers.items() if isinstance(question, _FACTS)}
+        _PREVIEWED[shared] = replace(running, answers=facts)
+    return running
+
+
+async def _complete_state(
+    network: Network,
+    running: ObservedState,
+    clusters: Mapping[str, ConnectedCluster],
+    command: Command,
+    readers: Readers,
+) -> ObservedState:
+    """Read in rounds until `decide` needs nothing else."""
     rules: Callable[[ObservedState], object] = partial(decide, network, command=command)
     while True:
         try:
@@ -74,7 +103,7 @@ async def observe(
             return running
         else:
             return running
-        running = await read_answers(questions, running, clusters, readers or {})
+        running = await read_answers(questions, running, clusters, readers)
 
 
 def _require_new_questions(missing: NotObserved, running: ObservedState) -> tuple[Question[Any], ...]:

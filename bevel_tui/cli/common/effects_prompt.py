@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from bevel_tui import api
 from bevel_tui.cli.common.confirmation import can_prompt, confirm
 from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.clusters.shared_connections import end_observation
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
@@ -33,18 +34,21 @@ async def confirm_effects(
     network: Network,
     options: RunOptions,
     *,
-    notes: Sequence[str] = (),
+    list_notes: Callable[[], Sequence[str]] = tuple,
     remedy: str | None = None,
     is_wide: bool = False,
 ) -> RunOptions:
     """Show a deployment's effects, ask for confirmation, and return options that limit the run to those effects.
 
-    There is no prompt if the network is up to date. Only `is_wide` repeats the deployed preset's harmless warnings.
+    There is no prompt if the network is up to date, and `list_notes` is only called for a prompt. Only `is_wide` repeats
+    the deployed preset's harmless warnings.
     Raises BevelError if the deployment would be refused, in addition to the errors of `confirm` and `api.preview`.
     """
     from bevel_tui.cli.output.changes import print_changes
 
-    if can_prompt():
+    if not can_prompt():
+        notes = list_notes()
+    else:
         printer = TextStream(sys.stderr)
         printer.line(f"Comparing network {network.name} with the clusters...")
         preview = await api.preview(network, options)
@@ -53,14 +57,15 @@ async def confirm_effects(
         if preview.changes or preview.unready_nodes or preview.effects or options.close:
             print_changes(printer, network.name, preview)
             printer.line("")
-        known = set() if is_wide else list_known_quirks(preview.shown)
-        notes = [note for note in (*notes, *preview.notes) if note not in known]
         options = replace(options, shown=preview.shown)
         if not (preview.changes or preview.unready_nodes or options.close):
             for note in dict.fromkeys(preview.notes):
                 printer.line(f"note: {note}")
             printer.line(f"Network {network.name} is up to date. Running its checks...")
             return options
+        known = set() if is_wide else list_known_quirks(preview.shown)
+        notes = [note for note in (*list_notes(), *preview.notes) if note not in known]
+    end_observation()  # the clusters may change while the user thinks
     confirm(question, yes=False, details=tuple(dict.fromkeys(notes)), remedy=remedy)
     return options
 

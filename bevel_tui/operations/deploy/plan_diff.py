@@ -18,7 +18,7 @@ from bevel_tui.clusters.observe import apply_rule, evaluate, observe
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_revisions import unpack_record
 from bevel_tui.clusters.secret_references import Secrets
-from bevel_tui.clusters.shared_connections import share_connections
+from bevel_tui.clusters.shared_connections import get_shared_connections, share_connections
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.masking import harmless_values
 from bevel_tui.network.model import Network
@@ -304,8 +304,9 @@ async def preview_deployment(
 
     If `plan` is None, it is built from the state recorded in the clusters. Raises the same BevelErrors that a
     deployment would raise before its first change, except that unapproved destructive changes are listed in the result.
+    An observation that the caller has started stays open, so that a run can continue it.
     """
-    with share_connections():
+    with contextlib.nullcontext() if get_shared_connections() else share_connections():
         async with compare_deployment(network, options or RunOptions(), parts, plan) as (proposal, tools):
             changes = await _list_changes(proposal, tools)
     warnings = [
