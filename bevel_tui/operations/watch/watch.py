@@ -341,7 +341,7 @@ class Watching:
                 namespaces = set(feed_suspects.namespaces)
                 if has_problems:  # the cause may be a change to another network
                     namespaces |= self._list_unchecked_namespaces(snapshot, feed.name)
-                group.create_task(self._compare_cluster(snapshot, feed, namespaces))
+                group.create_task(self._compare_cluster(snapshot, feed, namespaces, is_thorough=has_problems))
 
     async def compare(self, within: float) -> None:
         """Look for manual changes in the networks' namespaces, for at most `within` seconds."""
@@ -355,7 +355,12 @@ class Watching:
             await self.compare(_COMPARISON_TIMEOUT)
 
     async def _compare_cluster(
-        self, snapshot: Snapshot, feed: ClusterFeed, further_namespaces: Iterable[str] = ()
+        self,
+        snapshot: Snapshot,
+        feed: ClusterFeed,
+        further_namespaces: Iterable[str] = (),
+        *,
+        is_thorough: bool = False,
     ) -> None:
         cluster = snapshot.cluster(feed.name)
         # skip the comparison during a run, because the run itself changes objects
@@ -365,7 +370,8 @@ class Watching:
         access = ConnectedCluster(feed.name, feed.context, None, feed.client)
         comparison = self._comparisons.setdefault(feed.way, ClusterComparison())
         namespaces = set(cluster.namespaces) - self._list_unchecked_namespaces(snapshot, feed.name)
-        feed.show_changes(await comparison.update(access, cluster, namespaces.union(further_namespaces)))
+        planned = [] if is_thorough else [step for network in snapshot.networks for step in network.steps]
+        feed.show_changes(await comparison.update(access, cluster, namespaces.union(further_namespaces), planned))
 
     def _list_unchecked_namespaces(self, snapshot: Snapshot, cluster: str) -> set[str]:
         """Return a cluster's namespaces that only the networks excluded by `WatchScope.probes_others` use."""

@@ -10,7 +10,9 @@ import pytest
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.read_revisions import unpack_record
 from bevel_tui.diagnosis.rules.manual_changes import list_suspects, summarize_changes
+from bevel_tui.operations.watch import changed_objects
 from bevel_tui.records.steps import ObjectRef
 from tests.cli.virtual_commands import run_command
 from tests.deployed import with_deployed_copy
@@ -112,6 +114,36 @@ async def test_pods_of_other_tenants_are_not_read_but_their_routes_are(deployed)
     for snapshot in (single, watched):
         assert list_names(snapshot, "Pod") == expected
         assert ("a-tenant", "copy") in list_names(snapshot, "Ingress")
+
+
+CHANGES_WITHOUT_A_MANAGER = {
+    "key of a ConfigMap": (SETTINGS, "/data/CORE_PEER_ID"),
+    "field of a workload": (PEER, "/spec/template/spec/containers/0/resources"),
+    "whole object": (ObjectRef("v1", "ConfigMap", "peer0-msp-config", NAMESPACE), None),
+}
+
+
+@with_deployed_copy("fabric-one-cluster")
+async def test_untouched_releases_are_not_unpacked(deployed, monkeypatch):
+    def note(question):
+        unpacked.append(question.record["metadata"]["labels"]["name"])
+        return unpack_record(question)
+
+    unpacked = []
+    monkeypatch.setattr(changed_objects, "unpack_record", note)
+    await read_status(deployed.network, deployed.options.kubeconfig)
+    assert "haproxy" in unpacked and set(unpacked) <= {"haproxy", "ledger-policies"}, unpacked
+
+
+@pytest.mark.parametrize("removed", CHANGES_WITHOUT_A_MANAGER)
+@with_deployed_copy("fabric-one-cluster")
+async def test_removal_is_shown_although_it_leaves_no_manager(deployed, removed):
+    ref, path = CHANGES_WITHOUT_A_MANAGER[removed]
+    async with await KubeClient.connect("bevel-east", deployed.options.kubeconfig) as client:
+        client.manager = "kubectl-patch"
+        await (client.patch(ref, [{"op": "remove", "path": path}], kind="json") if path else client.delete(ref))
+    snapshot = await api.snapshot([deployed.network], kubeconfig=deployed.options.kubeconfig)
+    assert [(change.kind, change.name) for change in snapshot.clusters[0].changed] == [(ref.kind, ref.name)]
 
 
 async def check_harmless_change(network, kubeconfig, client):
