@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from pathlib import Path
 
@@ -51,7 +52,16 @@ async def connect_client(context: str, kubeconfig: str | None) -> KubeClient:
         if error.code is Code.CLUSTER_UNREACHABLE and loop.time() - started >= transport.FIRST_RESPONSE_TIMEOUT:
             record_silence(context, kubeconfig, error)
         raise
+    if shared := get_shared_connections():
+        shared.silent_since.pop((kubeconfig_paths(kubeconfig), context), None)
     return client
+
+
+def measure_silence(context: str, kubeconfig: str | None) -> float:
+    """Return how many seconds this observation has already waited for a cluster's first response."""
+    shared = get_shared_connections()
+    since = shared.silent_since.get((kubeconfig_paths(kubeconfig), context)) if shared else None
+    return 0.0 if since is None else time.monotonic() - since
 
 
 async def _open_client(context: str, kubeconfig: str | None) -> GuardedClient:

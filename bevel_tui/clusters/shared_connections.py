@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import time
 from collections.abc import Awaitable, Callable, Hashable, Iterator
 from contextvars import ContextVar
 from typing import TYPE_CHECKING
@@ -31,11 +32,14 @@ class SharedConnections:
         self.read_ahead: Callable[[CachingClient], Awaitable[None]] | None = None
         #: the clients whose sockets stay open between their users, or None if each user has its own event loop
         self.kept: list[GuardedClient] | None = None
+        #: when each cluster that has not responded yet was first asked, on the monotonic clock
+        self.silent_since: dict[Hashable, float] = {}
         self._reads: dict[GuardedClient, asyncio.Task[None]] = {}
 
     def add(self, key: Hashable, client: GuardedClient) -> None:
         """Share a new client."""
         self.clients[key] = client
+        self.silent_since[key] = time.monotonic()
         client.start_cache()
         if self.kept is not None:
             client.add_user()

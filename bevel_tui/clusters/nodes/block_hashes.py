@@ -189,13 +189,29 @@ class HashQuerier:
         known = self.known.get((state.node.organization, state.node.release), {})
         if all(number in known for _, number in blocks):
             return {(channel, number): BlockDigest(known[number].removeprefix("0x")) for channel, number in blocks}, ""
+        if self.resources is None:
+            return await self._request_digests(state, blocks)
+
+        async def request() -> tuple[Sequence[tuple[str, int]], tuple[BlockDigests, str]]:
+            return blocks, await self._request_digests(state, blocks)
+
+        first_blocks, (digests, failure) = await self.resources.load((state.node, self.reader), request)
+        if first_blocks == blocks:
+            return digests, failure
+        if digests and not any(digests.values()):  # a node only gets one timeout per round
+            return dict.fromkeys(blocks), ""
+        return await self._request_digests(state, blocks)
+
+    async def _request_digests(
+        self, state: NodeState | NodePod, blocks: Sequence[tuple[str, int]]
+    ) -> tuple[BlockDigests, str]:
         try:
             async with self._open_session(state) as session:
                 return await self.reader.read_hashes(session, blocks), ""
         except _FAILURES as error:
             if self.resources and isinstance(error, ProbeError | ConnectionError):
                 # The round's connection was opened when this machine was busiest, and a node soon drops a slow client.
-                return await replace(self, resources=None)._read_digests(state, blocks)
+                return await replace(self, resources=None)._request_digests(state, blocks)
             if isinstance(error, TimeoutError) or (isinstance(error, ProbeError) and error.kind == "timeout"):
                 return dict.fromkeys(blocks), ""
             if isinstance(error, KeyError | ValueError):

@@ -199,7 +199,8 @@ async def query_nodes(
         for _ in range(2):
             resources = await stack.enter_async_context(share_resources())
             with record_refusals() as refusals:
-                answers, slow = await _query_all(querier, resources, states, relaying)
+                async with run_tasks(*([querier.request_hashes_early(snapshot, resources)] if relays else [])):
+                    answers, slow = await _query_all(querier, resources, states, relaying)
             if refusals and querier.figures:  # if no stream works, a quota is not the reason
                 await stack.aclose()
                 answers, slow = await _query_in_batches(querier, states, relaying)
@@ -256,7 +257,10 @@ async def recount_requests(
         return nodes
     since = max(counts.asked for counts in suspects)
     # a pending request has usually finished by now, whereas errors only recur with a client's next request
-    await querier.recount(querier.list_states(snapshot), since, _SAMPLE_INTERVAL if may_be_failing else 0.0)
+    pause = _SAMPLE_INTERVAL if may_be_failing else 0.0
+    # waiting for a hung process has already spread the samples over a whole timeout
+    is_last = any(answer.state == "silent" and not answer.partner for answer in nodes.answers)
+    await querier.recount(querier.list_states(snapshot), since, pause, is_last=is_last)
     answers = [
         replace(one, requests=querier.requests[_identify_answer(one)]) if one.requests else one for one in nodes.answers
     ]
@@ -367,8 +371,11 @@ async def _query_all(
         ) as asking,
     ):
         # A hung process must not delay the second sample of the other nodes.
-        if tasks:
-            await asyncio.wait(tasks, timeout=1.0)
+        scrapes = [
+            task for (_, program), task in zip(queries, tasks, strict=True) if program.port == querier.metrics.port
+        ]
+        if scrapes:
+            await asyncio.wait(scrapes, timeout=1.0)
         querier.has_figures.set()
         if polls:
             await gather_or_stop(querier.poll_stalled_nodes(states), querier.poll_leaderless_voters(states))
@@ -521,13 +528,19 @@ class _NodeQuerier:
             self._store_page(state, reply.page, asked)
         return reply
 
+    async def request_hashes_early(self, snapshot: Snapshot, resources: SharedResources) -> None:
+        """Ask for the block hashes while a round is held up, so that their timeout does not come on top of its own."""
+        await self.has_figures.wait()
+        await asyncio.sleep(_POLL_INTERVAL / 2)
+        await add_block_hashes(snapshot, self.network, self.clients, await self._await_figures(), (), resources)
+
     async def read_metrics(self, state: NodeState) -> None:
         await self.ask(state, next(program for program in state.programs if program.port == self.metrics.port))
 
-    async def recount(self, states: Sequence[NodeState], since: float, pause: float) -> None:
+    async def recount(self, states: Sequence[NodeState], since: float, pause: float, *, is_last: bool) -> None:
         """Resample the nodes that have clients until all counts are conclusive or the pending requests are overdue.
 
-        The first new sample is taken `pause` seconds after `since`.
+        The first new sample is taken `pause` seconds after `since`. With `is_last`, it is the only one.
         """
         used = {
             start
@@ -546,7 +559,7 @@ class _NodeQuerier:
             all_counts = [
                 counts for start, own in self.requests.items() for counts in own if counts.step in steps[start]
             ]
-            if not any(is_inconclusive(counts, all_counts, asked - since) for counts in all_counts):
+            if is_last or not any(is_inconclusive(counts, all_counts, asked - since) for counts in all_counts):
                 return
 
     def _store_page(self, state: NodeState, page: str, asked: float) -> None:

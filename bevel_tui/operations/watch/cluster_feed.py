@@ -15,7 +15,7 @@ from itertools import starmap
 from typing import TypeVar
 
 from bevel_tui.bug_reports import report_bug
-from bevel_tui.clusters.connect_clusters import read_simulation
+from bevel_tui.clusters.connect_clusters import measure_silence, read_simulation
 from bevel_tui.clusters.kube.client import TOO_MANY, ApiError, KubeClient
 from bevel_tui.clusters.kube.contexts import ContextChoice
 from bevel_tui.clusters.kube.logins import time_limit
@@ -296,7 +296,8 @@ class ClusterFeed:
         wait = _MIN_RETRY_DELAY
         while True:
             try:
-                async with time_limit(_CONNECT_TIMEOUT_SECONDS):
+                remaining = _CONNECT_TIMEOUT_SECONDS - measure_silence(self.context, self.way.kubeconfig)
+                async with time_limit(max(remaining, _MIN_RETRY_DELAY)):
                     self.client = await self._connect(self.context, self.way.kubeconfig)
                 async with time_limit(_CONNECT_TIMEOUT_SECONDS):
                     self.access = await measure_access(self.client)
