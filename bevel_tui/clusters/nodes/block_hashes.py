@@ -209,11 +209,11 @@ class HashQuerier:
             async with self._open_session(state) as session:
                 return await self.reader.read_hashes(session, blocks), ""
         except _FAILURES as error:
+            if isinstance(error, TimeoutError) or (isinstance(error, ProbeError) and error.kind == "timeout"):
+                return dict.fromkeys(blocks), ""
             if self.resources and isinstance(error, ProbeError | ConnectionError):
                 # The round's connection was opened when this machine was busiest, and a node soon drops a slow client.
                 return await replace(self, resources=None)._request_digests(state, blocks)
-            if isinstance(error, TimeoutError) or (isinstance(error, ProbeError) and error.kind == "timeout"):
-                return dict.fromkeys(blocks), ""
             if isinstance(error, KeyError | ValueError):
                 return {}, "the response was not a block"
             return {}, mask_text(str(error)) or "the connection was lost"
