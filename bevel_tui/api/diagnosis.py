@@ -73,12 +73,14 @@ async def snapshot(
     on_progress: Callable[[Snapshot], None] | None = None,
     probe_others: bool = True,
     probe_endpoints: bool = True,
+    skip_untouched: bool = False,
 ) -> Snapshot:
     """Take one complete snapshot, like those that `watch` produces.
 
     With `probe`, the snapshot includes reachability checks and the nodes' responses. `on_progress` receives partial
     snapshots while the clusters are being read. Set `probe_others` to false to check only `networks`, and not the other
     networks in their clusters. Set `probe_endpoints` to false to query the nodes only through the API servers.
+    `skip_untouched` saves time on a healthy network, but can miss that a label or annotation was removed manually.
 
     Raises BevelError: context-unknown, kubeconfig-unreadable, or usage if no network is found.
     """
@@ -87,14 +89,15 @@ async def snapshot(
     scope = _make_scope(networks, contexts, namespaces, kubeconfig)
     scope.probes_others = probe_others
     scope.probes_endpoints = probe_endpoints
+    scope.skips_untouched = skip_untouched
     return await take_snapshot(scope, probe=probe, show=on_progress)
 
 
-def read_ahead() -> None:
+def enable_read_ahead() -> None:
     """Have a command request what `snapshot` needs from each cluster as soon as it first connects to it."""
-    from bevel_tui.operations.watch.read_ahead import start_reading_ahead
+    from bevel_tui.operations.watch import read_ahead
 
-    start_reading_ahead()
+    read_ahead.enable_read_ahead()
 
 
 async def read_pods(network: Network, *, kubeconfig: str | None = None) -> dict[str, list[Pod]]:

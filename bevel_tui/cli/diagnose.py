@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 import click
 
 from bevel_tui import api
-from bevel_tui.api.diagnosis import read_ahead, read_pods
+from bevel_tui.api.diagnosis import enable_read_ahead, read_pods
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.records.commands import CHECK
 from bevel_tui.records.errors import BevelError, Code, ExitCode
@@ -93,7 +93,13 @@ def command(
 
 
 def get_snapshot(
-    file: Path | None, preset: str | None, kubeconfig: str | None, *, probe: bool, probe_others: bool = True
+    file: Path | None,
+    preset: str | None,
+    kubeconfig: str | None,
+    *,
+    probe: bool,
+    probe_others: bool = True,
+    skip_untouched: bool = False,
 ) -> tuple[Snapshot, str | None]:
     """Load a snapshot from `file` or take a new one, and return it with the name of the preset's network, if any.
 
@@ -105,7 +111,7 @@ def get_snapshot(
     if file is not None:
         options.choose_scope(file, preset)
         return api.load_snapshot(file), None
-    read_ahead()
+    enable_read_ahead()
     with open_preview(click.get_current_context().params.get("color", "auto")) as preview:
         networks, contexts, namespaces = options.choose_scope(file, preset)
         name = networks[0].name if networks else None
@@ -120,6 +126,7 @@ def get_snapshot(
                 namespaces=namespaces,
                 on_progress=partial(preview.show_snapshot, name) if preview else None,
                 probe_others=probe_others,
+                skip_untouched=skip_untouched,
             )
         )
     return snapshot, name

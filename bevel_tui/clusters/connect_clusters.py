@@ -45,16 +45,12 @@ async def connect_client(context: str, kubeconfig: str | None) -> KubeClient:
         raise known_error
     loop = asyncio.get_running_loop()
     started = loop.time()
-    client = await _open_client(context, kubeconfig)
     try:
-        await client.verify()
+        return await _connect(context, kubeconfig)
     except BevelError as error:
         if error.code is Code.CLUSTER_UNREACHABLE and loop.time() - started >= transport.FIRST_RESPONSE_TIMEOUT:
             record_silence(context, kubeconfig, error)
         raise
-    if shared := get_shared_connections():
-        shared.silent_since.pop((kubeconfig_paths(kubeconfig), context), None)
-    return client
 
 
 def measure_silence(context: str, kubeconfig: str | None) -> float:
@@ -64,23 +60,26 @@ def measure_silence(context: str, kubeconfig: str | None) -> float:
     return 0.0 if since is None else time.monotonic() - since
 
 
-async def _open_client(context: str, kubeconfig: str | None) -> GuardedClient:
-    """Return the observation's client for a context, or a new one. This logs in, but waits for no request."""
+async def _connect(context: str, kubeconfig: str | None) -> GuardedClient:
     shared = get_shared_connections()
+    if shared is None:
+        return await GuardedClient.connect(context, kubeconfig)
     key = (kubeconfig_paths(kubeconfig), context)
-    if shared is not None and key in shared.clients:
+    if key in shared.clients:
         client = shared.clients[key]
         client.add_user()
         client.credentials.is_chosen |= not logins.is_listing.get()
     else:
         client = await GuardedClient.connect(context, kubeconfig, verify=False)
-        if shared is None or shared.has_ended:
-            return client
-        if key in shared.clients:  # a concurrent caller was faster
+        if shared.has_ended or key in shared.clients:  # during the login
             await client.close()
-            return await _open_client(context, kubeconfig)
+            return await _connect(context, kubeconfig)
         shared.add(key, client)
-    shared.start_reading_ahead(client)
+    try:
+        await shared.verify(key)
+    except BaseException:
+        await client.close()
+        raise
     return client
 
 

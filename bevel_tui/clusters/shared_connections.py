@@ -15,6 +15,7 @@ from collections.abc import Awaitable, Callable, Hashable, Iterator
 from contextvars import ContextVar
 from typing import TYPE_CHECKING
 
+from bevel_tui.records.errors import BevelError
 from bevel_tui.tasks import gather_outcomes, run_blocking, share_event_loop, stop_tasks
 
 if TYPE_CHECKING:
@@ -34,7 +35,8 @@ class SharedConnections:
         self.kept: list[GuardedClient] | None = None
         #: when each cluster that has not responded yet was first asked, on the monotonic clock
         self.silent_since: dict[Hashable, float] = {}
-        self._reads: dict[GuardedClient, asyncio.Task[None]] = {}
+        self._reads: dict[Hashable, asyncio.Task[None]] = {}
+        self._verifications: dict[GuardedClient, asyncio.Task[None]] = {}
 
     def add(self, key: Hashable, client: GuardedClient) -> None:
         """Share a new client."""
@@ -45,21 +47,38 @@ class SharedConnections:
             client.add_user()
             self.kept.append(client)
 
-    def start_reading_ahead(self, client: GuardedClient) -> None:
-        """Run `read_ahead` for a client, unless it has run before."""
+    async def verify(self, key: Hashable) -> None:
+        """Like `KubeClient.verify` for a shared client, whose reading ahead starts meanwhile.
 
-        async def read(read_ahead: Callable[[CachingClient], Awaitable[None]]) -> None:
-            client.add_user()
-            async with client:
-                await read_ahead(client)
+        If sockets are kept, a caller that gives up leaves the request running, so that the next one continues the wait.
+        """
+        client = self.clients[key]
+        if self.read_ahead is not None and key not in self._reads:
+            self._reads[key] = asyncio.create_task(_read_as_user(client, self.read_ahead))
+        try:
+            await (client.verify() if self.kept is None else asyncio.shield(self._start_verification(client)))
+        except BevelError:
+            await stop_tasks(self._reads.get(key))  # each further request would be another failed login
+            raise
+        self.silent_since.pop(key, None)
 
-        if self.read_ahead is not None and client not in self._reads:
-            self._reads[client] = asyncio.create_task(read(self.read_ahead))
+    def _start_verification(self, client: GuardedClient) -> asyncio.Task[None]:
+        task = self._verifications.get(client)
+        if task is None or task.done():
+            task = self._verifications[client] = asyncio.create_task(client.verify())
+            task.add_done_callback(lambda done: done.cancelled() or done.exception())  # nobody may be waiting
+        return task
 
-    async def stop_reading_ahead(self) -> None:
-        """Cancel the reads that nobody has waited for."""
+    async def stop_requests(self) -> None:
+        """Cancel the requests that nobody has waited for."""
         self.read_ahead = None
-        await stop_tasks(*self._reads.values())
+        await stop_tasks(*self._reads.values(), *self._verifications.values())
+
+
+async def _read_as_user(client: CachingClient, read: Callable[[CachingClient], Awaitable[None]]) -> None:
+    client.add_user()
+    async with client:
+        await read(client)
 
 
 _CURRENT: ContextVar[SharedConnections | None] = ContextVar("shared_connections", default=None)
@@ -88,7 +107,7 @@ def keep_connections() -> Iterator[None]:
     """Like `share_connections`, for a whole command. Its calls of `run_blocking` also share their sockets."""
 
     async def close(clients: list[GuardedClient]) -> None:
-        await shared.stop_reading_ahead()
+        await shared.stop_requests()
         await gather_outcomes(client.close() for client in clients)
 
     with share_event_loop(), share_connections() as shared:

@@ -19,10 +19,11 @@ from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.command import Command
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import StepWaiting
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
-from bevel_tui.tasks import run_blocking
+from bevel_tui.tasks import run_blocking, run_tasks
 
 REF = ObjectRef("v1", "ConfigMap", "settings", "default")
 SETTINGS = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings", "namespace": "default"}}
@@ -264,3 +265,48 @@ async def test_the_phases_of_a_command_share_one_socket(serve, tmp_path):
     async with asyncio.timeout(10):
         while not sockets[0].is_closing():
             await asyncio.sleep(0.01)
+
+
+async def test_a_later_phase_continues_the_wait_for_a_slow_first_response(serve, tmp_path):
+    paths = []
+
+    async def respond(request):
+        paths.append(request.path)
+        await asyncio.sleep(0.5)
+        return web.json_response({})
+
+    kubeconfig = write_single_context(tmp_path / "kubeconfig", server=await serve(respond))
+
+    async def connect(*, gives_up):
+        async with run_tasks(connect_client("default", kubeconfig)) as (connecting,):
+            while gives_up and not paths:
+                await asyncio.sleep(0.01)
+            if not gives_up:
+                await (await connecting).close()
+
+    def run_command():
+        with keep_connections():
+            run_blocking(connect(gives_up=True))
+            run_blocking(connect(gives_up=False))
+
+    await asyncio.to_thread(run_command)
+    assert paths == ["/version"]
+
+
+async def test_reading_ahead_stops_when_the_credentials_are_rejected(serve, tmp_path):
+    async def reject(_request):
+        return web.json_response({"reason": "Unauthorized"}, status=401)
+
+    async def read_forever(_client):
+        try:
+            await asyncio.Future()
+        finally:
+            stopped.append(True)
+
+    stopped = []
+    kubeconfig = write_single_context(tmp_path / "kubeconfig", server=await serve(reject))
+    with share_connections() as shared:
+        shared.read_ahead = read_forever
+        with pytest.raises(BevelError) as caught:
+            await connect_client("default", kubeconfig)
+        assert (caught.value.code, stopped) == (Code.ACCESS_DENIED, [True])

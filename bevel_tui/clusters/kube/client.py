@@ -95,18 +95,19 @@ class KubeClient(Transport):
         """
         client = cls(await load_credentials(read(kubeconfig), context))
         if verify:
-            await client.verify()
+            try:
+                await client.verify()
+            except BaseException:  # including cancellation, because the caller has no client to close yet
+                await client.close()
+                raise
         return client
 
     async def verify(self) -> None:
-        """Request the server version. If the cluster is unusable, close the client and raise BevelError."""
+        """Request the server version, and raise BevelError if the cluster is unusable."""
         try:
             await self.version()
-        except BaseException as error:  # including cancellation, because the caller has no client to close yet
-            await self.close()
-            if isinstance(error, ApiError):
-                raise self.unusable(error) from None
-            raise
+        except ApiError as error:
+            raise self.unusable(error) from None
 
     def unusable(self, error: ApiError) -> BevelError:
         """Return the error to show to the user when `error` makes this cluster unusable."""

@@ -2,7 +2,7 @@
 
 An edit leaves its manager on the object. Removing a field does not, but the object is then newer than the record of its
 release, which Helm writes last. An object with a status is rewritten all the time, so its generation counts instead.
-That misses a removed label or annotation, which only the full comparison finds.
+That misses a removed label or annotation, and any removal before another program has rewritten the record.
 """
 
 from __future__ import annotations

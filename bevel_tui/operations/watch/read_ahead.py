@@ -28,7 +28,7 @@ _MAX_CONCURRENT_LISTS = 13
 _POD_TIMEOUT = 0.5
 
 
-def start_reading_ahead() -> None:
+def enable_read_ahead() -> None:
     """Read ahead in each cluster that the current observation connects to from now on."""
     shared = get_shared_connections()
     if shared is not None:

@@ -48,7 +48,7 @@ from bevel_tui.operations.watch.cluster_matching import (
     snapshot_names,
 )
 from bevel_tui.operations.watch.last_run import read_last_run
-from bevel_tui.operations.watch.read_ahead import start_reading_ahead
+from bevel_tui.operations.watch.read_ahead import enable_read_ahead
 from bevel_tui.operations.watch.watched_kinds import API_VERSION
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.command import Planner, make_caching_planner
@@ -93,7 +93,8 @@ class WatchScope:
     set, only networks with an organization in one of those namespaces are watched, as that organization's operator sees
     them: objects in other organizations' namespaces are omitted. Without `probes_others`, a single snapshot only checks
     `networks`, and not the other networks that it finds in their clusters. It looks for manual changes to those only if
-    there is a problem to explain. Without `probes_endpoints`, it queries the nodes but runs no checks.
+    there is a problem to explain. Without `probes_endpoints`, it queries the nodes but runs no checks. With
+    `skips_untouched`, a healthy network's releases are only read if their objects show a trace of a change.
     """
 
     networks: tuple[Network, ...] = ()
@@ -104,6 +105,7 @@ class WatchScope:
     connect: Connect = connect_client
     probes_others: bool = True
     probes_endpoints: bool = True
+    skips_untouched: bool = False
 
 
 class _MergedSnapshot(NamedTuple):
@@ -370,7 +372,8 @@ class Watching:
         access = ConnectedCluster(feed.name, feed.context, None, feed.client)
         comparison = self._comparisons.setdefault(feed.way, ClusterComparison())
         namespaces = set(cluster.namespaces) - self._list_unchecked_namespaces(snapshot, feed.name)
-        planned = [] if is_thorough else [step for network in snapshot.networks for step in network.steps]
+        skips_untouched = self.wanted.skips_untouched and not is_thorough
+        planned = [step for network in snapshot.networks for step in network.steps] if skips_untouched else []
         feed.show_changes(await comparison.update(access, cluster, namespaces.union(further_namespaces), planned))
 
     def _list_unchecked_namespaces(self, snapshot: Snapshot, cluster: str) -> set[str]:
@@ -679,11 +682,11 @@ async def take_snapshot(
     no network is found.
     """
     with share_connections() as shared:
-        start_reading_ahead()
+        enable_read_ahead()
         try:
             return await _read_once(wanted, within, probe, show)
         finally:
-            await shared.stop_reading_ahead()
+            await shared.stop_requests()
 
 
 async def _read_once(

@@ -30,7 +30,7 @@ GATEWAY = ObjectRef("v1", "Service", "haproxy-ingress", "ingress-controller")
 
 
 async def read_status(network, kubeconfig):
-    return await api.snapshot([network], kubeconfig=str(kubeconfig), probe=True)
+    return await api.snapshot([network], kubeconfig=str(kubeconfig), probe=True, skip_untouched=True)
 
 
 async def deploy(network, kubeconfig):
@@ -142,8 +142,18 @@ async def test_removal_is_shown_although_it_leaves_no_manager(deployed, removed)
     async with await KubeClient.connect("bevel-east", deployed.options.kubeconfig) as client:
         client.manager = "kubectl-patch"
         await (client.patch(ref, [{"op": "remove", "path": path}], kind="json") if path else client.delete(ref))
-    snapshot = await api.snapshot([deployed.network], kubeconfig=deployed.options.kubeconfig)
+    snapshot = await api.snapshot([deployed.network], kubeconfig=deployed.options.kubeconfig, skip_untouched=True)
     assert [(change.kind, change.name) for change in snapshot.clusters[0].changed] == [(ref.kind, ref.name)]
+
+
+@with_deployed_copy("fabric-one-cluster")
+async def test_diagnose_shows_a_removed_label(deployed):
+    async with await KubeClient.connect("bevel-east", deployed.options.kubeconfig) as client:
+        await client.patch(PEER, {"metadata": {"labels": {"app.kubernetes.io/component": None}}})
+    output = await run_command(
+        f"bevel-tui diagnose fabric-one-cluster -o wide --kubeconfig {deployed.options.kubeconfig}"
+    )
+    assert "component: fabric -> (nothing)" in output
 
 
 async def check_harmless_change(network, kubeconfig, client):
