@@ -233,10 +233,15 @@ def _describe_stopped(snapshot: Snapshot, network: NetworkFacts) -> NetworkState
     return NetworkState("stopped", f"The ledger data is retained, but {unread} cannot be read and may still run nodes")
 
 
+def describe_answer(health: Health) -> str:
+    """Return what a ledger does, such as ``accepts transactions``."""
+    return (_JOINED_LEDGER if health.is_joined else _OWN_LEDGER)[health.answer]
+
+
 def _describe_unfinished(health: Health) -> NetworkState:
     if health.answer != "yes":
         return _UNFINISHED
-    works = (_JOINED_LEDGER if health.is_joined else _OWN_LEDGER)["yes"]
+    works = describe_answer(health)
     if not health.blocked:  # the clusters do not record whether it was a first deployment or a change
         return NetworkState("unfinished", f"Ledger {works}, but the last deployment is incomplete")
     reason = f"the ledger {works}, but not from {join_names(health.blocked, most=3)}"
