@@ -23,8 +23,8 @@ from collections import defaultdict
 from collections.abc import Sequence
 
 #: a count of ready pods or nodes, as any version prints it
-NODE_STATE = re.compile(rb"\d/[\d?]|\d of \d+ ledger nodes")
-VERDICT = re.compile(rb"(Healthy|Degraded|Down|Unknown)\.")
+NODE_STATE = re.compile(rb"\d/[\d?]|\d ready|\d of \d+ ledger nodes")
+VERDICT = re.compile(rb"(Healthy|Degraded|Down|Unknown)\b")
 ENVIRONMENT = {name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"}
 #: the figures of one run by title, in seconds or MB
 Figures = dict[str, float]

@@ -58,11 +58,12 @@ def check_status(drill: Drill, cluster: str) -> Iterator[str]:
     started = time.monotonic()
     done = subprocess.run([*BEVEL_TUI, "status", drill.options.preset], stdout=subprocess.PIPE, text=True, check=False)
     seconds = time.monotonic() - started
-    verdict, _, _table = done.stdout.partition("\n\n")
-    print(f"status took {seconds:.1f} s and exited with {done.returncode}:\n{verdict}")
+    verdict, _, below = done.stdout.partition("\n\n")
+    _board, _, causes = below.partition("\n\n")
+    print(f"status took {seconds:.1f} s and exited with {done.returncode}:\n{done.stdout}")
     if "Degraded" not in verdict:
         yield "status does not say Degraded."
-    if not re.search(rf"(?<![\w.-]){re.escape(cluster)}\b", verdict):
+    if not re.search(rf"(?<![\w.-]){re.escape(cluster)}\b", causes):
         yield "status does not name the cluster."
     if seconds > SLOWEST_STATUS:
         yield f"status took {seconds:.1f} s."

@@ -68,7 +68,6 @@ def command(
     from bevel_tui.cli.output import status
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.cli.output.pager import paged
-    from bevel_tui.views.local_findings import adapt_findings
     from bevel_tui.views.snapshots.one_network import select_network
 
     if save is not None:
@@ -77,9 +76,7 @@ def command(
     with paged():
         diagnosis = api.diagnose(snapshot, kubeconfig=kubeconfig)
         snapshot, diagnosis = select_network(snapshot, diagnosis, network)
-        has_file = preset is not None and options.get_found_network() is None
-        preset_option = f"--preset {quoted(preset or '')}" if has_file else ""
-        diagnosis = adapt_findings(diagnosis, snapshot, preset_option=preset_option)
+        diagnosis = adapt_to_preset(diagnosis, snapshot, preset)
         if output == "prompt":
             _print_prompt(snapshot, diagnosis, kubeconfig, is_live=file is None)
         elif output == "json":
@@ -90,6 +87,14 @@ def command(
             if no_checks and not diagnosis.findings:
                 printer.line(f"Addresses were not checked (--no-checks). To test them, run {CHECK.spell()}.")
     return exit_code(snapshot, diagnosis)
+
+
+def adapt_to_preset(diagnosis: Diagnosis, snapshot: Snapshot, preset: str | None) -> Diagnosis:
+    """Return the diagnosis with commands that work on this machine, and with the `preset` that the user has named."""
+    from bevel_tui.views.local_findings import adapt_findings
+
+    has_file = preset is not None and options.get_found_network() is None
+    return adapt_findings(diagnosis, snapshot, preset_option=f"--preset {quoted(preset or '')}" if has_file else "")
 
 
 def get_snapshot(

@@ -1,4 +1,4 @@
-"""`bevel-tui status`: shows whether each ledger is working, with a table of its organizations."""
+"""`bevel-tui status`: says whether each ledger works and, if not, why and how to fix it."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.cli.diagnose import exit_code, get_snapshot
+from bevel_tui.cli.diagnose import adapt_to_preset, exit_code, get_snapshot
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -36,7 +36,6 @@ def command(
     # imported now, so that the first requests do not wait for them
     from bevel_tui.cli.output import status
     from bevel_tui.cli.output.choose_renderer import results
-    from bevel_tui.views.network_state import evaluate_networks, list_unfinished
     from bevel_tui.views.snapshots.one_network import select_network
     from bevel_tui.views.snapshots.overview import overview
 
@@ -48,8 +47,7 @@ def command(
             diagnosis = adapt_findings(diagnosis, snapshot)
         sys.stdout.write(status.to_json(overview(snapshot, diagnosis), diagnosis, snapshot) + "\n")
     else:
-        unfinished = list_unfinished(evaluate_networks(snapshot, diagnosis))
-        network_overview = overview(snapshot, diagnosis, unfinished=unfinished)
-        printer = results(colour=color)
-        status.text(printer, network_overview, diagnosis, snapshot, kubeconfig=kubeconfig, wide=output == "wide")
+        if diagnosis.findings:
+            diagnosis = adapt_to_preset(diagnosis, snapshot, preset)
+        status.print_status(results(colour=color), snapshot, diagnosis, kubeconfig=kubeconfig, wide=output == "wide")
     return exit_code(snapshot, diagnosis)

@@ -35,7 +35,7 @@ def test_problem_has_a_remedy_and_gives_exit_code_7(bevel, write_snapshot) -> No
 
 def test_warnings_alone_and_nothing_at_all_end_with_zero(bevel, write_snapshot) -> None:
     warned = bevel("diagnose", "--snapshot", write_snapshot("node-pressure/must"))
-    assert warned.returncode == 0 and "1. ! " in warned.stdout
+    assert warned.returncode == 0 and "! 1  " in warned.stdout
     well = bevel("diagnose", "--snapshot", write_snapshot("node-pressure/near"))
     assert well.returncode == 0 and well.stdout.startswith("No problems found.")
 
@@ -78,7 +78,7 @@ def test_undeployed_network_gives_one_finding(bevel, tmp_path: Path, owner: str 
     }
     (tmp_path / "snapshot.json").write_text(json.dumps(taken))
     done = bevel("diagnose", "--snapshot", str(tmp_path / "snapshot.json"))
-    assert ("No part of network demo is installed" in done.stdout) is said, done.stdout + done.stderr
+    assert ("no part of network demo is installed" in done.stdout) is said, done.stdout + done.stderr
     assert ("NET-ANSWER" in done.stdout) is not said
     assert done.returncode == (0 if said else 7)
 

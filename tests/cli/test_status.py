@@ -27,21 +27,21 @@ def save_snapshot(snapshot: Snapshot, folder: Path) -> str:
 def test_healthy_status_has_a_row_for_each_organization(tmp_path: Path) -> None:
     result = run_status("--snapshot", save_snapshot(sample_snapshots.healthy(), tmp_path))
     assert result.exit_code == 0, result.output
-    assert "Network besu-two-clusters (besu)" in result.output
-    rows = {line.split()[0]: line for line in result.output.splitlines() if line.startswith("  ")}
-    assert list(rows) == ["ORGANIZATION", "supplychain", "carrier"]
-    assert rows["ORGANIZATION"].split() == ["ORGANIZATION", "CLUSTER", "STATE", "PODS", "BLOCK", "GATEWAY"]
-    block_height = rows["supplychain"].split()[5]
-    assert block_height == "120"  # as its validator reports in the sample
-    assert "✓ ok" in rows["carrier"]
-    assert result.output.splitlines()[0].endswith("Healthy. No problems found.")
+    verdict, board, *_ = result.output.split("\n\n")
+    assert verdict == "✓ besu-two-clusters accepts transactions  Healthy · Besu · block 119 · simulated"
+    assert board.splitlines() == [
+        "  CLUSTER  ORG          GATEWAY  DNS  VALIDATOR  MEMBER  CLIENTS",
+        "  east     supplychain  ●        ●    ●●●●       ●       can write",
+        "  west     carrier      ●        ●               ●       can write",
+        "                                      4, needs 3",
+    ]
 
 
 def test_wide_status_adds_gateways_releases_and_clusters(tmp_path: Path) -> None:
     path = save_snapshot(sample_snapshots.healthy(), tmp_path)
     short = run_status("--snapshot", path).output
     wide = run_status("--snapshot", path, "-o", "wide").output
-    for text in ("(gateway)", "RELEASES", "CONNECTIONS", "Cluster east", "Kubernetes v"):
+    for text in ("(gateway)", "PODS", "RELEASES", "BLOCK", "CONNECTIONS", "Cluster east", "Kubernetes v"):
         assert text in wide and text not in short, text
 
 
@@ -58,7 +58,7 @@ def test_status_shows_a_problem_and_exits_with_code_7(tmp_path: Path) -> None:
     assert (
         "The image hyperledger/besu:23.10.99 cannot be pulled because the registry does not have it." in result.output
     )
-    assert "bevel-tui diagnose" in result.output
+    assert "\n\nFix  " in result.output and "bevel-tui diagnose" not in result.output
 
 
 def test_json_status_has_the_problem_count_and_the_states(tmp_path: Path) -> None:
@@ -75,7 +75,8 @@ def test_json_status_has_the_problem_count_and_the_states(tmp_path: Path) -> Non
 def test_status_reports_an_unreachable_cluster_and_exits_with_code_7(tmp_path: Path) -> None:
     result = run_status("--snapshot", save_snapshot(sample_snapshots.with_unreachable_cluster(), tmp_path))
     assert result.exit_code == 7
-    assert "connection refused" in result.output
+    assert "✗ 1  The API server for cluster west is not responding.\n" in result.output
+    assert "connection refused" in run_status("--snapshot", str(tmp_path / "snapshot.json"), "-o", "wide").output
 
 
 @pytest.mark.parametrize("command", ["status", "diagnose"])

@@ -84,7 +84,7 @@ def test_terminal_shows_the_pods_without_a_verdict_and_ends_like_a_pipe(home):
     with run_in_pseudo_terminal(home, *arguments, NO_COLOR="1", COLUMNS="300") as terminal:
         assert terminal.ended() == 0
     preview, _, result = terminal.written.rpartition("\x1b[2K")
-    assert re.search(r"supplychain +east +\S +\d+/[?\d]", preview)
-    assert not re.search("Healthy|accepts|✓", preview)
+    assert re.search(r"east +supplychain +◐ \d+ ready", preview)
+    assert not re.search("Healthy|accepts|can write|✓", preview)
     result = re.sub(r"\x1b\[[\d;?]*[a-zA-Z]|\r", "", result)
-    assert result == run_status(home).stdout
+    assert re.sub(" +", " ", result) == re.sub(" +", " ", run_status(home).stdout)  # the facts are at the right edge

@@ -25,7 +25,6 @@ from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.dashboard.organization_table import draw_organizations, list_organization_lines
 from bevel_tui.views.report.assistant_text import describe_findings
 from bevel_tui.views.situation.evaluate import evaluate_situations
-from bevel_tui.views.snapshots.overview import overview
 from tests.diagnosis.ledger_snapshots import describe_network
 from tests.laws.generated_ledgers import CLUSTERS, LedgerWorld, observe_ledger
 from tests.ui.dashboard.sample_snapshots import (
@@ -45,8 +44,8 @@ def outage():
 def print_view(view, snapshot, explanation):
     diagnosis = explanation.diagnosis
     output = io.StringIO()
-    if view == "status":
-        status.text(TextStream(output), overview(snapshot, diagnosis), diagnosis, snapshot)
+    if view == "wide status":
+        status.print_status(TextStream(output), snapshot, diagnosis, wide=True)
     elif view == "diagnose":
         status.print_diagnosis(TextStream(output), snapshot, diagnosis)
     elif view == "mcp":
@@ -58,7 +57,7 @@ def print_view(view, snapshot, explanation):
     return output.getvalue()
 
 
-@pytest.mark.parametrize("view", ["status", "diagnose", "check", "wide check", "mcp"])
+@pytest.mark.parametrize("view", ["wide status", "diagnose", "check", "wide check", "mcp"])
 def test_each_command_has_the_effect_both_causes_and_the_differences(view, outage):
     text = print_view(view, *outage)
     assert "1 of 3 endorsers is left, and orders needs 2 (faults: bank/peer0 and carrier/peer0)" in text

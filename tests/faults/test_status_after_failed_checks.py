@@ -21,7 +21,7 @@ def test_status_mentions_failed_checks_until_they_pass(tmp_path):
                 await set_pod_faults(user, "east", paths=paths)
                 run = await user.deploy()
                 status = await Shell(asyncio.get_running_loop()).run(f"bevel-tui status {target}")
-                results.append((run.code, status.code, advice in status.output, "No problems found." in status.output))
+                results.append((run.code, status.code, advice in status.output))
             return results
 
-    assert run_in_virtual_time(deploy_twice()) == [(5, 0, True, False), (0, 0, False, True)]
+    assert run_in_virtual_time(deploy_twice()) == [(5, 0, True), (0, 0, False)]

@@ -15,7 +15,7 @@ _FOREIGN = ("Namespace", "ConfigMap", "Secret", "Service", "Deployment", "Storag
 #: prefix of annotations that Kubernetes writes itself
 _CONTROLLERS = "deployment.kubernetes.io/"
 _REPLACEABLE = ("fabric-passwords", "bevel-rpc-tls", "bevel-rpc-token")
-_NOT_DEPLOYED = re.compile(r"Nothing is deployed|No part of network \w+ is installed")
+_NOT_DEPLOYED = re.compile(r"nothing is deployed|no part of network \w+ is installed")
 #: a line of `plan` with a step that would change
 _PLANNED = re.compile(r"^  [a-z]+ +\S+/\S+: .*", re.MULTILINE)
 #: a remedy whose first sentence names a loss

@@ -1,7 +1,7 @@
 """Fill in the answer of `status` or `diagnose` on the terminal while the evidence arrives, until the result replaces it.
 
-The preview has the layout of `status`. It shows counts, heights and proven outages, but never reports success, because
-the checks have not finished. Its first frame needs only the pods, so the diagnosis is imported lazily.
+The preview is the board of `status`. A node gets its tick once it has passed a test, but the verdict and the clients never
+report success, because the checks have not finished. Its first frame needs only the pods, so the rest is imported lazily.
 """
 
 from __future__ import annotations
@@ -14,9 +14,7 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from bevel_tui.cli.output.status_table import print_table
 from bevel_tui.cli.output.text_stream import TextStream, is_dumb, is_terminal, wants_colour
-from bevel_tui.text.display.state_labels import Span
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.snapshots.pod_counts import count_ready_pods
 
@@ -24,9 +22,10 @@ if TYPE_CHECKING:
     from bevel_tui.cli.output.transient_lines import TransientLines
     from bevel_tui.network.model import Network
     from bevel_tui.records.objects import Pod
-    from bevel_tui.records.snapshot import NetworkFacts, Snapshot
+    from bevel_tui.records.snapshot import Snapshot
+    from bevel_tui.views.board.model import Board, Cell, Verdict
 
-_NO_VERDICT = "querying nodes ..."
+_PODS = "PODS"
 
 
 class Preview:
@@ -78,24 +77,29 @@ def open_preview(colour: str) -> Iterator[Preview | None]:
 
 
 def print_pods(printer: TextStream, network: Network, pods: Mapping[str, Sequence[Pod]]) -> None:
-    """Print how many pods are ready. How many there should be is not known yet."""
-    _print_heading(printer, network.name, network.platform.type, _NO_VERDICT)
+    """Print how many pods are ready. The board's other columns need the plan, which is slow to load."""
+    from bevel_tui.cli.output.board import print_board
+    from bevel_tui.views.board.model import CLUSTER, ORGANIZATION, Board, Cell, Column, Mark, Row, name_row
+
     rows = []
     for organization in network.organizations:
-        count = f"{count_ready_pods(pods[organization.name])[0]}/?" if organization.name in pods else ""
-        rows.append(_list_cells(printer, organization.name, organization.cluster, count))
-    print_table(printer, rows)
+        count = f"{count_ready_pods(pods[organization.name])[0]} ready" if organization.name in pods else ""
+        cells = {**name_row(organization.cluster, organization.name), _PODS: Cell((Mark("running"),), count)}
+        rows.append(Row(organization.cluster, organization.name, cells))
+    columns = (Column(CLUSTER), Column(ORGANIZATION), Column(_PODS))
+    print_board(printer, Board(network.name, _withhold_verdict(network.name), columns, tuple(rows)))
     printer.start_section(("Waiting for the clusters ...", "dim"))
 
 
 def print_progress(printer: TextStream, snapshot: Snapshot, name: str | None = None) -> None:
     """Print what a partial snapshot proves about the named network, or about all."""
+    from bevel_tui.cli.output.board import print_board
     from bevel_tui.records.findings import Diagnosis
     from bevel_tui.views.snapshots.one_network import select_network
 
     snapshot, _ = select_network(snapshot, Diagnosis(), name)
     for network in snapshot.networks:
-        _print_network(printer, snapshot, network)
+        print_board(printer, build_partial_board(select_network(snapshot, Diagnosis(), network.name)[0]))
         printer.line("")
     printer.line((f"Waiting for {describe_pending(snapshot)} ...", "dim"))
 
@@ -119,36 +123,41 @@ def describe_pending(snapshot: Snapshot) -> str:
     return "logs and metrics"
 
 
-def _print_network(printer: TextStream, snapshot: Snapshot, network: NetworkFacts) -> None:
+def build_partial_board(snapshot: Snapshot) -> Board:
+    """Return the board of a partial snapshot's one network. Whatever is not proven yet is in progress."""
     from bevel_tui.diagnosis.health.evaluate import evaluate_health
     from bevel_tui.records.findings import Diagnosis
-    from bevel_tui.views.snapshots.overview import overview
+    from bevel_tui.views.board.model import LINKS
+    from bevel_tui.views.board.running_network import build_board
+    from bevel_tui.views.situation.evaluate import evaluate_situations
 
-    health = evaluate_health(snapshot, network)
+    (situation,) = evaluate_situations(snapshot, Diagnosis(), is_asking=True).values()
+    board = build_board(snapshot, situation, keeps_untested=True)
+    health = evaluate_health(snapshot, snapshot.networks[0])
     is_read = all(cluster.access.state != "connecting" for cluster in snapshot.clusters)
-    has_outage = health.answer != "unknown" and (health.stopped or health.blocked or health.broken_links)
-    _print_heading(printer, network.name, network.platform, health.sentence if is_read and has_outage else _NO_VERDICT)
+    has_outage = (
+        is_read and health.answer != "unknown" and bool(health.stopped or health.blocked or health.broken_links)
+    )
     rows = []
-    for cluster in overview(snapshot, Diagnosis()).clusters:
-        for row in cluster.organizations:
-            if row.place.network == network.name and row.place.organization:
-                count = f"{row.pods[0]}/{row.pods[1]}" if row.pods[1] else ""
-                cells = _list_cells(printer, row.place.organization, cluster.cluster, count)
-                cells["BLOCK"] = ("" if row.height is None else f"{row.height:,}", "")
-                cells["GATEWAY"] = (", ".join(cluster.addresses), "")
-                rows.append(cells)
-    print_table(printer, rows)
+    for row in board.rows:
+        cells = {title: _keep_proven(cell, has_outage=has_outage) for title, cell in row.cells.items()}
+        rows.append(replace(row, cells=cells))
+    is_proven = has_outage and situation.state.name in ("down", "degraded")
+    verdict = board.verdict if is_proven else _withhold_verdict(board.network)
+    columns = tuple(column for column in board.columns if column.title != LINKS)  # `status` does not test them
+    return replace(board, verdict=verdict, columns=columns, rows=tuple(rows))
 
 
-def _print_heading(printer: TextStream, name: str, platform: str, ledger: str) -> None:
-    printer.line("Network ", (name, "bold"), f" ({platform})" if platform else "")
-    printer.line(("Ledger", "bold"), "  ", ledger, hang=8)
+def _keep_proven(cell: Cell, *, has_outage: bool) -> Cell:
+    from bevel_tui.views.board.model import Cell, Mark
+
+    faults = ("cause", "affected") if has_outage else ()
+    if cell.tone is not None:  # a later check may still find that the clients cannot write
+        return cell if cell.tone in faults else Cell((Mark("running"),))
+    return cell._replace(marks=tuple(mark if mark.state in ("ok", *faults) else Mark("running") for mark in cell.marks))
 
 
-def _list_cells(printer: TextStream, organization: str, cluster: str, pods: str) -> dict[str, Span]:
-    return {
-        "ORGANIZATION": (organization, ""),
-        "CLUSTER": (cluster, ""),
-        "STATE": (printer.sign("waiting")[0].strip(), "dim"),
-        "PODS": (pods, ""),
-    }
+def _withhold_verdict(network: str) -> Verdict:
+    from bevel_tui.views.board.model import Verdict
+
+    return Verdict("running", f"{network}: querying the nodes")

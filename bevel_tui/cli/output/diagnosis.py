@@ -18,7 +18,7 @@ from bevel_tui.diagnosis.explanation.model import CauseList, ExplainedCause
 from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.checks import CheckResult, name_connection
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.text.display.state_labels import few, plural
+from bevel_tui.text.display.state_labels import Span, few, plural
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.findings.finding_groups import describe_cause
 from bevel_tui.views.findings.problems import list_paragraphs
@@ -26,6 +26,7 @@ from bevel_tui.views.findings.problems import list_paragraphs
 #: Without `-o wide`, how many causes are shown with their fix, and how many more get a single line.
 _MAX_EXPLAINED = 3
 _MAX_LISTED = 5
+_INDENT = 5
 
 
 def to_json(
@@ -67,10 +68,16 @@ def describe_causes(explanation: CauseList) -> list[dict[str, object]]:
     ]
 
 
-def print_outlook(printer: TextStream, explanation: CauseList) -> None:
-    """Print whether one repair is enough, if there are several faults."""
-    if explanation.outlook:
-        printer.line(("Repair", "bold"), "  ", explanation.outlook, hang=8)
+def print_outlook(printer: TextStream, explanation: CauseList, margin: str = "") -> None:
+    """Print whether one repair is enough, if the ledger is down and has several faults."""
+    if explanation.outlook and any(fault.is_enough for fault in explanation.faults):
+        printer.line(margin, explanation.outlook, hang=len(margin))
+
+
+def draw_number(printer: TextStream, number: int, cause: ExplainedCause) -> Span:
+    """Return a cause's mark and number as they are on the board, such as ``✗ 1``, and the gap after them."""
+    sign, kind = printer.sign({"cause": "error", "suspect": "warning"}.get(cause.role, cause.finding.severity))
+    return f"{sign}{number:<2} ", kind
 
 
 def print_causes(printer: TextStream, explanation: CauseList, *, wide: bool = False) -> None:
@@ -92,7 +99,7 @@ def print_causes(printer: TextStream, explanation: CauseList, *, wide: bool = Fa
         else:
             print_cause_title(printer, number, cause)
     if hidden:
-        printer.line(f"   and {len(hidden)} more")
+        printer.line(f"     and {len(hidden)} more")
     hint = _format_details_hint(explanation.diagnosis, wide=wide, has_others=len(explained) < len(causes))
     printer.start_section((hint, "dim"))
 
@@ -101,18 +108,18 @@ def print_cause_title(printer: TextStream, number: int, cause: ExplainedCause) -
     """Print a cause and its place on one line."""
     root = cause.finding
     title = f"{name_cause(root)}: {describe_locations(cause.roots)}"
-    printer.line(f"{number}. ", printer.sign(root.severity), title, (f"  [{root.code}]", "dim"))
+    printer.line(draw_number(printer, number, cause), title, (f"  [{root.code}]", "dim"), hang=_INDENT)
 
 
 def print_cause(printer: TextStream, explanation: CauseList, cause: ExplainedCause, *, wide: bool = False) -> None:
-    """Print a cause with its number and its fix. The effect of the only fault is already in the Ledger line."""
+    """Print a cause with its number and its fix. The effect of the only fault is already in the ledger's summary."""
     diagnosis = explanation.diagnosis
     problem = describe_cause(diagnosis, cause.roots, is_brief=not wide)
     if cause.effect and explanation.outlook:
         problem = replace(problem, details=(*problem.details, cause.effect))
-    first, *rest = list_paragraphs(problem, unicode=printer.unicode, evidence=wide, indent=3)
-    number = explanation.causes.index(cause) + 1
-    printer.paragraphs([first._replace(spans=((f"{number}. ", ""), *first.spans)), *rest])
+    first, *rest = list_paragraphs(problem, unicode=printer.unicode, evidence=wide, indent=_INDENT)
+    number = draw_number(printer, explanation.causes.index(cause) + 1, cause)
+    printer.paragraphs([first._replace(spans=(number, *first.spans[1:])), *rest])
     if wide:
         _print_consequences(printer, [below for root in cause.roots for below in list_consequences(diagnosis, root)])
 
@@ -130,7 +137,7 @@ def _print_consequences(printer: TextStream, consequences: Sequence[Finding]) ->
     arrow = "└" if printer.unicode else "-"
     for group in group_by_cause(consequences):
         subjects = few([name_connection(each.name) or locate_subject(each) for each in group])
-        printer.line(f"   {arrow} {group[0].code} {subjects}: {get_short_cause(group[0])}", hang=5)
+        printer.line(f"     {arrow} {group[0].code} {subjects}: {get_short_cause(group[0])}", hang=_INDENT + 2)
 
 
 def _format_details_hint(diagnosis: Diagnosis, *, wide: bool, has_others: bool) -> str:

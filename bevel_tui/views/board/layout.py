@@ -87,7 +87,7 @@ def draw_board(board: Board, canvas: Canvas, selected: CellAddress | None = None
     if not rows:
         return DrawnBoard([], {})
     if folds and len(rows) > _MAX_ROWS:
-        rows = [row for row in rows if row.state not in ("ok", None)]
+        rows = [row for row in rows if row.state != "ok"]
     for form in _FORMS:
         cells = [_draw_cells(board.columns, row, canvas, form) for row in rows]
         titles = [_shorten_title(column.title, form) for column in board.columns]

@@ -96,12 +96,25 @@ def _state_verdict(snapshot: Snapshot, health: Health, situation: Situation) -> 
         PLATFORMS[network.platform].title.removeprefix("Hyperledger ") if network.platform in PLATFORMS else "",
     ]
     facts.append(f"block {height:,}" if height is not None and state.has_nodes else "")
-    sentence = f"{network.name}: {state.sentence[:1].lower()}{state.sentence[1:]}"
+    sentence = f"{network.name}: {state.text[:1].lower()}{state.text[1:]}"
     if state.is_about_ledger:
-        sentence = f"{network.name} {describe_answer(health)}"
-        if health.answer == "yes" and health.blocked:
-            sentence += f", but not from {join_names(health.blocked, most=3)}"
+        sentence = f"{network.name} {_describe_ledger(health)}"
     return Verdict(state.sign, sentence, tuple(filter(None, facts)))
+
+
+def _describe_ledger(health: Health) -> str:
+    """Return what a ledger does, and for whom or where if that is not the same everywhere."""
+    answer = describe_answer(health)
+    if health.answer == "yes":
+        return f"{answer}, but not from {join_names(health.blocked, most=3)}" if health.blocked else answer
+    if health.is_joined and health.is_only_syncing:
+        return "is catching up with the chain"
+    if health.answer == "no" and health.may_work_elsewhere:
+        return f"{answer} from our clients"
+    doubtful = {count.service.channel for count in health.quorums if count.answer != "yes"}
+    if health.stopped and "" not in doubtful and any(one.service.channel not in doubtful for one in health.quorums):
+        return f"{answer} on {join_names(sorted(doubtful), most=3)}"
+    return answer
 
 
 def _list_columns(
@@ -133,6 +146,8 @@ class _Marker:
         self._network: NetworkFacts = snapshot.networks[0]
         self._health = health
         self._situation = situation
+        shape = read_shape(self._network.document)
+        self._has_metrics = bool(shape and shape.metrics)
         causes = enumerate(situation.explanation.causes, start=1)
         self._causes = [(number, cause) for number, cause in causes if cause.is_fault or cause.role == "warning"]
         readable = {cluster.cluster for cluster in snapshot.clusters if cluster.access.state == "ok"}
@@ -176,7 +191,9 @@ class _Marker:
         return any(one.cluster and one.organization != node.step.organization for one in locations)
 
     def _has_passed(self, node: MarkedNode, state: NodeState | None) -> bool:
-        if state is not None and self._health.verdict.find(state.node).answer == "yes":
+        # Without metrics, the judge counts a ready pod unless a check contradicts it. So checks must have run.
+        is_tested = self._has_metrics or any(check.cluster == node.step.cluster for check in self._checks)
+        if is_tested and state is not None and self._health.verdict.find(state.node).answer == "yes":
             return True
         endpoints = self._network.list_endpoints(str(node.step.organization), str(node.step.release))
         hosts = {endpoint.host for endpoint in endpoints}

@@ -30,7 +30,16 @@ def select_network(snapshot: Snapshot, diagnosis: Diagnosis, name: str | None) -
         checks=_select_checks(snapshot, networks[0].name, other_hosts),
         ledgers=tuple(figures for figures in snapshot.ledgers if figures.network in {"", name}),
     )
-    return selection, _select_findings(diagnosis, networks[0].name, other_places)
+    other_clusters = {cluster for network in other_networks for cluster in network.clusters} - {*networks[0].clusters}
+    if not networks[0].clusters:  # its record is unreadable, so it may be anywhere
+        other_clusters = set()
+    kept_ids: set[str] = set()
+    for finding in diagnosis.findings:
+        is_elsewhere = finding.cluster in other_clusters or (finding.cluster, finding.namespace) in other_places
+        is_about_other_host = _extract_host(finding.facts.check_target) in other_hosts - {""}
+        if finding.facts.network in ("", name) and not is_elsewhere and not is_about_other_host:
+            kept_ids.update(cause.id for cause in diagnosis.chain(finding))
+    return selection, Diagnosis(findings=tuple(finding for finding in diagnosis.findings if finding.id in kept_ids))
 
 
 def find_network_name(snapshot: Snapshot, cluster: str, namespace: str | None) -> str | None:
@@ -44,14 +53,6 @@ def _select_checks(snapshot: Snapshot, name: str, other_hosts: set[str]) -> tupl
     return tuple(
         one for one in own_checks if one.target not in other_names and _extract_host(one.target) not in other_hosts
     )
-
-
-def _select_findings(diagnosis: Diagnosis, name: str, other_places: set[tuple[str, str | None]]) -> Diagnosis:
-    kept_ids: set[str] = set()
-    for finding in diagnosis.findings:
-        if finding.facts.network in ("", name) and (finding.cluster, finding.namespace) not in other_places:
-            kept_ids.update(cause.id for cause in diagnosis.chain(finding))
-    return Diagnosis(findings=tuple(finding for finding in diagnosis.findings if finding.id in kept_ids))
 
 
 def _omit_namespaces(cluster: ClusterSnapshot, places: set[tuple[str, str | None]]) -> ClusterSnapshot:

@@ -22,7 +22,6 @@ from bevel_tui.views.findings.finding_groups import describe_cause
 from bevel_tui.views.findings.problems import from_finding
 from bevel_tui.views.report import facts
 from bevel_tui.views.situation.evaluate import name_scopes
-from bevel_tui.views.snapshots.overview import overview
 from bevel_tui.views.state import RunView
 from tests.diagnosis.ledger_snapshots import HEALTHY, TWO_CLUSTER_FABRIC, describe_network, take_snapshot
 from tests.diagnosis.snapshot_builders import NOW, cluster, make_metadata
@@ -88,9 +87,9 @@ def test_status_and_diagnose_warn_once_no_voter_can_be_spared(stopped, count):
     snapshot = scaled_to_zero(*stopped)
     diagnosis = diagnose(snapshot)
     output = io.StringIO()
-    status.text(TextStream(output), overview(snapshot, diagnosis), diagnosis, snapshot)
+    status.print_status(TextStream(output), snapshot, diagnosis)
     status.print_diagnosis(TextStream(output), snapshot, diagnosis)
-    assert output.getvalue().splitlines().count("Risk    losing one more validator would stop the ledger") == count
+    assert output.getvalue().splitlines().count("! Losing one more validator would stop the ledger") == count
 
 
 def test_an_unqueried_node_is_named_if_the_others_have_responded():

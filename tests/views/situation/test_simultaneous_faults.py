@@ -23,7 +23,6 @@ from bevel_tui.views.deployment.run_progress import summarize_result
 from bevel_tui.views.hosts.host_rows import HERE, list_rows_by_origin
 from bevel_tui.views.situation.chains import list_current_events
 from bevel_tui.views.snapshots.objects import ScreenSubject
-from bevel_tui.views.snapshots.overview import overview
 from bevel_tui.views.state import RunView
 from tests.ui.dashboard.sample_snapshots import two_faults
 
@@ -40,10 +39,11 @@ def faults():
 def test_status_names_both_causes(faults):
     snapshot, diagnosis = faults
     output = io.StringIO()
-    status.text(TextStream(output), overview(snapshot, diagnosis), diagnosis, snapshot)
-    first, second = output.getvalue().partition("\nCause")[2].splitlines()[:2]
-    assert first.endswith(f" {GATEWAY} Service haproxy-ingress was changed manually.")
-    assert " manufacturer/orderer-manufacturer-1 in north: no Kubernetes node has enough free CPU." in second
+    status.print_status(TextStream(output), snapshot, diagnosis)
+    lines = output.getvalue().split("\n\n")[2].splitlines()
+    assert lines[0] == f"✗ 1  {GATEWAY}"
+    assert lines[1].startswith("     Service haproxy-ingress was changed: selector.app: (nothing) -> oops")
+    assert lines[2] == "✗ 2  manufacturer/orderer-manufacturer-1 in north: no Kubernetes node has enough free CPU."
 
 
 def test_diagnose_gives_each_manual_change_its_symptom_and_its_fix(faults):
@@ -51,7 +51,7 @@ def test_diagnose_gives_each_manual_change_its_symptom_and_its_fix(faults):
     status.print_diagnosis(TextStream(output), *faults)
     text = output.getvalue()
     assert GATEWAY in text and f"Pod {ORDERER} is not scheduled" in text
-    assert text.count("   Fix  ") == 2 and "not tested" not in text
+    assert text.count("   Fix  ") == 2 and "not tested" not in text.partition("\n✗ 1  ")[2]
 
 
 def test_no_stage_passes_after_a_failed_connection(faults):

@@ -70,6 +70,17 @@ def test_findings_without_a_namespace_are_left_out_of_other_networks() -> None:
     assert not select_network(snapshot, diagnosis, "besu-two-clusters")[1].findings
 
 
+def test_failed_checks_and_clusters_of_another_network_are_left_out() -> None:
+    snapshot = two_networks()
+    own, other = snapshot.networks
+    snapshot = replace(snapshot, networks=(own, replace(other, clusters={"east": "east", "south": "south"})))
+    outage = Finding(code="API-DOWN", cluster="south", kind="Cluster", name="south", cause="", remedy="")
+    checked = [one for one in diagnose(snapshot).findings if "peer0" in one.facts.check_target]
+    diagnosis = Diagnosis(findings=(outage, *checked))
+    assert checked and select_network(snapshot, diagnosis, "other")[1] == diagnosis
+    assert not select_network(snapshot, diagnosis, own.name)[1].findings
+
+
 def test_the_preview_waits_only_for_the_selected_network() -> None:
     selected, alone = io.StringIO(), io.StringIO()
     print_progress(TextStream(selected), two_networks(), "besu-two-clusters")

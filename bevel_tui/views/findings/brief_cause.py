@@ -1,0 +1,45 @@
+"""Shorten a cause to what `status` says about it. `diagnose` and `-o wide` have the rest."""
+
+from __future__ import annotations
+
+import math
+
+from bevel_tui.diagnosis.explanation.finding_subject import name_cause
+from bevel_tui.diagnosis.explanation.model import ExplainedCause
+from bevel_tui.text.display.state_labels import strip_styles
+from bevel_tui.text.display.text_width import Canvas, measure, wrap_for_terminal
+
+_MAX_LINES = 3
+#: what 80 columns leave beside a cause's mark and number
+_WIDTH = 74
+
+
+def shorten_cause(cause: ExplainedCause, *, unicode: bool = True) -> list[str]:
+    """Return what is wrong, and then the manual change behind it. Together, they fill at most three lines."""
+    finding = cause.finding
+    facts = finding.facts
+    headline = cause.sentence
+    if facts.quotation and facts.quotation in headline:
+        headline = f"{name_cause(finding)}: {cause.place}"
+    if not facts.change:
+        return [_cut(headline, _MAX_LINES, unicode=unicode)]
+    named_change = f"{finding.kind} {finding.name} was changed: {facts.change}"
+    if not facts.symptom and _count_lines(headline) + _count_lines(facts.change) > _MAX_LINES:
+        return [_cut(named_change, _MAX_LINES, unicode=unicode)]
+    headline = _cut(headline, _MAX_LINES - 1, unicode=unicode)
+    room = _MAX_LINES - _count_lines(headline)
+    return [headline, _cut(named_change if facts.symptom else facts.change, room, unicode=unicode)]
+
+
+def _count_lines(text: str) -> int:
+    """Count the lines in a terminal, which itself folds a word that is too long."""
+    return sum(math.ceil(measure(line) / _WIDTH) for line in wrap_for_terminal(_WIDTH, text, hang=0))
+
+
+def _cut(text: str, most_lines: int, *, unicode: bool) -> str:
+    shown = text
+    length = _WIDTH * most_lines
+    while _count_lines(shown) > most_lines:
+        shown = strip_styles(Canvas(length, unicode=unicode).fit(text))
+        length -= 1
+    return shown
