@@ -16,6 +16,7 @@ from bevel_tui.cli.common.status_preview import build_partial_board
 from bevel_tui.cli.output.status import print_diagnosis, print_status
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
+from bevel_tui.network.load import parse_stored
 from bevel_tui.network.save import dump
 from bevel_tui.plan.network_facts import build_network_facts
 from bevel_tui.text.display.state_labels import strip_styles
@@ -161,8 +162,8 @@ def test_a_raw_log_line_needs_wide_output():
 
 def test_of_twenty_organizations_only_the_faulty_one_keeps_its_row():
     members = ((f"org{number}", f"site{number}", int(number < 3), 1) for number in range(20))
-    network = describe_network("fabric", *members, chaincodes=False)
-    hung = [node for node in read_shape(network.document).nodes if str(node) == "org16/peer0"]
+    network = describe_network("besu", *members)
+    hung = [node for node in read_shape(network.document).nodes if node.organization == "org16"]
     snapshot, diagnosis, *_ = examine(observe_hung_nodes(network, hung))
     _, row, rest, _ = run(print_status, snapshot, diagnosis).split("\n\n")[1].splitlines()
     assert (row.split()[1], rest) == ("org16", "  ● 19 other organizations without a fault")
@@ -175,3 +176,25 @@ def test_each_of_several_networks_has_its_own_verdict():
         r"^(\S \S+) .* (\w+) · (?:Besu|Fabric)", run(print_status, snapshot, api.diagnose(snapshot)), re.MULTILINE
     )
     assert verdicts == [("✓ besu-two-clusters", "Healthy"), ("? other", "Unknown")]
+
+
+def observe_consortium():
+    """Return what carrier's operator sees, who runs only the cluster west."""
+    network = describe_network("besu", ("maker", "east", 1, 0), ("carrier", "west", 2, 1), ("bank", "north", 1, 0))
+    preset = parse_stored(network.document, source="test")
+    organizations = tuple(one.model_copy(update={"managed": one.name == "carrier"}) for one in preset.organizations)
+    preset = preset.model_copy(update={"organizations": organizations})
+    network = build_network_facts(preset, dump(preset))
+    return observe_ledger(LedgerWorld(network, {}, frozenset(), frozenset({"east", "north"})))
+
+
+def test_other_operators_have_rows_and_their_clusters_are_no_mistake():
+    snapshot, diagnosis, _, board = examine(observe_consortium())
+    assert [(row.organization, row.is_external) for row in board.rows] == [
+        ("maker", True),
+        ("carrier", False),
+        ("bank", True),
+    ]
+    assert_same_cells(snapshot, diagnosis, board, 80, unicode=True)
+    text = run(print_status, snapshot, diagnosis)
+    assert text.count("(theirs)") == 2 and "kubeconfig" not in text

@@ -152,17 +152,16 @@ def _print_fixes(printer: TextStream, snapshot: Snapshot, explanation: CauseList
     for fix in fixes:
         is_for_all = len(fixes) == 1 and set(fix.causes) >= set(numbers)
         label = "Fix  " if is_for_all else f"Fix {','.join(map(str, fix.causes))}  "
-        spans = [(line.strip(), "") for line in fix.advice.splitlines()]
-        if fix.effect in EFFECTS:
-            spans.append((EFFECTS[fix.effect], "yellow"))
         margin = " " * len(label)
-        for span in spans:
-            printer.line((label, "bold"), span, hang=len(margin))
+        for line in fix.advice.splitlines():
+            printer.line((label, "bold"), line.strip(), hang=len(margin))
             label = margin
         if fix.command not in fix.advice:
             printer.write_unwrapped(
                 (label, "bold"), "Inspect: " if fix.effect == "reads" else "", (fix.command, "cyan")
             )
+        if fix.effect in EFFECTS:
+            printer.line(margin, (EFFECTS[fix.effect], "yellow"))
 
 
 def _list_updates(snapshot: Snapshot) -> Iterator[Note]:
