@@ -7,6 +7,7 @@ and checks can see.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 
 from bevel_tui.diagnosis.explanation.model import CauseLocation, ExplainedCause
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
@@ -84,7 +85,14 @@ def build_board(snapshot: Snapshot, situation: Situation, *, keeps_untested: boo
             cells[CLIENTS] = _CLIENT_CELLS[situation.clients[organization]]
         rows.append(Row(cluster, organization, cells, is_external))
     columns = _list_columns(rows, titles, health, situation, keeps_untested=keeps_untested)
-    return Board(network.name, verdict, columns, tuple(rows))
+    return Board(network.name, verdict, columns, tuple(_keep_columns(row, columns) for row in rows))
+
+
+def _keep_columns(row: Row, columns: Iterable[Column]) -> Row:
+    """Drop the cells of omitted columns, which would otherwise make a healthy row's state unknown."""
+    return replace(
+        row, cells={column.title: row.cells[column.title] for column in columns if column.title in row.cells}
+    )
 
 
 def _state_verdict(snapshot: Snapshot, health: Health, situation: Situation) -> Verdict:
