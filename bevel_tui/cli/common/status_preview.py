@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 _PODS = "PODS"
 
 
-class Preview:
+class StatusPreview:
     """Draws partial results in place. `printer` has the terminal's width, colour and symbols."""
 
     def __init__(self, lines: TransientLines, printer: TextStream) -> None:
@@ -57,7 +57,7 @@ class Preview:
 
 
 @contextmanager
-def open_preview(colour: str) -> Iterator[Preview | None]:
+def open_preview(colour: str) -> Iterator[StatusPreview | None]:
     """Yield a preview on stderr, or None if stderr is not a terminal."""
     if not is_terminal(sys.stderr) or is_dumb(os.environ):
         yield None
@@ -71,7 +71,7 @@ def open_preview(colour: str) -> Iterator[Preview | None]:
     lines.start()
     try:
         lines.show(Text("Reading the clusters ..."))
-        yield Preview(lines, TextStream(sys.stderr, wants_colour(colour, sys.stderr, os.environ)))
+        yield StatusPreview(lines, TextStream(sys.stderr, wants_colour(colour, sys.stderr, os.environ)))
     finally:
         lines.stop()
 

@@ -12,7 +12,7 @@ from collections.abc import Iterator, Sequence
 from bevel_tui.cli.output.board import print_board
 from bevel_tui.cli.output.diagnosis import describe_causes, draw_number, print_causes, print_outlook
 from bevel_tui.cli.output.ledger_line import describe_ledgers
-from bevel_tui.cli.output.status_notes import Note, describe_ledger, list_notes, list_reasons
+from bevel_tui.cli.output.status_notes import StatusNote, describe_ledger, list_notes, list_reasons
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.explanation.model import CauseList
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
@@ -133,7 +133,7 @@ def _print_brief_causes(printer: TextStream, explanation: CauseList, numbers: Se
     print_outlook(printer, explanation, margin)
 
 
-def _print_notes(printer: TextStream, notes: Sequence[Note], *, is_section: bool = True) -> None:
+def _print_notes(printer: TextStream, notes: Sequence[StatusNote], *, is_section: bool = True) -> None:
     if notes and is_section:
         printer.line("")
     for note in notes:
@@ -164,13 +164,13 @@ def _print_fixes(printer: TextStream, snapshot: Snapshot, explanation: CauseList
             printer.line(margin, (EFFECTS[fix.effect], "yellow"))
 
 
-def _list_updates(snapshot: Snapshot) -> Iterator[Note]:
+def _list_updates(snapshot: Snapshot) -> Iterator[StatusNote]:
     for advisories in filter(None, map(describe_advisories, _parse_networks(snapshot))):
-        yield Note("warning", advisories)
+        yield StatusNote("warning", advisories)
     for network, corrections in _list_corrections(snapshot).items():
         names = [f"{name} (security)" if is_security else name for name, is_security in corrections.items()]
         command = bevel_tui_command(network, "deploy --corrections").spell()
-        yield Note("info", f"Corrections available: {few(names, 4)}. To apply them: {command}")
+        yield StatusNote("info", f"Corrections available: {few(names, 4)}. To apply them: {command}")
 
 
 def _print_next_steps(printer: TextStream, snapshot: Snapshot, situation: Situation, kubeconfig: str | None) -> None:

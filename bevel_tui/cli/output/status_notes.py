@@ -19,22 +19,22 @@ from bevel_tui.views.findings.finding_groups import describe_harmless_changes
 from bevel_tui.views.situation.model import Situation
 
 
-class Note(NamedTuple):
+class StatusNote(NamedTuple):
     """A line with the symbol of a state of `state_labels`."""
 
     sign: str
     text: str
 
 
-def describe_ledger(snapshot: Snapshot, explanation: CauseList) -> Note:
+def describe_ledger(snapshot: Snapshot, explanation: CauseList) -> StatusNote:
     """Return the long form of the verdict of a snapshot's one network, with its reason."""
     (line,) = list_ledger_lines(snapshot)
     answer = line.facts["answer"]
     summary = (answer == "no" and explanation.ledger_summary) or line.summary
-    return Note(choose_ledger_state(line), f"{'It is' if answer == 'unknown' else 'The ledger'} {summary}")
+    return StatusNote(choose_ledger_state(line), f"{'It is' if answer == 'unknown' else 'The ledger'} {summary}")
 
 
-def list_reasons(snapshot: Snapshot, situation: Situation, board: Board) -> Iterator[Note]:
+def list_reasons(snapshot: Snapshot, situation: Situation, board: Board) -> Iterator[StatusNote]:
     """Yield the part of `describe_ledger` that neither the verdict, a cause nor a question mark's line has."""
     health = evaluate_health(snapshot, snapshot.networks[0])
     ledger = describe_ledger(snapshot, situation.explanation)
@@ -44,26 +44,26 @@ def list_reasons(snapshot: Snapshot, situation: Situation, board: Board) -> Iter
     is_expected = situation.state.name == "running" or (situation.state.is_unfinished and health.answer != "yes")
     if not is_explained and not is_expected and health.reason not in explain_doubts(board, snapshot):
         if health.reason:
-            yield Note(ledger.sign, health.reason)
+            yield StatusNote(ledger.sign, health.reason)
         elif ledger.sign != "ok":
             yield ledger
     if health.note:
-        yield Note("info", health.note)
+        yield StatusNote("info", health.note)
 
 
-def list_notes(snapshot: Snapshot, situation: Situation, board: Board, *, wide: bool) -> Iterator[Note]:
+def list_notes(snapshot: Snapshot, situation: Situation, board: Board, *, wide: bool) -> Iterator[StatusNote]:
     """Yield the risks, the harmless changes, and what is unknown or untested, for a snapshot's one network."""
     network = snapshot.networks[0]
     health = evaluate_health(snapshot, network)
     next_failure = describe_next_failure(health)
     losses = _describe_node_losses(list_node_losses(snapshot, network), wide=wide) if wide or not next_failure else ""
     for risk in filter(None, (next_failure.replace("losing", "Losing", 1), losses)):
-        yield Note("warning", risk)
+        yield StatusNote("warning", risk)
     if changes := describe_harmless_changes(snapshot, situation.explanation.diagnosis):
-        yield Note("info", f"Changed manually: {changes}")
+        yield StatusNote("info", f"Changed manually: {changes}")
     doubts = explain_doubts(board, snapshot)
     for reason, subjects in doubts.items():
-        yield Note("unknown", describe_doubt(reason, subjects))
+        yield StatusNote("unknown", describe_doubt(reason, subjects))
     untested = list(health.untested)
     has_heights = any(figures.height is not None for figures in snapshot.ledgers)
     if list_ledger_lines(snapshot)[0].facts.get("sync") == "untested" and not has_heights:
@@ -71,10 +71,10 @@ def list_notes(snapshot: Snapshot, situation: Situation, board: Board, *, wide: 
     if not snapshot.checks and not doubts and situation.state.is_about_ledger:
         untested.append("the addresses, because no checks were run")
     if untested:
-        yield Note("unknown", f"Not tested: {'; '.join(untested)}")
+        yield StatusNote("unknown", f"Not tested: {'; '.join(untested)}")
     for check in snapshot.checks:
         if (check.id, check.status) == ("ledger-organizations", "skipped"):
-            yield Note("unknown", f"Not checked: {check.summary.rstrip('.')}.")
+            yield StatusNote("unknown", f"Not checked: {check.summary.rstrip('.')}.")
 
 
 def _describe_node_losses(losses: Sequence[FatalLoss], *, wide: bool) -> str:
