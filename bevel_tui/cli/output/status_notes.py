@@ -41,6 +41,7 @@ def list_reasons(snapshot: Snapshot, situation: Situation, board: Board) -> Iter
     faults = situation.explanation.faults
     has_unknown_clients = "unknown" in situation.clients.values()
     is_explained = bool(faults) and (health.answer != "unknown" or has_unknown_clients)
+    is_explained = is_explained or (health.is_asking and has_unknown_clients)
     is_expected = situation.state.name == "running" or (situation.state.is_unfinished and health.answer != "yes")
     if not is_explained and not is_expected and health.reason not in explain_doubts(board, snapshot):
         if health.reason:
