@@ -1,4 +1,4 @@
-"""What the drawing of a deployment on eight clusters costs, as a share of one core (aim: less than 5 %).
+"""What the board of a deployment on eight clusters costs, as a share of one core (aim: less than 5 %).
 
     .venv/bin/python benchmarks/drawing.py
 
@@ -21,18 +21,18 @@ from bevel_tui.records import events
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.deployment.run_screen import REDRAW_EVERY
-from bevel_tui.ui.widgets.network_map import NetworkMap
-from bevel_tui.views.deployment.run_drawing import describe_run
+from bevel_tui.ui.widgets.board_view import BoardView
+from bevel_tui.views.board.deployment import build_run_board
 from bevel_tui.views.state import RunView
 
 CLUSTERS = 8
 
 
-class MapScreen(BaseScreen):
-    """Only the drawing."""
+class BoardScreen(BaseScreen):
+    """Only the board."""
 
     def body(self) -> ComposeResult:
-        yield NetworkMap()
+        yield BoardView()
 
 
 def play_run() -> Iterator[events.AnyEvent]:
@@ -55,15 +55,15 @@ def play_run() -> Iterator[events.AnyEvent]:
 
 async def measure(size: tuple[int, int]) -> None:
     """Print the time of one look, and its share of a core."""
-    app = BevelApp(MapScreen())
+    app = BevelApp(BoardScreen())
     view = RunView()
     run = list(play_run())
     async with app.run_test(size=size):
-        drawing = app.screen.query_one(NetworkMap)
+        drawing = app.screen.query_one(BoardView)
         began = time.process_time()
         for event in run:
             view.apply(event)
-            drawing.show_drawing(describe_run(view), size[1] // 2)
+            drawing.show_board(build_run_board(view), size[1] // 2)
             drawing.render_lines(drawing.size.region)
         seconds = (time.process_time() - began) / len(run)
     print(

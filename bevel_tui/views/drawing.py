@@ -1,8 +1,8 @@
 """Draw a network, with a box for each cluster (its organizations, nodes and gateway) and the links between clusters.
 
-The wizard, the run screen, the dashboard and the report each describe their network as a `Drawing` (see
-`network_drawings`) and share this layout, which picks the most detailed form that fits the canvas. Every colour is
-paired with a symbol that has the same meaning.
+The wizard and the report each describe their network as a `Drawing` (see `network_drawings` and `run_drawing`) and
+share this layout, which picks the most detailed form that fits the canvas. Every colour is paired with a symbol
+that has the same meaning.
 """
 
 from __future__ import annotations
@@ -54,14 +54,11 @@ _WORST_FIRST = (
 #: the minimum and maximum width of a box, in cells
 _NARROWEST = 18
 _WIDEST = 48
-#: the gap between two boxes in cells, and the pair of arrows that fits each gap
+#: the gap between two boxes in cells, and the pair of arrows that fits it
 _LONG_ARROWS = 9
-_SHORT_ARROWS = 4
-_ARROW_FORMS = {_LONG_ARROWS: (" ──{}───▶ ", " ◀───{}── "), _SHORT_ARROWS: ("─{}─▶", "◀─{}─")}
+_ARROW_FORMS = (" ──{}───▶ ", " ◀───{}── ")
 #: the minimum inner width of a box for showing the organizations' notes
 _NOTES_FROM = 24
-#: the width that a box needs for a topic and its note, such as a domain
-_TOPIC_BOX = 36
 #: the gap between clusters that are drawn as plain names
 _GAP = 2
 #: what the loss of a cluster does, from the longest wording to the shortest
@@ -85,16 +82,6 @@ class DrawnNode(NamedTuple):
 
     role: str
     state: str = PLANNED
-
-
-class Phase(NamedTuple):
-    """A user-facing phase of a deployment, such as ``DNS``. Tables show `short_note` instead of `note`."""
-
-    title: str
-    state: str
-    note: str = ""
-    nodes: tuple[DrawnNode, ...] = ()
-    short_note: str = ""
 
 
 class DrawingPart(NamedTuple):
@@ -129,7 +116,6 @@ class ClusterBox:
     gateway: str = ""
     gateway_state: str = PLANNED
     domain: str = ""
-    phases: tuple[Phase, ...] = ()
     domain_state: str = PLANNED
     if_lost: str = ""
 
@@ -138,24 +124,17 @@ class ClusterBox:
         """The nodes of all organizations in the cluster."""
         return [node for organization in self.organizations for node in organization.nodes]
 
-    @property
-    def owners(self) -> str:
-        """The names of the cluster's organizations, separated by commas."""
-        return ", ".join(organization.name for organization in self.organizations)
-
 
 @dataclass(frozen=True, slots=True)
 class Drawing:
     """A description of a network to draw.
 
-    `links` maps (from, to) cluster names to the state of each tested connection. `topics` lists the titles of all
-    phases, in order. A drawing with topics is rendered as a table if its boxes do not fit.
+    `links` maps (from, to) cluster names to the state of each tested connection.
     """
 
     clusters: tuple[ClusterBox, ...] = ()
     links: Mapping[tuple[str, str], str] = field(default_factory=dict)
     facts: tuple[str, ...] = ()
-    topics: tuple[str, ...] = ()
     fills_width: bool = False
     #: a sentence that sums up the clusters' `if_lost`, which the wizard shows below the boxes
     verdict: Line = ()
@@ -214,6 +193,8 @@ def name_role(release: str, organization: str) -> str:
     """Derive a node's role from its release name, such as ``member`` from ``member-carrier-1`` or ``peer`` from
     ``peer0``.
     """
+    if release.endswith("-p2p"):
+        return "p2p"
     if organization:
         release = re.sub(rf"(^|-){re.escape(organization)}(?=-|$|console)", "", release)
     words = [word for word in re.split(r"[-0-9]+", release) if word]
@@ -228,8 +209,6 @@ def draw(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None = None) 
     """
     if not drawing.clusters:
         return RenderedDrawing([], {})
-    if drawing.topics:
-        return _draw_topics(drawing, canvas, selected)
     # without arrows, only a caption can show a broken link
     reserved = bool(drawing.broken_links) and not _measure_arrows(drawing, canvas.width)
     for detail in _Detail:
@@ -251,16 +230,6 @@ def _list_entrance_causes(drawing: Drawing, canvas: Canvas) -> list[Line]:
             if state in _HIGHLIGHTS:
                 spans += [*_draw_label(state, f"{box.name}'s {part}", ""), (" ", "")]
     return [canvas.fit(*spans)] if spans else []
-
-
-def _draw_topics(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> RenderedDrawing:
-    """Draw boxes if they fit side by side, or a table otherwise. Broken links without an arrow are listed below."""
-    if canvas.unicode and len(drawing.clusters) * (_TOPIC_BOX + 1) <= canvas.width:
-        picture = _draw_boxes(drawing, canvas.width, _Detail.TOTALS, selected)
-        picture.lines.extend(_list_broken_links(drawing, canvas) if len(drawing.clusters) > 2 else ())
-        if len(picture.lines) <= canvas.height:
-            return picture
-    return _draw_table(drawing, canvas, selected)
 
 
 def _list_broken_links(drawing: Drawing, canvas: Canvas) -> list[Line]:
@@ -289,49 +258,8 @@ def _describe_isolation(drawing: Drawing) -> str:
 
 
 def _measure_arrows(drawing: Drawing, width: int) -> int:
-    """Return the width of the arrows between two boxes, or 0 for none.
-
-    Boxes with topics only get arrows if a link is broken.
-    """
-    if len(drawing.clusters) != 2 or width < 2 * _NARROWEST + _LONG_ARROWS:
-        return 0
-    if drawing.topics and not drawing.broken_links:
-        return 0
-    return _SHORT_ARROWS if drawing.topics and width < 3 * _TOPIC_BOX else _LONG_ARROWS
-
-
-def _draw_table(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> RenderedDrawing:
-    """Draw a table with a row per cluster and a column per topic. If not all rows fit, keep the most urgent ones."""
-    clusters = list(drawing.clusters)
-    if len(clusters) >= canvas.height:
-        clusters.sort(key=lambda cluster: _WORST_FIRST.index(find_worst([cluster.state])))
-        clusters = clusters[: max(1, canvas.height - 2)]
-    cells = [_list_cells(cluster, canvas) for cluster in clusters]
-    widths = {title: max(len(title), *(len(row.get(title, ("",))[0]) for row in cells)) for title in drawing.topics}
-    name_width = min(20, max(cell_len(cluster.name) for cluster in clusters))
-    gap = " " * max(1, min(4, (canvas.width - name_width - 2 - sum(widths.values())) // len(widths)))
-    titles = " " * (name_width + 2) + "".join(gap + title.ljust(width) for title, width in widths.items())
-    has_names = canvas.width - len(titles) >= 18
-    lines = [canvas.fit((f"{titles}{gap}Organizations" if has_names else titles, "dim"))]
-    places = {}
-    for cluster, row in zip(clusters, cells, strict=True):
-        spans = [canvas.sign(cluster.state), (canvas.column(cluster.name, name_width), _style_name(cluster, selected))]
-        for title, width in widths.items():
-            text, kind = row.get(title, ("n/a", "dim"))
-            spans.append((gap + text.ljust(width), kind))
-        if has_names:
-            spans.append((gap + cluster.owners, "dim"))
-        places[DrawingPart(cluster.name)] = (range(len(lines), len(lines) + 1), range(canvas.width))
-        lines.append(canvas.fit(*spans))
-    hidden = len(drawing.clusters) - len(clusters)
-    if hidden:
-        lines.append(canvas.fit((f"  and {plural(hidden, 'more cluster')}", "dim")))
-    lines += _list_broken_links(drawing, canvas) or [()]
-    return RenderedDrawing(lines[: canvas.height], places)
-
-
-def _list_cells(cluster: ClusterBox, canvas: Canvas) -> dict[str, Span]:
-    return {p.title: ((canvas.sign(p.state)[0] + p.short_note).rstrip(), style(p.state)) for p in cluster.phases}
+    """Return the width of the arrows between two boxes, or 0 for none."""
+    return _LONG_ARROWS if len(drawing.clusters) == 2 and width >= 2 * _NARROWEST + _LONG_ARROWS else 0
 
 
 def _style_name(cluster: ClusterBox, selected: DrawingPart | None) -> str:
@@ -345,7 +273,7 @@ def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: Drawing
     gap = columns[1].start - columns[0].stop if columns[1:] else 0
     for start in range(0, len(drawing.clusters), len(columns)):
         row = drawing.clusters[start : start + len(columns)]
-        contents = [_list_content(drawing, cluster, inner, detail, selected) for cluster in row]
+        contents = [_list_content(cluster, inner, detail, selected) for cluster in row]
         height = max(map(len, contents)) + 2
         boxes = []
         lines = range(len(picture.lines), len(picture.lines) + height)
@@ -367,8 +295,6 @@ def _place_boxes(drawing: Drawing, width: int) -> list[range]:
     row_count = math.ceil(count / max(1, (width + gap) // (_NARROWEST + gap)))
     per_row = math.ceil(count / row_count)
     box_width = min(width if drawing.fills_width else _WIDEST, (width - gap * (per_row - 1)) // per_row)
-    if drawing.topics and per_row > 1:  # align the last box with the right edge of the frames below
-        gap = (width - per_row * box_width) // (per_row - 1)
     left = max(0, (width - per_row * box_width - gap * (per_row - 1)) // 2)
     starts = (left + index * (box_width + gap) for index in range(per_row))
     return [range(start, start + box_width) for start in starts]
@@ -396,9 +322,6 @@ def _frame_box(cluster: ClusterBox, content: Sequence[_Inner], canvas: Canvas, n
     label = Canvas(canvas.width - 6)
     edge = _EDGES.get(cluster.state, "dim")
     title = label.fit(*_draw_label(cluster.state, cluster.name, name_style))
-    if cluster.phases:  # the lines show the state, and a bright frame would be mistaken for focus
-        edge = "cyan" if name_style == "match" else "dim"
-        title = label.fit(*title, (f"  {cluster.owners}".rstrip(), "dim"))
     lines = [line for line, _ in content] + [()] * (canvas.height - 2 - len(content))
     if cluster.if_lost:
         return draw_frame(lines, canvas, title, edge=edge, note=cluster.domain, foot=_draw_loss(cluster.if_lost, label))
@@ -426,11 +349,7 @@ def _draw_gateway(cluster: ClusterBox, canvas: Canvas) -> Line:
     return canvas.fit(*(domain if is_at_fault else gateway))  # a truncated domain is useless
 
 
-def _list_content(
-    drawing: Drawing, cluster: ClusterBox, canvas: Canvas, detail: _Detail, selected: DrawingPart | None
-) -> list[_Inner]:
-    if drawing.topics:
-        return [(line, None) for line in _list_phases(cluster, drawing.topics, canvas)]
+def _list_content(cluster: ClusterBox, canvas: Canvas, detail: _Detail, selected: DrawingPart | None) -> list[_Inner]:
     if detail is _Detail.TOTALS:
         count = plural(len(cluster.organizations), "org")
         culprit = next((box for box in cluster.organizations if box.state in _HIGHLIGHTS), None)
@@ -452,24 +371,6 @@ def _draw_organization(box: OrganizationBox, canvas: Canvas, detail: _Detail, is
         return [_spread(canvas, name, _draw_nodes(box.nodes, canvas.width // 2))]
     has_room = max(_NOTES_FROM, cell_len(box.name) + len(box.note) + 3) <= canvas.width
     return [_spread(canvas, name, ((box.note, "dim"),) if has_room else ()), *_draw_roles(box.nodes, canvas, detail)]
-
-
-def _list_phases(cluster: ClusterBox, topics: Sequence[str], canvas: Canvas) -> list[Line]:
-    """Draw a line for every topic, even if the cluster does not have it, so that the lines of all boxes align."""
-    phases = {phase.title: phase for phase in cluster.phases}
-    width = max(9, *map(len, topics)) + 2
-    lines = []
-    for title in topics:
-        phase = phases.get(title)
-        if phase is None:
-            lines.append(canvas.fit((f"  {title:<{width}}none here", "dim")))
-            continue
-        emphasis = style(phase.state) if phase.state in ("failed", "warning", PLANNED) else ""
-        words = (draw_sign(phase.state), (title.ljust(width), emphasis), (phase.note, emphasis or "dim"))
-        room = canvas.width - measure(words) - 2
-        nodes = _draw_nodes(phase.nodes, room) if len(phase.nodes) <= room else ()
-        lines.append(canvas.fit(*words, "  " if nodes else "", *nodes))
-    return lines
 
 
 def _draw_roles(nodes: Sequence[DrawnNode], canvas: Canvas, detail: _Detail) -> list[Line]:
@@ -522,7 +423,7 @@ def _draw_arrows(drawing: Drawing, canvas: Canvas, arrow_width: int) -> list[Lin
     if states == (None, None):
         lines[top] = ((" ◀┄┄┄┄┄▶ ", "dim"),)
         return lines
-    for line, state, form in zip((top, top + 1), states, _ARROW_FORMS[arrow_width], strict=True):
+    for line, state, form in zip((top, top + 1), states, _ARROW_FORMS, strict=True):
         arrow = form.format("─" if state in (None, CONNECTED) else glyph(str(state)))
         arrow = arrow if state else arrow.replace("─", "┄")
         lines[line] = ((arrow.ljust(canvas.width), style(state or "") or "dim"),)

@@ -146,6 +146,18 @@ def stalled() -> list[ev.AnyEvent]:
     return [*events, stall]
 
 
+def fail_last_of(count: int) -> list[ev.AnyEvent]:
+    """Clusters with one validator each, all of which are starting. The last one fails."""
+    node = {"kind": "release", "release": "validator-1", "is_node": True}
+    steps = [ev.PlannedStep(id=f"v{n}", cluster=f"cluster-{n}", organization=f"org-{n}", **node) for n in range(count)]
+    clusters = tuple(step.cluster for step in steps)
+    return [
+        ev.RunStarted(time=T0, network="n", plan="p", platform="besu", clusters=clusters, steps=tuple(steps)),
+        *(ev.StepStarted(time=T0, step=step.id, kind="release", cluster=step.cluster) for step in steps),
+        ev.StepFinished(time=T0, step=steps[-1].id, kind="release", cluster=clusters[-1], outcome="failed", reason="boom"),
+    ]
+
+
 def building() -> list[ev.AnyEvent]:
     events = take_events_until(load_recording("besu-haproxy"), "run-started")
     there = {"time": events[-1].time, "step": "east/image of chaincode cars", "cluster": "east"}

@@ -17,6 +17,7 @@ from bevel_tui.ui.deployment.reachability_screen import ReachScreen
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.deployment.run_tree import RunTree
 from bevel_tui.ui.deployment.session import Deployment
+from bevel_tui.ui.widgets.board_view import BoardView
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.lines import Lines
@@ -32,6 +33,7 @@ from tests.ui.deploy_states import (
     DeployScreenDriver,
     Home,
     blocked,
+    fail_last_of,
     held,
     load_sample_run,
     retrying,
@@ -69,10 +71,15 @@ async def test_every_state_at_every_size(state, size, snapshot):
 
 
 @pytest.mark.parametrize("size", SIZES_WITH_WIDE_REPEATED, ids=lambda s: f"{s[0]}x{s[1]}")
-async def test_a_part_of_the_drawing_opens_its_steps(size, snapshot):
+async def test_a_cell_of_the_board_opens_its_steps(size, snapshot):
     async with DeployScreenDriver(STATES["running"](), size) as shown:
-        await shown.press("right", "enter")
-        assert shown.screen.query_one(RunTree).chosen.key == "c/west"
+        tree = shown.screen.query_one(RunTree)
+        await shown.press("down", "enter")
+        assert tree.chosen.key == "o/west/carrier"
+        await shown.press("s", "right", "enter")
+        assert (tree.chosen.step.cluster, tree.chosen.step.chart, tree.chosen.step.state) == ("west", "haproxy-ingress", "running")
+        await shown.press("s", "left", "left", "enter")
+        assert tree.chosen.key == "c/west"
         snapshot(shown.pilot, "deploy-steps")
         await shown.press("s")
         assert not shown.screen.query_one(RunTree).region.area
@@ -88,12 +95,12 @@ async def test_held_run_goes_on_only_after_a_confirmation():
 
 async def test_pause_retry_and_time_reach_the_run():
     async with DeployScreenDriver(held(), (120, 40)) as shown:
-        assert "ACTION NEEDED" in shown.text
+        assert "fix the cause below, then retry" in shown.text
         await shown.press("t")
         orders = [(order.what, order.step) for order in await ordered(shown)]
         assert orders == [("retry", f"east/{ORG}/validator-1")]
         await shown.tell(ev.StepRequeued(time=T0 + 50, step=f"east/{ORG}/validator-1", cluster="east"), ev.RunHeld(time=T0 + 50))  # fmt: skip
-        assert "ACTION NEEDED" not in shown.text
+        assert "fix the cause below, then retry" not in shown.text
         assert not shown.screen.check_action("retry", ())
         await shown.press("p")
         await shown.press("p")
@@ -245,9 +252,25 @@ async def test_a_retried_link_shows_until_it_passes():
 
 
 @pytest.mark.parametrize(("events", "size"), [(retrying, (80, 24)), (blocked, (140, 40)), (blocked, (70, 24))])
-async def test_the_drawing_marks_a_broken_link(events, size):
+async def test_the_board_marks_a_broken_link(events, size):
     async with DeployScreenDriver(events(), size) as shown:
-        assert re.search("◀─+✗|✗ no connection: west → east", shown.text)
+        assert shown.screen.query_one(BoardView).selected == ("carrier", "LINKS")
+        assert re.search(r"west .*\[[✗!] 1\]", shown.text)
+        assert re.search(f"[✗!] 1  {BLOCKED.summary}", shown.text)
+
+
+async def test_enter_opens_the_step_that_has_failed():
+    async with DeployScreenDriver(held(), (80, 24)) as shown:
+        await shown.press("enter")
+        assert shown.screen.query_one(RunTree).chosen.key == f"s/east/{ORG}/validator-1"
+
+
+@pytest.mark.parametrize("size", [(80, 24), (200, 50)])
+async def test_the_cause_among_twenty_clusters_is_visible(size):
+    async with DeployScreenDriver(fail_last_of(20), size) as shown:
+        assert re.search(r"cluster-19 +org-19 .*\[✗ 1\]", shown.text)
+        assert "✗ 1  boom" in shown.text
+        assert not any(is_too_wide(lines) for lines in shown.app.screen.query(Lines) if lines.region.area)
 
 
 async def test_with_tokens_the_last_screen_offers_connect():
@@ -396,7 +419,7 @@ async def test_a_result_is_dated_after_the_dashboard_and_skipped_after_another_r
             network=api.load("besu-haproxy"), options=api.RunOptions(), watch=lambda app: app.push_screen(Dashboard())
         )
         await shown.press("w", "escape")
-        assert "RESULT OF" in shown.text and "HEALTHY" not in shown.text
+        assert re.search(r"i Result of [\d:]+ The network is deployed", shown.text)
 
         await shown.press("w")
         dashboard, later = app.screen, ReplayedSession(shown.events)

@@ -21,6 +21,7 @@ from bevel_tui.ui.deployment.reachability_screen import ReachScreen
 from bevel_tui.ui.deployment.run_tree import RunTree
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.views.deployment.endpoint_commands import call
+from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.state import RunView
 from tests.ui.deploy_user import DeployScreenUser
 from tests.ui.snapshot import run_app
@@ -84,7 +85,8 @@ async def test_what_breaks_is_mended_tried_again_and_reached(tmp_path: Path) -> 
         await ann.press_keys("p")
         await ann.wait_for_state(run, lambda view: not view.paused)
         # the missing image is reported, and the run is held for the user
-        await ann.wait_for_text("POD-IMG-NOTFOUND")
+        await ann.wait_for_text("✗ 1")
+        assert [problem.code for problem in list_run_problems(run.view)] == ["POD-IMG-NOTFOUND"]
         await ann.wait_for_state(run, lambda view: view.held)
         (failed,) = run.view.held
         await ann.wait_for_text("then retry")
@@ -113,7 +115,8 @@ async def test_cancelling_keeps_or_removes_the_objects_of_the_run(tmp_path: Path
         world, servers = cast("SandboxRuntime", clusters.runtime).world, cast("Any", clusters.clusters)
         cpu = await activate_fault(world, servers, "no-cpu:*validator-1*")
         first = await ann.deploys("tiny.yaml", clusters.kubeconfig)
-        await ann.wait_for_text("POD-SCHED-CPU")
+        await ann.wait_for_text("✗ 1")
+        assert [problem.code for problem in list_run_problems(first.view)] == ["POD-SCHED-CPU"]
         assert state(validator)(first.view) == "running"  # the cause is told while it still waits
         await ann.select_step(first, validator)
         before = first.view.steps[validator].budget

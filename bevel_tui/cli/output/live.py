@@ -1,4 +1,4 @@
-"""The live terminal view of a run. It shows the same status, diagram and problems as the TUI, but takes no input.
+"""The live terminal view of a run. It shows the same verdict, board and causes as the TUI, but takes no input.
 
 It draws on the event loop, where the state changes, and at most once per tick to avoid flicker. `frame` turns a
 `RunView`, a time and a size into lines that fit the terminal.
@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from rich.console import Console
 from rich.text import Text
@@ -16,42 +18,48 @@ from bevel_tui.cli.output.colours import adapt_style
 from bevel_tui.cli.output.renderer import Renderer
 from bevel_tui.cli.output.transient_lines import TransientLines
 from bevel_tui.records.events import REMOVAL_LISTED, AnyEvent, Notice, RunFinished
-from bevel_tui.text.display.state_labels import Line, clean
+from bevel_tui.text.display.state_labels import Line, clean, plural
 from bevel_tui.text.display.text_width import Canvas, wrap, wrap_text
-from bevel_tui.views.deployment.run_activity import draw_activity
-from bevel_tui.views.deployment.run_drawing import describe_run
-from bevel_tui.views.deployment.run_problems import draw_action_items
-from bevel_tui.views.deployment.run_progress import draw_progress
-from bevel_tui.views.deployment.run_stalls import HOLD_NOTE, IGNORE_OPTION
-from bevel_tui.views.drawing import draw
+from bevel_tui.views.board.deployment import build_run_board
+from bevel_tui.views.board.layout import draw_board, draw_verdict
+from bevel_tui.views.board.model import Board
+from bevel_tui.views.deployment.run_attention import draw_action_items, draw_progress
 from bevel_tui.views.state import RunView
 
-#: Size limits on large terminals: the width in cells, and the height of the step table in lines.
+if TYPE_CHECKING:
+    from bevel_tui.records.network import Network
+
+#: the width limit on large terminals, in cells
 _MAX_WIDTH = 110
-_MAX_STEP_LINES = 11
+#: which rows stay if the board is too tall
+_ROW_RANKS = {"cause": 0, "warning": 1, "unknown": 2, "affected": 2, "running": 3}
 
 
-def frame(view: RunView, now: float, canvas: Canvas) -> list[Line]:
-    """Return the lines of the view, giving space first to required user actions, then the diagram, then the steps."""
+def frame(view: RunView, now: float, canvas: Canvas, network: Network | None = None) -> list[Line]:
+    """Return the lines of the view. On a short terminal, the board gives way to what the user has to do."""
     if canvas.height < 1 or canvas.width < 1:
         return []
-    width = min(canvas.width, _MAX_WIDTH)
+    inner = Canvas(min(canvas.width, _MAX_WIDTH), 0, canvas.unicode)  # a height of 0 omits the evidence
+    board = build_run_board(view, network, now)
+    notes = ("simulated",) if view.simulated else ()
+    lines = draw_verdict(board.verdict._replace(facts=(*notes, *board.verdict.facts)), inner)
+    needs = draw_action_items(view, inner, now)
+    if view.list_holding_steps() and view.finished is None:
+        needs += [(), *wrap(inner, "  Ctrl+C is safe. To go on anyway, deploy with --ignore-links.")]
+    below = [line for part in (draw_progress(view, now, inner), needs) if part for line in ((), *part)]
+    rows = _draw_urgent_rows(board, replace(inner, height=canvas.height - len(lines) - len(below) - 1))
+    lines += [(), *rows, *below] if rows else below
+    return [inner.fit(*line) for line in lines[: canvas.height]]
 
-    def within(height: int) -> Canvas:
-        return Canvas(width, height, canvas.unicode)
 
-    subject = f"{view.command} {view.network}" + (f" ({view.platform})" if view.platform else "")
-    lines = [canvas.fit(("bevel-tui ", "bold"), subject, ("  simulated" if view.simulated else "", "yellow"))]
-    lines += draw_progress(view, now, within(2))
-    needs = draw_action_items(view, within(0), now)
-    if view.list_holding_steps():
-        needs = [*wrap(within(0), f"{HOLD_NOTE} {IGNORE_OPTION}"), *needs]
-    room = canvas.height - len(lines) - max(len(needs), 3)
-    if room >= 2:
-        lines += draw(describe_run(view), within(room)).lines
-    lines += needs
-    lines += draw_activity(view, now, within(min(_MAX_STEP_LINES, canvas.height - len(lines))))
-    return [within(1).fit(*line) for line in lines[: canvas.height]]
+def _draw_urgent_rows(board: Board, canvas: Canvas) -> list[Line]:
+    """Draw the board. If not all rows fit, draw the most urgent ones in their order, and count the others."""
+    if len(board.rows) < canvas.height:
+        return draw_board(board, canvas).lines
+    urgent = sorted(board.rows, key=lambda row: _ROW_RANKS.get(row.state or "", 4))[: max(0, canvas.height - 2)]
+    lines = draw_board(replace(board, rows=tuple(row for row in board.rows if row in urgent)), canvas).lines
+    others = plural(len(board.rows) - len(urgent), "more organization")
+    return [*lines, ((f"  and {others}", "dim"),)] if lines else []
 
 
 #: Redraw after this many seconds even without an event, to keep the timers current.
@@ -61,7 +69,8 @@ _REDRAW_INTERVAL = 1.0
 class LiveView(Renderer):
     """Draws a run on `console`, a terminal on stderr. Closing it erases the view, before the summary goes to stdout."""
 
-    def __init__(self, console: Console, *, unicode: bool = True) -> None:
+    def __init__(self, console: Console, *, unicode: bool = True, network: Network | None = None) -> None:
+        self._network = network
         self.view = RunView()
         self._console = console
         self._unicode = unicode
@@ -99,7 +108,7 @@ class LiveView(Renderer):
         # writing to the last line or column makes some terminals scroll or wrap
         canvas = Canvas(max(1, size.width - 1), max(1, size.height - 1), self._unicode)
         with contextlib.suppress(OSError):  # a deployment continues after its terminal was closed
-            self._live.show(text(frame(self.view, now, canvas)))
+            self._live.show(text(frame(self.view, now, canvas, self._network)))
 
 
 def text(lines: Sequence[Line]) -> Text:

@@ -22,10 +22,8 @@ from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.checks import ledger, ordered
 from bevel_tui.views.deployment.endpoint_commands import call, draw_connection_help
-from bevel_tui.views.deployment.run_drawing import describe_reachability
 from bevel_tui.views.deployment.run_panels import ledger_line
 from bevel_tui.views.deployment.run_problems import list_run_problems
-from bevel_tui.views.drawing import draw
 from bevel_tui.views.findings.problems import draw_problem
 from bevel_tui.views.hosts.link_details import summarize_grid
 from bevel_tui.views.hosts.link_grid import LinkGrid, build_run_grid
@@ -129,7 +127,7 @@ class ReachScreen(ReachabilityScreen):
     def redraw(self) -> None:
         """Redraw the screen if the state has changed."""
         view = self._checked.view
-        state = (id(view), view.revision, self.app.size, self.has_class("-tall"))
+        state = (id(view), view.revision, self.app.size)
         if not self.is_current or not self.is_mounted or state == self._drawn:
             return
         self._drawn = state
@@ -141,7 +139,7 @@ class ReachScreen(ReachabilityScreen):
             self.refresh_bindings()
 
     def draw_answer(self, canvas: Canvas, state: str, sentence: str) -> list[Line]:
-        """Render the overall result and the Ledger line, plus the network map if the terminal is large enough."""
+        """Render the overall result, the Ledger line and the first problem."""
         view = self._checked.view
         rows_by_origin = self.query_one(ReachabilityPanel).grid.rows_by_origin
         line = ledger(view.checks)
@@ -150,19 +148,11 @@ class ReachScreen(ReachabilityScreen):
             state, badge = _FAULT_BADGES.get(line.facts.get("answer", ""), (state, badge))
         has_failed = any(row.state == "failed" for rows in rows_by_origin.values() for row in rows)
         lines = draw_headline(canvas, state, sentence, badge=badge) + ledger_line(line, canvas, is_explained=has_failed)
-        for problem in list_run_problems(view)[:1]:  # the map marks the affected nodes
+        for problem in list_run_problems(view)[:1]:
             lines += draw_problem(problem, canvas, evidence=False)
         if not self.query_one(ReachabilityPanel).grid.has_blocked_link:  # a blocked link's fix needs the room
             lines += _count_started_nodes(view, canvas)
-        return lines + self._draw_links(canvas)
-
-    def _draw_links(self, canvas: Canvas) -> list[Line]:
-        view = self._checked.view
-        height = self.app.size.height
-        if self.has_class("-tall") and len(view.clusters) == 2:
-            drawing = describe_reachability(self.session.view, view.checks)
-            return [(), *draw(drawing, Canvas(canvas.width, max(5, height // 7))).lines]
-        return []
+        return lines
 
     # ------------------------------------------------------------ actions
 

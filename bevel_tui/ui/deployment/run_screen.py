@@ -1,4 +1,4 @@
-"""The deployment screen, which shows the network map or the step tree, any problems, and keys to control the run.
+"""The deployment screen, which shows the board or the step tree, any problems, and keys to control the run.
 
 The run itself is a `Session` owned by the application, which this screen polls up to ten times a second.
 """
@@ -21,6 +21,7 @@ from bevel_tui.api.contracts import has_contracts
 from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.state_labels import Line, clean
 from bevel_tui.text.display.text_width import Canvas
+from bevel_tui.text.display.time_formats import time_of_day
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.text.shell import quoted
 from bevel_tui.ui.activity import activity
@@ -31,18 +32,20 @@ from bevel_tui.ui.deployment.session import Deployment, Session, get_host
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.network_keys import bind_verb, list_verb_keys
 from bevel_tui.ui.palette import PaletteCommand
+from bevel_tui.ui.widgets.board_view import BoardView
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import DialogButton, ask_minutes, notify_errors, show_choice_dialog
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.widgets.tabs import TabbedLines, TabChosen
+from bevel_tui.views.board.deployment import build_run_board, find_cell_step
+from bevel_tui.views.board.layout import draw_verdict
+from bevel_tui.views.board.model import CLUSTER, ORGANIZATION, Board, CellAddress, Verdict
 from bevel_tui.views.deployment import run_panels, run_problems
 from bevel_tui.views.deployment.endpoint_commands import call
 from bevel_tui.views.deployment.open_items import choose_verb, draw_open_items
-from bevel_tui.views.deployment.run_activity import draw_activity, draw_recent_logs
-from bevel_tui.views.deployment.run_drawing import describe_run
+from bevel_tui.views.deployment.run_activity import draw_cluster_panels
+from bevel_tui.views.deployment.run_attention import draw_action_items, draw_progress
 from bevel_tui.views.deployment.run_problems import is_sandbox_creating_records, list_open_domains, write_sandbox_update
-from bevel_tui.views.deployment.run_progress import draw_past_result, draw_progress
 from bevel_tui.views.deployment.run_topics import qualify_step_name
 from bevel_tui.views.findings.problems import format_problem
 from bevel_tui.views.run_parts import BAD, StepView
@@ -71,11 +74,11 @@ _NEEDS_HELP = (
 _DETAIL_HELP = "Details of the selected row: 1 state, 2 events, 3 logs.\n\nJob logs remain available after Kubernetes deletes the pods."
 
 
-class _RunMap(NetworkMap):
-    """A map that leaves the footer to the keys that control the run."""
+class _RunBoard(BoardView):
+    """A board that leaves the footer to the keys that control the run."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
-        replace(binding, show=False) for binding in Binding.make_bindings(NetworkMap.BINDINGS)
+        replace(binding, show=False) for binding in Binding.make_bindings(BoardView.BINDINGS)
     ]
 
 
@@ -84,18 +87,21 @@ class DeployScreen(BaseScreen):
 
     heading = "Deploy"
     DEFAULT_CSS = """
-    DeployScreen #progress, DeployScreen #needs, DeployScreen #activity { padding: 0 0 0 1; background: $background; }
-    DeployScreen #progress { overflow-y: hidden; }
-    DeployScreen.-tall #progress { margin: 1 0; }
-    DeployScreen.-tall #map { margin-bottom: 1; }
+    DeployScreen #verdict, DeployScreen #progress, DeployScreen #needs, DeployScreen #activity {
+        padding: 0 0 0 1; background: $background;
+    }
+    DeployScreen #verdict, DeployScreen #progress { overflow-y: hidden; }
+    DeployScreen.-tall #verdict { margin-top: 1; }
+    DeployScreen #board { margin: 1 0; }
     DeployScreen #panels { layout: horizontal; height: 1fr; }
     DeployScreen #side, DeployScreen #activity { width: 1fr; height: 1fr; }
     DeployScreen #tree, DeployScreen #detail, DeployScreen #needs { display: none; height: 1fr; }
     DeployScreen.-needed #needs { display: block; }
+    DeployScreen.-needed #activity { margin-top: 1; }
     DeployScreen.-ended #activity, DeployScreen.-crowded #activity { display: none; }
 
     /* The step tree is beside the problems and details, or above them on a narrow terminal. */
-    DeployScreen.-steps #map, DeployScreen.-steps #activity { display: none; }
+    DeployScreen.-steps #board, DeployScreen.-steps #activity { display: none; }
     DeployScreen.-steps #tree { display: block; width: 11fr; margin-left: 1; }
     DeployScreen.-steps #side { width: 9fr; }
     DeployScreen.-steps #detail { display: block; margin: 0 1; }
@@ -129,7 +135,7 @@ class DeployScreen(BaseScreen):
             id="run.practise",
             tooltip="Break something in the simulated clusters, then repair it in the dashboard",
         ),
-        Binding("s", "steps", "Steps", id="run.steps", tooltip="Switch between the network map and the list of steps"),
+        Binding("s", "steps", "Steps", id="run.steps", tooltip="Switch between the board and the list of steps"),
         Binding("r", "reach", "Reachability", id="run.reach", tooltip="Show which hosts are reachable, and from where"),
         Binding("p", "pause", "Pause", id="run.pause", tooltip="Pause or resume the run"),
         Binding("x", "extend", "More time", id="run.extend", tooltip="Extend the time limit for the step or the run"),
@@ -154,6 +160,7 @@ class DeployScreen(BaseScreen):
         self._footer_state: tuple[object, ...] = ()
         self._next_redraw_at = 0.0
         self._known_runs = 0
+        self._first_cause: CellAddress | None = None
 
     @property
     def is_outdated(self) -> bool:
@@ -176,17 +183,18 @@ class DeployScreen(BaseScreen):
         return self._run
 
     def body(self) -> ComposeResult:
+        yield Lines(id="verdict", can_focus=False)
+        yield _RunBoard()
         yield Lines(id="progress", can_focus=False)
-        yield _RunMap()
         with Container(id="panels"):
             yield RunTree()
             with Vertical(id="side"):
                 yield with_help(Lines(id="needs"), f"\n\n{_NEEDS_HELP}")
-                yield with_help(Lines(id="activity"), "\n\nShows each running step with its latest event or log line.")
+                yield with_help(Lines(id="activity"), "\n\nShows each cluster's current and latest steps.")
                 yield with_help(TabbedLines(id="detail", classes="panel"), _DETAIL_HELP)
 
     def on_mount(self) -> None:
-        self.query_one(NetworkMap).focus()
+        self.query_one(BoardView).focus()
         if self.session.deployment is not None and self.session.deployment.destroy:
             self.heading = "Destroy"
         self._known_runs = len(get_host(self.app).sessions)
@@ -234,20 +242,18 @@ class DeployScreen(BaseScreen):
         tree.show_run(view, current_time)
         self.header.network = self.session.network
         self.header.simulated = bool(view.simulated)
-        progress = self.query_one("#progress", Lines)
-        purges = self.session.deployment is not None and self.session.deployment.options.purge_data
         canvas = Canvas(max(20, self.app.size.width - 2))
-        if self.session.is_past and view.finished is not None:
-            lines = draw_past_result(view, view.finished, canvas, self._zone)
-        else:
-            lines = draw_progress(view, current_time, canvas, has_badge=True, purges=purges)
-        progress.styles.height = len(lines)
-        progress.show(lines)
-        needed_lines = self._draw_action_items()
+        board = build_run_board(view, self.session.preset, current_time)
+        used_lines = self._show_fixed("#verdict", draw_verdict(self._date_verdict(board.verdict), canvas))
+        progress = draw_progress(view, current_time, canvas)
+        if progress:  # a steady height keeps the panels in place while slow steps come and go
+            progress = progress[:1] if self._shows_steps else [*progress, (), ()][:3]
+        used_lines += self._show_fixed("#progress", progress)
+        used_lines += self._draw_action_items()
         if self._shows_steps:
             self._draw_step()
         else:
-            self._draw_network(len(lines) + needed_lines)
+            self._draw_network(board, used_lines)
         has_dns_responses = any(domain.servers for domain in view.list_awaited_domains())  # the hint depends on this
         needs_records = bool(view.list_awaited_domains()) and not is_sandbox_creating_records(view, current_time)
         footer_state = (has_dns_responses, needs_records, *(self.check_action(action, ()) for action in _RUN_ACTIONS))
@@ -255,6 +261,20 @@ class DeployScreen(BaseScreen):
             self._footer_state = footer_state
             self.refresh_bindings()
             self._update_hint(needs_records=needs_records)
+
+    def _show_fixed(self, selector: str, lines: list[Line]) -> int:
+        """Show lines in a widget that is exactly as tall as they are, and return their number."""
+        widget = self.query_one(selector, Lines)
+        widget.styles.height = len(lines)
+        widget.show(lines)
+        return len(lines)
+
+    def _date_verdict(self, verdict: Verdict) -> Verdict:
+        """Add the time to the result of an earlier run, because the network may have changed since then."""
+        finished = self.session.view.finished
+        if finished is None or not self.session.is_past:
+            return verdict
+        return Verdict("info", f"Result of {time_of_day(finished.time, self._zone)}: {verdict.sentence}")
 
     def _update_hint(self, *, needs_records: bool) -> None:
         """Update the hint line to suggest the next key to press, if the run needs the user to act."""
@@ -270,7 +290,7 @@ class DeployScreen(BaseScreen):
             templates["back"] = "To resume, press {} and deploy again."
         keys = {action: self.get_key_label(action) for action in templates}
         hints = [templates[action].format(key) for action, key in keys.items() if key]
-        with_help(self.query_one(NetworkMap), f"{''.join(hints[:1])}\n\n{NetworkMap.help_text}")
+        with_help(self.query_one(BoardView), f"{''.join(hints[:1])}\n\n{BoardView.help_text}")
         self._show_hint(self.focused)
 
     def _draw_action_items(self) -> int:
@@ -281,7 +301,7 @@ class DeployScreen(BaseScreen):
         canvas = Canvas(
             width, 0 if self._shows_steps else self.app.size.height - 12
         )  # a height of 0 omits the evidence
-        problems = run_problems.draw_action_items(view, canvas, get_host(self.app).clock())
+        problems = draw_action_items(view, canvas, get_host(self.app).clock())
         result = run_panels.draw_result(
             view, canvas, example=self._build_example_call(), open_items=self._draw_open_items(canvas)
         )
@@ -304,7 +324,7 @@ class DeployScreen(BaseScreen):
         self.set_class(is_idle, "-ended")
         height = self.query_one("#side").size.height
         room = height * 3 // (5 if self._shows_steps else 4)
-        is_crowded = self.has_class("-low") and line_count > max(0, min(room, height - 3))
+        is_crowded = self.has_class("-low") and line_count > max(0, min(room, height - 4))
         self.set_class(is_crowded, "-crowded")
         is_sized_by_styles = self.has_class("-narrow") if self._shows_steps else is_idle or is_crowded
         self.query_one("#needs").styles.height = None if is_sized_by_styles else min(line_count, room)
@@ -323,21 +343,24 @@ class DeployScreen(BaseScreen):
         kubeconfig = self.session.deployed[1].kubeconfig if self.session.deployed else None
         return f"bevel-tui connect {view.network}" + (f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else "")
 
-    def _draw_network(self, used_lines: int) -> None:
-        """Draw the network map in the remaining lines, always allowing at least enough for a small table."""
+    def _draw_network(self, board: Board, used_lines: int) -> None:
+        """Draw the board in the remaining lines, but at least a few of its rows, and the clusters' panels below it."""
         view = self.session.view
         height = self.app.size.height
-        free = height - 3 - used_lines - (3 if self.has_class("-tall") else 0)
-        max_lines = max(min(len(view.clusters) + 1, 5), min(free, height // 2))
-        self.query_one(NetworkMap).show_drawing(describe_run(view), max_lines)
+        free = height - 5 - used_lines - self.has_class("-tall")
+        board_view = self.query_one(BoardView)
+        board_view.show_board(board, max(4, min(free, height * 3 // 5 - 4)))
+        first_cause = board.locate_cause(1)
+        if first_cause is not None and first_cause != self._first_cause:  # Enter then opens what has failed
+            board_view.select(first_cause)
+        self._first_cause = first_cause
         self.header.crumbs = ()
         step = self._get_selected_step()  # the most urgent one, unless the user has chosen another
         self.session.control.watched = step.id if step is not None else None
         activity = self.query_one("#activity", Lines)
         if activity.region.area:
             canvas = Canvas(activity.room, activity.content_region.height)
-            lines = draw_activity(view, get_host(self.app).clock(), canvas)
-            activity.show(lines + draw_recent_logs(view, Canvas(canvas.width, canvas.height - len(lines))))
+            activity.show(draw_cluster_panels(view, get_host(self.app).clock(), canvas))
 
     def action_steps(self) -> None:
         self._show_steps(not self._shows_steps)
@@ -347,13 +370,23 @@ class DeployScreen(BaseScreen):
             self.clear_filter()
             self._shows_steps = shows_steps
             self.set_class(shows_steps, "-steps")
-            self.set_focus(self.query_one(RunTree if shows_steps else NetworkMap))
+            self.set_focus(self.query_one(RunTree if shows_steps else BoardView))
         self.redraw()
 
-    def on_network_map_opened(self, event: NetworkMap.Opened) -> None:
-        """Show the steps for the cluster or organization that was opened in the map."""
-        cluster, organization, _ = event.part
-        self._go_to(f"o/{cluster}/{organization}" if organization else f"c/{cluster}")
+    def on_board_view_opened(self, event: BoardView.Opened) -> None:
+        """Show the most urgent step behind a cell, or else the steps of its organization or cluster."""
+        board = self.query_one(BoardView).board
+        if board is None:
+            return
+        organization, column = event.address
+        cluster = next(row.cluster for row in board.rows if row.organization == organization)
+        step = find_cell_step(self.session.view, board, event.address)
+        is_name = column in (CLUSTER, ORGANIZATION) and not board.find_cell(event.address).marks
+        self._go_to(f"c/{cluster}")
+        if step is not None and not is_name:
+            self._go_to(f"s/{step.id}")
+        elif column != CLUSTER:
+            self._go_to(f"o/{cluster}/{organization}")
 
     @property
     def _is_from_wizard(self) -> bool:

@@ -177,6 +177,13 @@ class Session:
         return self.view.network or (self.deployment.network.name if self.deployment is not None else "")
 
     @property
+    def preset(self) -> Network | None:
+        """The network that the run works on, or None while that is unknown."""
+        if self._used:
+            return self._used[-1][0]
+        return self.deployment.network if self.deployment is not None and not self.deployment.is_stored else None
+
+    @property
     def title(self) -> str:
         """A noun phrase for the run, such as ``deployment of demo``."""
         noun = {"deploy": "deployment", "destroy": "removal"}.get(self.view.command, self.view.command)

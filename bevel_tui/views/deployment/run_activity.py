@@ -1,22 +1,20 @@
-"""Show what a run is working on: each current step with its latest event or log line, and one line for the queue."""
+"""Show what a run is working on: its slowest step, and a small panel of steps for each cluster."""
 
 from __future__ import annotations
 
+import math
 import re
+from dataclasses import replace
 
 from bevel_tui.network.ledger.catch_up import describe_briefly
-from bevel_tui.text.display.state_labels import Line, plural, style, word
-from bevel_tui.text.display.text_width import Canvas, draw_frame
-from bevel_tui.text.display.time_formats import clock
+from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.text_width import Canvas, draw_frame, measure
+from bevel_tui.text.display.time_formats import format_period
+from bevel_tui.views.board.layout import draw_mark
+from bevel_tui.views.board.model import MarkState
 from bevel_tui.views.deployment.run_outline import name_problem
-from bevel_tui.views.deployment.run_topics import (
-    assign_topics,
-    name_step,
-    name_topic,
-    order_titles,
-    qualify_step_name,
-)
-from bevel_tui.views.run_parts import BAD, StepView
+from bevel_tui.views.deployment.run_topics import name_step, qualify_step_name
+from bevel_tui.views.run_parts import BAD, DONE, ClusterProgress, StepView
 from bevel_tui.views.state import RunView
 
 #: what a release is for: the end of its chart's name, a pattern for its own name, and the words, which can use the
@@ -46,34 +44,60 @@ _PURPOSES = (
     ("-ingress", r".*", "gateway"),
     ("edge-stack", r".*", "gateway"),
 )
-#: if a step's latest line has fewer cells than this, it moves to a line of its own while the panel has room
-_MIN_LATEST_WIDTH = 45
-_MIN_LOG_LINES = 6
+_PANEL_MARKS: dict[str, MarkState] = {"running": "running", **dict.fromkeys(DONE, "ok"), **dict.fromkeys(BAD, "cause")}
+#: seconds after which a step is slow enough to be named
+_SLOW_SECONDS = 5.0
+_MIN_PANEL_WIDTH = 25
+_MAX_PANEL_STEPS = 4
 
 
-def draw_activity(view: RunView, now: float, canvas: Canvas) -> list[Line]:
-    """Draw a frame with the failed and running steps, and the queue. Return no lines if nothing fits."""
-    inner = Canvas(canvas.width - 4, canvas.height - 2, canvas.unicode)
-    current = [step for step in view.list_steps("running", *BAD) if not _is_queued(view, step)]
-    current.sort(key=lambda step: (step.state not in BAD, not step.findings, not step.is_node, step.cluster))
-    queue = _draw_queue(view, inner) if inner.height > bool(current) else []
-    room = max(0, inner.height - len(queue))
-    lines = _draw_steps(view, current[:room], now, Canvas(inner.width, room, canvas.unicode)) + queue
-    note = f"{len(current) - room} more" if len(current) > room else ""
-    return draw_frame(lines, canvas, [("Now", "bold")], note=note) if lines else []
-
-
-def draw_recent_logs(view: RunView, canvas: Canvas) -> list[Line]:
-    """Draw the run's latest log lines if there is room. Lines that explain a failure are shown with their problem."""
-    inner = Canvas(canvas.width - 4, canvas.height - 2)
-    if inner.height < _MIN_LOG_LINES:
+def draw_slow_step(view: RunView, now: float, canvas: Canvas) -> list[Line]:
+    """Draw the step that has been running longest, with what it waits for, unless another text describes that wait."""
+    steps = [step for step in view.list_steps("running") if not _is_queued(view, step)]
+    # A link test only runs alongside the steps that take the time.
+    step = max(steps, key=lambda step: (step.kind not in ("links", "check"), step.elapsed(now)), default=None)
+    if step is None or step.elapsed(now) < _SLOW_SECONDS or view.list_stalled_steps() or view.list_awaited_domains():
         return []
-    entries = [line for line in view.logs if line.about == "output" and line.step and line.text.strip()]
-    lines = []
-    for entry in entries[-inner.height :]:
-        name = inner.column(name_work(view, view.steps[str(entry.step)]), min(36, inner.width // 3))
-        lines.append(inner.fit((f"{name}  ", "dim"), entry.text))
-    return draw_frame(lines, canvas, [("Logs", "bold")]) if lines else []
+    head = canvas.fit((f"  {step.cluster}  ", "dim"), name_work(view, step))
+    time = f" ({format_period(step.elapsed(now))})"
+    width = canvas.width - measure(head) - len(time) - 2
+    latest = _cut_words(_describe_latest(view, step, width), width, canvas)
+    return [canvas.fit(*head, f": {latest}" if latest else "", (time, "dim"))]
+
+
+def draw_cluster_panels(view: RunView, now: float, canvas: Canvas) -> list[Line]:
+    """Draw a frame for each cluster that has steps, side by side, with its current steps and then its latest ones."""
+    clusters = [cluster for cluster in view.clusters.values() if cluster.name and cluster.organizations]
+    if not clusters:
+        return []
+    row_count = math.ceil(len(clusters) / max(1, (canvas.width + 1) // (_MIN_PANEL_WIDTH + 1)))
+    per_row = math.ceil(len(clusters) / row_count)
+    height = max(1, min(_MAX_PANEL_STEPS, canvas.height // row_count - 2))
+    inner = Canvas((canvas.width + 1) // per_row - 5, height, canvas.unicode)
+    lines: list[Line] = []
+    for start in range(0, len(clusters), per_row):
+        panels = [_draw_panel(view, cluster, now, inner) for cluster in clusters[start : start + per_row]]
+        for parts in zip(*panels, strict=True):
+            lines.append(tuple(span for part in parts for span in ((" ", ""), *part))[1:])
+    return lines
+
+
+def _draw_panel(view: RunView, cluster: ClusterProgress, now: float, inner: Canvas) -> list[Line]:
+    steps = [step for step in cluster.steps if step.started is not None and not _is_queued(view, step)]
+    steps.sort(key=lambda step: (step.state not in BAD, step.ended, -(step.finished or 0.0), not step.is_node))
+    owners = [name for name in cluster.organizations if name]
+    lines: list[Line] = []
+    for step in steps[: inner.height]:
+        name = name_work(view, step)
+        if len(owners) == 1:  # the board says whose cluster it is
+            name = re.sub(rf"^{re.escape(owners[0])}(/|'s | )", "", name)
+        time = f" {format_period(step.elapsed(now))}"
+        width = max(1, inner.width - 2 - len(time))
+        state = "warning" if step.has_findings else _PANEL_MARKS.get(step.state, "stopped")
+        text = inner.column(_cut_words(name, width, inner), width)
+        lines.append(inner.fit(draw_mark(state, unicode=inner.unicode), f" {text}", (time, "dim")))
+    lines += [()] * (inner.height - len(lines))
+    return draw_frame(lines, replace(inner, width=inner.width + 4), [(cluster.name, "bold")])
 
 
 def name_work(view: RunView, step: StepView) -> str:
@@ -92,54 +116,15 @@ def _is_queued(view: RunView, step: StepView) -> bool:
     return step.state == "planned"
 
 
-def _draw_queue(view: RunView, canvas: Canvas) -> list[Line]:
-    queued = [step for step in view.steps.values() if _is_queued(view, step)]
-    if not queued:
-        return []
-    topics = assign_topics(view)
-    titles = {topics[step.id].title for step in queued}
-    subjects = [name_topic(title).removeprefix("the ") for title in order_titles(view, topics) if title in titles]
-    text = f"{plural(len(queued), 'step')} queued: {', '.join(subjects)}"
-    return [canvas.fit(canvas.sign("planned"), (_cut_words(text, canvas.width - 2, canvas), "dim"))]
-
-
-def _draw_steps(view: RunView, steps: list[StepView], now: float, canvas: Canvas) -> list[Line]:
-    if not steps:
-        return []
-    names = [name_work(view, step) for step in steps]
-    cluster_width = min(16, max(len(step.cluster) for step in steps))
-    name_width = min(canvas.width * 2 // 5, max(28, *map(len, names)))
-    width = canvas.width - cluster_width - name_width - 13
-    is_stacked = width < _MIN_LATEST_WIDTH and 2 * len(steps) <= canvas.height
-    indent = " " * (cluster_width + 6)
-    if is_stacked:
-        name_width = canvas.width - cluster_width - 11
-        width = canvas.width - len(indent)
-    lines = []
-    for step, name in zip(steps, names, strict=True):
-        state = "warning" if step.has_findings else step.state
-        place = f"{canvas.column(step.cluster, cluster_width)}  {canvas.column(name, name_width)}"
-        head = (canvas.sign(state), place, (f"  {clock(step.elapsed(now)):>5}", "dim"))
-        text = _cut_words(_describe_latest(view, step, width), width, canvas)
-        latest = (text, "dim" if state == "running" else style(state))
-        lines += [canvas.fit(*head), canvas.fit(indent, latest)] if is_stacked else [canvas.fit(*head, "  ", latest)]
-    return lines
-
-
 def _describe_latest(view: RunView, step: StepView, width: int) -> str:
-    """Return a step's problem, or else the newest of its events, its log lines and what it is waiting for."""
-    if step.awaited_nodes and step.state == "running":
+    """Return a step's problem, or else the newest of its events and what it is waiting for."""
+    if step.awaited_nodes:
         return step.waiting_for[0] if len(step.waiting_for[0]) <= width else describe_briefly(step.awaited_nodes[0])
     if step.has_findings:
         return name_problem(step)
-    if step.state in BAD:
-        return word(step.state)
     if step.kind == "check":
         return f"waiting for {_describe_check(view, step)}"
-    for event in view.list_awaited_domains():
-        if event.step == step.id:
-            return f"waiting for the records for {event.domain}"
-    entries = [(line.time, line.text.strip()) for line in reversed(step.logs) if line.text.strip()][:1]
+    entries: list[tuple[float, str]] = []
     if step.waiting_for:
         wait = step.waiting_for[0] if step.kind == "image" else f"waiting for {step.waiting_for[0]}"
         entries.append((step.waiting_since or 0.0, _prefer_status(wait, step, width)))

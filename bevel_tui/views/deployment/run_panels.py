@@ -1,4 +1,4 @@
-"""Draw the panels below a run's drawing and beside its tree, which show the result and the details of a step.
+"""Draw the panels below a run's board and beside its tree, which show the result and the details of a step.
 
 Text is wrapped rather than truncated, because remedies must be shown in full.
 """
@@ -36,7 +36,7 @@ def draw_result(view: RunView, canvas: Canvas, *, example: str = "", open_items:
     if finished is None:
         return []
     lines = [line for sentence in _list_remarks(view, finished) for line in wrap(canvas, sentence)]
-    if any(step.existed for step in view.steps.values()):  # the drawing already shows a new network
+    if any(step.existed for step in view.steps.values()):  # the board already shows a new network
         lines += draw_run_changes(view, canvas, most=SHORT_LIST, is_alone=True)
     inner = Canvas(canvas.width - 4, canvas.height)
     verified = _list_verified(view, inner)
@@ -136,7 +136,7 @@ def describe_step(
         if problems:
             lines += [(), *draw_problem(replace(problem, places=()), canvas)]
         else:
-            lines += _draw_evidence(problem, canvas)
+            lines += wrap_fact(canvas, "code       ", problem.code) + _draw_evidence(problem, canvas)
     lines += _list_resources(step, canvas)
     latest = [] if step_problems else history(step, canvas, zone)  # the last entries would repeat the cause
     for title, more in (("Latest", latest), ("Logs", logs(step, canvas, zone))):

@@ -16,10 +16,9 @@ from bevel_tui.records.remedy import Remedy
 from bevel_tui.text.display.state_labels import Line, glyph, plural, style
 from bevel_tui.text.display.text_width import Canvas, draw_frame, wrap
 from bevel_tui.text.display.time_formats import duration
-from bevel_tui.views.checks import choose_ledger_state, ledger
-from bevel_tui.views.deployment.run_stalls import draw_blocked_links, draw_unexplained_stalls
+from bevel_tui.views.checks import ledger
 from bevel_tui.views.deployment.run_topics import qualify_step_name
-from bevel_tui.views.findings.problems import draw_problem_frame, from_check, from_finding, from_run, merge_equal
+from bevel_tui.views.findings.problems import from_check, from_finding, from_run, merge_equal
 from bevel_tui.views.hosts.host_table import list_check_problems
 from bevel_tui.views.run_parts import BAD, StepView, refused
 from bevel_tui.views.state import RunView
@@ -40,32 +39,12 @@ _CHECK_TITLES = {"error": "A check failed", "warning": "Check warning"}
 TALL = 14
 
 
-def draw_action_items(view: RunView, canvas: Canvas, now: float = 0.0) -> list[Line]:
-    """Draw a frame for each problem and for the DNS records to create.
-
-    Return no lines if the user has nothing to do.
-    """
-    titled = [*(("", problem) for problem in list_run_problems(view)), *list_failed_checks(view)[:3]]
-    lines = _draw_impact(view, canvas)
-    for index, (title, problem) in enumerate(titled):
-        lines += draw_problem_frame(problem, canvas, evidence=len(titled) == 1 and canvas.height > TALL, title=title)
-        if index == 0:  # on a small terminal, the grid is cut off rather than the fix
-            lines += draw_blocked_links(view, canvas)
-    by_actor: dict[str, list[DnsWaiting]] = {}  # one frame for each party that creates records
+def draw_open_records(view: RunView, canvas: Canvas, now: float) -> list[Line]:
+    """Draw the missing DNS records, in one frame for each party that creates them."""
+    by_actor: dict[str, list[DnsWaiting]] = {}
     for event in list_open_domains(view):
         by_actor.setdefault("sandbox" if _is_created_by_sandbox(view, event) else event.mode, []).append(event)
-    for actor, events in by_actor.items():
-        lines += _frame_records(view, actor, events, canvas, now)
-    has_cause = any(problem.severity == "error" for _, problem in titled)
-    return lines if has_cause else lines + draw_unexplained_stalls(view, canvas, now)
-
-
-def _draw_impact(view: RunView, canvas: Canvas) -> list[Line]:
-    """Draw the Ledger line above the causes of a run that waits for a retry. A finished run has it in its result."""
-    line = ledger(view.checks)
-    if view.finished is not None or line is None or line.status != "failed" or not view.list_check_causes():
-        return []
-    return wrap(canvas, canvas.sign(choose_ledger_state(line)), f"Ledger {line.summary}")
+    return [line for actor, events in by_actor.items() for line in _frame_records(view, actor, events, canvas, now)]
 
 
 def list_step_problems(step: StepView, *, is_brief: bool = True) -> list[Problem]:
@@ -115,17 +94,17 @@ def list_run_problems(view: RunView, *, is_brief: bool = True) -> list[Problem]:
     if finished is None or not refused(
         finished
     ):  # if the run was refused, its error has the details, such as build output
-        problems += _list_problems_of_steps(view, is_brief=is_brief)
+        problems += (problem for _, problem in list_problems_of_steps(view, is_brief=is_brief))
     if finished is not None and finished.error and finished.outcome not in ("interrupted", "unreachable"):
         problems = problems or [from_run(finished)]
     return sorted(merge_equal(problems), key=lambda problem: problem.severity != "error")
 
 
-def _list_problems_of_steps(view: RunView, *, is_brief: bool) -> Iterator[Problem]:
-    """Yield the problems of the running and failed steps.
+def list_problems_of_steps(view: RunView, *, is_brief: bool) -> Iterator[tuple[StepView, Problem]]:
+    """Yield the problems of the running and failed steps, each with its step.
 
-    Problems that differ only in the node they name all get the text of the first one, so that they are drawn in a
-    single frame.
+    Problems that differ only in the node they name all get the text of the first one, so that they are drawn as a
+    single cause.
     """
     first_problems: dict[tuple[str, ...], Problem] = {}
     has_failed_checks = any(check.status == "failed" for check in view.checks)
@@ -145,7 +124,7 @@ def _list_problems_of_steps(view: RunView, *, is_brief: bool) -> Iterator[Proble
             is_distinct = problem.severity == "error" or step.kind == "links"
             words = (normalize_sentence(problem.cause, names), problem.remedy) if is_distinct else ()
             first = first_problems.setdefault((problem.code, *words), problem)
-            yield replace(problem, cause=first.cause, remedy=first.remedy)
+            yield step, replace(problem, cause=first.cause, remedy=first.remedy)
 
 
 def list_failed_checks(view: RunView) -> list[tuple[str, Problem]]:

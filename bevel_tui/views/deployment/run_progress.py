@@ -1,55 +1,94 @@
-"""Draw the headline for a run, with a status sentence, step counts and timing, for the screen and the terminal."""
+"""Say how far a run has come: the verdict above its board, its result, and its progress bar."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
-from datetime import tzinfo
 
 from bevel_tui.records.effects import CHANGES_PENDING, OTHERS_STAY
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import CLUSTER_ABSENT, DATA_KEPT, NOTHING_INSTALLED, RunFinished
-from bevel_tui.text.display.state_labels import Line, Span, glyph, plural, style, word
-from bevel_tui.text.display.text_width import Canvas, draw_headline, measure, wrap_badge
-from bevel_tui.text.display.time_formats import clock, duration, time_of_day
+from bevel_tui.text.display.state_labels import Line, Span, plural, style, word
+from bevel_tui.text.display.text_width import Canvas
+from bevel_tui.text.display.time_formats import clock, duration
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.deployment.run_topics import describe_work
+from bevel_tui.views.board.model import DNS, GATEWAY, LINKS, Verdict
+from bevel_tui.views.deployment.step_columns import CHANNELS, assign_columns, find_role
 from bevel_tui.views.run_parts import BAD, DONE, StepView, refused
 from bevel_tui.views.state import RunView
 
 _DONE = {"deploy": "deployed", "destroy": "removed", "check": "checked"}
-_NOUNS = {"deploy": "Deployment", "destroy": "Removal", "check": "Check"}
+_VERBS = {"deploy": "Deploying", "destroy": "Removing", "check": "Checking"}
+_WORK_BY_KIND = {
+    "cluster": "starting the clusters on this machine",
+    "image": "building an image from your code",
+    "transfer": "copying the newest blocks between nodes",
+}
+_WORK_BY_COLUMN = {
+    GATEWAY: "installing the gateways",
+    DNS: "checking the DNS records",
+    CHANNELS: "setting up the channels",
+    LINKS: "testing the links",
+}
 _REASONS = {"failed": "the run failed", "timed-out": "the time limit was reached", "interrupted": "interrupted"}
 
 
-def _summarize_run(view: RunView) -> tuple[str, str, str]:
-    """Return a run's state, a sentence about it, and its badge label.
-
-    If the label is empty, the badge should show the network's state instead.
-    """
-    noun = _NOUNS.get(view.command, "Run")
+def state_verdict(view: RunView, now: float) -> Verdict:
+    """Return what a run is doing and how long it has taken, or else its result."""
     if view.finished is not None:
-        return *summarize_result(view, view.finished, names_network=False), ""
+        return Verdict(*summarize_result(view, view.finished, names_network=False))
+    sign, work = _describe_obstacle(view) or ("running", _describe_work(view))
+    verb = "Stopping" if view.keeps_data else _VERBS.get(view.command, "Running")
+    sentence = f"{verb} {view.network}: {work}" if view.network else work[:1].upper() + work[1:]
+    return Verdict(sign, sentence, _describe_time(view, now))
+
+
+def _describe_obstacle(view: RunView) -> tuple[str, str] | None:
+    """Return a state and a phrase for what keeps a run from going on as planned, or None."""
     if view.rolling_back:
-        return "cancelled", "Rolling back what this run created", "Stopping"
+        return "cancelled", "rolling back what this run created"
     if view.interrupted:
-        return "cancelled", "Letting running steps finish" if view.interrupted == 1 else "Stopping now", "Stopping"
+        return "cancelled", "letting running steps finish" if view.interrupted == 1 else "stopping now"
     if view.held:
-        return "failed", f"{noun} stopped: fix the cause below, then retry", "Action needed"
+        return "failed", "fix the cause below, then retry"
     if view.paused:
-        return "waiting", f"{noun} paused: no new steps will start", "Paused"
+        return "waiting", "paused, so no new steps start"
     if holding_steps := view.list_holding_steps():
         if all(finding.severity != "error" for step in holding_steps for finding in step.findings):
-            return "running", "Waiting for a new load balancer to become active", ""
-        return "warning", "A link is blocked. Nodes are installed once it works", "Waiting for you"
-    if any(finding.severity == "error" for step in view.list_stalled_steps() for finding in step.findings):
-        return "warning", "A step is stalled. It continues once the cause is fixed", "Waiting for you"
+            return "running", "waiting for a new load balancer to become active"
+        return "warning", "continues when the link works"
+    waiting = [step for step in view.list_steps("running") if step.kind != "links"]
+    if any(finding.severity == "error" for step in waiting for finding in step.findings):
+        return "warning", "continues when the cause is fixed"
     if view.list_failing_links():
-        return "warning", "A check failed. The deployment continues if it passes", "Retrying"
+        return "warning", "a check failed"
     if view.list_steps(*BAD):
-        return "failed", "A step failed. The other steps continue", "Action needed"
+        return "failed", "a step failed, and the others continue"
     if any(view.needs_manual_records(event) for event in view.list_awaited_domains()):
-        return "warning", "Create the DNS records to continue the deployment", ""
-    return "running", f"{noun} is waiting for DNS records" if view.list_awaited_domains() else describe_work(view), ""
+        return "warning", "create the DNS records to continue"
+    return None
+
+
+def _describe_work(view: RunView) -> str:
+    running = view.list_steps("running")
+    kinds = {step.kind for step in running}
+    if work := next((words for kind, words in _WORK_BY_KIND.items() if kind in kinds), ""):
+        return work
+    if view.started is None:
+        return "connecting to the clusters"
+    if all(step.started is None for step in view.steps.values()):
+        return "reading the clusters and the charts"
+    if kinds == {"check"} or view.command == "check":
+        return "checking whether it is reachable"
+    has_nodes = any(map(find_role, running))
+    if view.command == "destroy":
+        return "stopping the nodes" if has_nodes else "cleaning up"
+    if view.list_awaited_domains():
+        return "waiting for DNS records"
+    if has_nodes:
+        return "starting the nodes"
+    columns = assign_columns(view)
+    titles = {columns[step.id] for step in running}
+    return next((words for title, words in _WORK_BY_COLUMN.items() if title in titles), "setting up the organizations")
 
 
 def summarize_result(view: RunView, finished: RunFinished, *, names_network: bool = True) -> tuple[str, str]:
@@ -131,73 +170,23 @@ def count_steps(steps: Iterable[StepView], *, has_ended: bool = False) -> list[S
     return spans
 
 
-def draw_progress(
-    view: RunView, now: float, canvas: Canvas, *, has_badge: bool = False, purges: bool = False
-) -> list[Line]:
-    """Draw the run's status sentence, followed by a progress bar, counts and timing unless the run has succeeded.
-
-    `purges` means that a removal also deletes the data.
-    """
-    lines = (
-        _draw_with_badge(view, canvas, purges=purges) if has_badge else draw_headline(canvas, *_summarize_run(view)[:2])
-    )
-    if view.finished is not None and (view.finished.exit_code == 0 or not view.steps):
-        return lines
-    time = _describe_time(view, now)
-    if view.started is None:  # the plan is not known yet, so a progress bar would be meaningless
-        note = "  Gateways, nodes and checks come next." if view.steps else ""
-        return [*lines, canvas.fit((note.ljust(canvas.width - len(time)) + time, "dim"))]
-    counts = [(f"{len(view.list_steps(*DONE))} of {plural(len(view.steps), 'step')} done", "")]
-    busy = count_steps(view.list_steps("running", *BAD))
-    if busy:
-        counts += [(", ", "dim"), *busy]
-    # the bar keeps a fixed width, and only shrinks to fit unusually long counts and times
-    cells = max(0, min(40, canvas.width - 64 - 2 * len(str(len(view.steps)))))
-    cells = min(cells, max(0, canvas.width - measure(counts) - len(time) - 5))
-    left = [("  ", ""), *_draw_bar(view, cells, canvas), (" " if cells else "", ""), *counts]
-    return [*lines, canvas.fit(*left, " " * max(2, canvas.width - measure(left) - len(time)), (time, "dim"))]
+def draw_bar(view: RunView, canvas: Canvas) -> list[Line]:
+    """Draw the progress bar with the number of finished steps. Return no lines until the plan is known."""
+    if view.started is None or not view.steps:
+        return []
+    done = len(view.list_steps(*DONE))
+    total = str(len(view.steps))
+    cells = max(0, canvas.width - 2 * len(total) - 5)
+    filled = cells * done // len(view.steps)
+    full, empty = "━─" if canvas.unicode else "#."
+    count = f"  {done:>{len(total)}}/{total}"
+    return [canvas.fit("  ", (full * filled, "green"), (empty * (cells - filled), "dim"), (count, "dim"))]
 
 
-def draw_past_result(view: RunView, finished: RunFinished, canvas: Canvas, zone: tzinfo | None) -> list[Line]:
-    """Draw the result of an earlier run.
-
-    The badge shows when the run finished instead of the network's state, which may have changed since then.
-    """
-    badge = f" RESULT OF {time_of_day(finished.time, zone)} ", "reverse"
-    return wrap_badge(canvas, badge, summarize_result(view, finished, names_network=False)[1], "")
-
-
-def _describe_time(view: RunView, now: float) -> str:
+def _describe_time(view: RunView, now: float) -> tuple[str, ...]:
     retries = view.list_failing_links()
     if retries:
-        return f"retrying for {clock(max(0.0, *(each.time + each.seconds_left - now for each in retries)))} more"
+        return (f"retrying for {clock(max(0.0, *(each.time + each.seconds_left - now for each in retries)))} more",)
+    elapsed = clock(view.elapsed(now))
     seconds_left = view.estimate_time_left(now)
-    return f"{clock(view.elapsed(now))} elapsed" + (f", about {clock(seconds_left)} left" if seconds_left else "")
-
-
-def _draw_with_badge(view: RunView, canvas: Canvas, *, purges: bool) -> list[Line]:
-    from bevel_tui.views.network_state import RESUME, evaluate_run  # slow to import, and only screens show a badge
-
-    state, sentence, own_word = _summarize_run(view)
-    text = own_word or {"warning": "Partly done"}.get(state, word(state))
-    badge = f" {glyph(state)} {text.upper()} ", f"reverse {style(state)}"
-    network = None if own_word else evaluate_run(view, purges=purges)
-    if network is not None:
-        badge = network.draw_badge()
-        if view.finished is not None and view.finished.outcome in _REASONS and network.action == RESUME:
-            reason = _REASONS[view.finished.outcome]
-            if network.name == "waiting":  # the end of the run is not why it needs DNS records
-                sentence = f"{reason.capitalize()}. {network.sentence}"
-            else:
-                sentence = f"{network.sentence}: {reason}"
-        elif network.name == "stopped":
-            sentence = network.sentence
-    return wrap_badge(canvas, badge, sentence)
-
-
-def _draw_bar(view: RunView, cells: int, canvas: Canvas) -> list[Span]:
-    total = max(1, len(view.steps))
-    done = cells * len(view.list_steps(*DONE)) // total
-    failed = min(cells - done, -(-cells * len(view.list_steps(*BAD)) // total))
-    full, empty = ("█", "░") if canvas.unicode else ("#", ".")
-    return [(full * done, "green"), (full * failed, style("failed")), (empty * (cells - done - failed), "dim")]
+    return (elapsed, f"about {clock(seconds_left)} left") if seconds_left else (elapsed,)

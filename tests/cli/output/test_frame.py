@@ -49,7 +49,7 @@ def test_ascii_only_where_the_encoding_has_no_more(sample_runs):
     view = RunView.of(sample_runs.failed)
     picture = plain(frame(view, view.now, Canvas(79, 23, unicode=False)))
     assert picture.isascii()
-    assert "x east" in picture
+    assert "+x.. 1" in picture and "x 1  image" in picture
 
 
 def test_it_says_simulated(sample_runs):
@@ -81,13 +81,11 @@ def busy(clusters: int, steps: int) -> RunView:
 
 
 @pytest.mark.parametrize("clusters", [1, 6, 12, 40])
-def test_what_failed_and_what_runs_is_always_seen(clusters):
+def test_what_failed_is_always_seen(clusters):
     picture = plain(frame(busy(clusters, 40), 3.0, Canvas(79, 23)))
-    assert "1 failed" in picture
-    assert f"cluster-{clusters - 1:02}" in picture
-    if clusters <= 6:
-        assert "boom" in picture
-        assert " s39 " in picture
+    assert f"✗ 1 cluster-{clusters - 1:02}" in picture
+    assert "✗ 1  boom" in picture
+    assert ("more organizations" in picture) == (clusters == 40)
 
 
 def test_many_waiting_domains_are_one_line_each():

@@ -11,10 +11,10 @@ from bevel_tui.records import events as ev
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import RollbackStarted, RunStarted
 from bevel_tui.text.display.text_width import Canvas
+from bevel_tui.views.board.deployment import build_run_board
 from bevel_tui.views.deployment.preparation import Preparation
-from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_problems import list_run_problems
-from bevel_tui.views.deployment.run_progress import count_steps, draw_progress
+from bevel_tui.views.deployment.run_progress import count_steps, draw_bar
 from bevel_tui.views.deployment.run_topics import qualify_step_name
 from bevel_tui.views.state import RunView
 from tests.sample_events import IMAGE
@@ -68,8 +68,8 @@ def test_no_estimate_while_the_end_is_unknown(event):
 
 
 def test_a_repair_draws_installed_nodes_as_present():
-    (cluster,) = describe_run(RunView.of([start(existed=True), begin("carrier")])).clusters
-    assert [node.state for node in cluster.phases[0].nodes] == ["ok", "ok", "ok"]
+    board = build_run_board(RunView.of([start(existed=True), begin("carrier")]))
+    assert [row.cells["PEER"].state for row in board.rows] == ["ok", "ok", "ok"]
 
 
 def test_local_clusters_are_steps_and_their_time_counts():
@@ -77,7 +77,9 @@ def test_local_clusters_are_steps_and_their_time_counts():
         [begin("east/cluster", "cluster", time=100), end("east/cluster", "ok", "cluster"), start(time=160)]
     )
     view.apply(ev.RunFinished(time=190, outcome="ok", exit_code=0, duration=30))
-    assert (describe_run(view).topics, view.elapsed()) == (("Cluster", "Peers"), 90)
+    assert view.elapsed() == 90
+    starting = build_run_board(RunView.of([begin("east/cluster", "cluster")]))
+    assert (starting.verdict.sentence, starting.rows[0].cluster) == ("Starting the clusters on this machine", "east")
 
 
 async def test_a_preparation_yields_its_events_and_can_be_stopped():
@@ -97,8 +99,8 @@ async def test_a_preparation_yields_its_events_and_can_be_stopped():
 
 def test_the_bar_shows_progress_without_colour():
     view = RunView.of([start(), end("bank", "ok")])
-    bar = "".join(text for text, _ in draw_progress(view, 2.0, Canvas(81))[1])
-    assert "█" * 5 + "░" * 10 in bar
+    bar = "".join(text for text, _ in draw_bar(view, Canvas(22))[0])
+    assert bar == "  " + "━" * 5 + "─" * 10 + "  1/3"
 
 
 @pytest.mark.parametrize("preset", ["besu-two-clusters", "fabric-two-clusters"])
