@@ -154,7 +154,9 @@ def fail_last_of(count: int) -> list[ev.AnyEvent]:
     return [
         ev.RunStarted(time=T0, network="n", plan="p", platform="besu", clusters=clusters, steps=tuple(steps)),
         *(ev.StepStarted(time=T0, step=step.id, kind="release", cluster=step.cluster) for step in steps),
-        ev.StepFinished(time=T0, step=steps[-1].id, kind="release", cluster=clusters[-1], outcome="failed", reason="boom"),
+        ev.StepFinished(
+            time=T0, step=steps[-1].id, kind="release", cluster=clusters[-1], outcome="failed", reason="boom"
+        ),
     ]
 
 

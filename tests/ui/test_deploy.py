@@ -77,7 +77,11 @@ async def test_a_cell_of_the_board_opens_its_steps(size, snapshot):
         await shown.press("down", "enter")
         assert tree.chosen.key == "o/west/carrier"
         await shown.press("s", "right", "enter")
-        assert (tree.chosen.step.cluster, tree.chosen.step.chart, tree.chosen.step.state) == ("west", "haproxy-ingress", "running")
+        assert (tree.chosen.step.cluster, tree.chosen.step.chart, tree.chosen.step.state) == (
+            "west",
+            "haproxy-ingress",
+            "running",
+        )
         await shown.press("s", "left", "left", "enter")
         assert tree.chosen.key == "c/west"
         snapshot(shown.pilot, "deploy-steps")

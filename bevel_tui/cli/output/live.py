@@ -23,7 +23,7 @@ from bevel_tui.text.display.text_width import Canvas, wrap, wrap_text
 from bevel_tui.views.board.deployment import build_run_board
 from bevel_tui.views.board.layout import draw_board, draw_verdict
 from bevel_tui.views.board.model import Board
-from bevel_tui.views.deployment.run_attention import draw_action_items, draw_progress
+from bevel_tui.views.board.run_attention import draw_action_items, draw_progress
 from bevel_tui.views.state import RunView
 
 if TYPE_CHECKING:

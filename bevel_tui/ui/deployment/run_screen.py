@@ -40,11 +40,11 @@ from bevel_tui.ui.widgets.tabs import TabbedLines, TabChosen
 from bevel_tui.views.board.deployment import build_run_board, find_cell_step
 from bevel_tui.views.board.layout import draw_verdict
 from bevel_tui.views.board.model import CLUSTER, ORGANIZATION, Board, CellAddress, Verdict
+from bevel_tui.views.board.run_activity import draw_cluster_panels
+from bevel_tui.views.board.run_attention import draw_action_items, draw_progress
 from bevel_tui.views.deployment import run_panels, run_problems
 from bevel_tui.views.deployment.endpoint_commands import call
 from bevel_tui.views.deployment.open_items import choose_verb, draw_open_items
-from bevel_tui.views.deployment.run_activity import draw_cluster_panels
-from bevel_tui.views.deployment.run_attention import draw_action_items, draw_progress
 from bevel_tui.views.deployment.run_problems import is_sandbox_creating_records, list_open_domains, write_sandbox_update
 from bevel_tui.views.deployment.run_topics import qualify_step_name
 from bevel_tui.views.findings.problems import format_problem
@@ -352,7 +352,7 @@ class DeployScreen(BaseScreen):
         board_view.show_board(board, max(4, min(free, height * 3 // 5 - 4)))
         first_cause = board.locate_cause(1)
         if first_cause is not None and first_cause != self._first_cause:  # Enter then opens what has failed
-            board_view.select(first_cause)
+            self.call_after_refresh(board_view.select, first_cause)  # it can only scroll once it has its height
         self._first_cause = first_cause
         self.header.crumbs = ()
         step = self._get_selected_step()  # the most urgent one, unless the user has chosen another

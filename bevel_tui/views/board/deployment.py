@@ -25,11 +25,11 @@ from bevel_tui.views.board.model import (
     find_worst_state,
     name_row,
 )
+from bevel_tui.views.board.run_causes import RunPlace, list_run_causes
+from bevel_tui.views.board.run_verdict import state_verdict
+from bevel_tui.views.board.step_columns import CHANNELS, SETUP, assign_columns, find_role, title_run_roles
 from bevel_tui.views.checks import CELL
-from bevel_tui.views.deployment.run_causes import RunPlace, list_run_causes
 from bevel_tui.views.deployment.run_problems import list_open_domains, list_wrong_records
-from bevel_tui.views.deployment.run_progress import state_verdict
-from bevel_tui.views.deployment.step_columns import CHANNELS, SETUP, assign_columns, find_role, title_run_roles
 from bevel_tui.views.run_parts import BAD, DONE, StepView
 
 if TYPE_CHECKING:

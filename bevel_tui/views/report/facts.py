@@ -12,13 +12,13 @@ from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas, draw_headline
 from bevel_tui.views.checks import ledger
 from bevel_tui.views.deployment.run_changes import list_row_states
-from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.hosts.host_rows import HERE
 from bevel_tui.views.hosts.host_table import list_check_problems
 from bevel_tui.views.hosts.link_details import draw_hostnames, summarize_grid
 from bevel_tui.views.hosts.link_grid import build_run_grid, draw_link_grid
+from bevel_tui.views.report.run_drawing import describe_run
 from bevel_tui.views.report.stored_problems import dump_problem
 from bevel_tui.views.run_parts import BAD, ClusterProgress, StepView
 from bevel_tui.views.state import RunView

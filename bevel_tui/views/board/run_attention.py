@@ -6,9 +6,9 @@ from dataclasses import replace
 
 from bevel_tui.text.display.state_labels import Line, style
 from bevel_tui.text.display.text_width import Canvas, wrap
+from bevel_tui.views.board.run_activity import draw_slow_step
+from bevel_tui.views.board.run_causes import RunCause, list_run_causes
 from bevel_tui.views.checks import choose_ledger_state, ledger
-from bevel_tui.views.deployment.run_activity import draw_slow_step
-from bevel_tui.views.deployment.run_causes import RunCause, list_run_causes
 from bevel_tui.views.deployment.run_problems import TALL, draw_open_records
 from bevel_tui.views.deployment.run_progress import draw_bar
 from bevel_tui.views.deployment.run_stalls import draw_unexplained_stalls

@@ -5,7 +5,7 @@ from bevel_tui.operations.deploy.run.outcome_exit_code import to_planned_step
 from bevel_tui.records import events as ev
 from bevel_tui.text.display.state_labels import strip_styles
 from bevel_tui.text.display.text_width import Canvas
-from bevel_tui.views.deployment.run_activity import draw_cluster_panels, draw_slow_step, name_work
+from bevel_tui.views.board.run_activity import draw_cluster_panels, draw_slow_step, name_work
 from bevel_tui.views.state import RunView
 
 
