@@ -29,7 +29,7 @@ from bevel_tui.views.state import RunView
 if TYPE_CHECKING:
     from bevel_tui.records.network import Network
 
-#: the width limit on large terminals, in cells
+#: the width limit for sentences and the bar on large terminals, in cells
 _MAX_WIDTH = 110
 #: which rows stay if the board is too tall
 _ROW_RANKS = {"cause": 0, "warning": 1, "unknown": 2, "affected": 2, "running": 3}
@@ -47,9 +47,9 @@ def frame(view: RunView, now: float, canvas: Canvas, network: Network | None = N
     if view.list_holding_steps() and view.finished is None:
         needs += [(), *wrap(inner, "  Ctrl+C is safe. To go on anyway, deploy with --ignore-links.")]
     below = [line for part in (draw_progress(view, now, inner), needs) if part for line in ((), *part)]
-    rows = _draw_urgent_rows(board, replace(inner, height=canvas.height - len(lines) - len(below) - 1))
+    rows = _draw_urgent_rows(board, replace(canvas, height=canvas.height - len(lines) - len(below) - 1))
     lines += [(), *rows, *below] if rows else below
-    return [inner.fit(*line) for line in lines[: canvas.height]]
+    return [canvas.fit(*line) for line in lines[: canvas.height]]
 
 
 def _draw_urgent_rows(board: Board, canvas: Canvas) -> list[Line]:

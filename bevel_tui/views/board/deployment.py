@@ -47,7 +47,7 @@ def build_run_board(view: RunView, network: Network | None = None, now: float | 
     The events name neither other operators' organizations nor the preset's order. Without the `network`, the rows are
     in the order of their clusters, and a cluster in which the run has no organization gets a row without one.
     """
-    marker = _Marker(view)
+    marker = _RunMarker(view)
     rows = []
     for cluster, organization, is_external in _list_owners(view, network):
         cells = name_row(cluster, organization)
@@ -65,7 +65,7 @@ def build_run_board(view: RunView, network: Network | None = None, now: float | 
 def find_cell_step(view: RunView, board: Board, address: CellAddress) -> StepView | None:
     """Return the step behind a cell that most needs attention, or None if the cell has no steps."""
     row = next(row for row in board.rows if row.organization == address.organization)
-    steps = _Marker(view).list_steps(row.cluster, row.organization, address.column)
+    steps = _RunMarker(view).list_steps(row.cluster, row.organization, address.column)
     return min(steps, key=lambda step: (step.state not in BAD, not step.findings, not step.is_current), default=None)
 
 
@@ -102,7 +102,7 @@ def _label_external_row(row: Row, title: str) -> Row:
     return Row(row.cluster, row.organization, {**row.cells, title: _THEIRS}, is_external=True)
 
 
-class _Marker:
+class _RunMarker:
     """Marks the cells of one run."""
 
     def __init__(self, view: RunView) -> None:

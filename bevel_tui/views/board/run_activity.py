@@ -9,7 +9,7 @@ from dataclasses import replace
 from bevel_tui.network.ledger.catch_up import describe_briefly
 from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas, draw_frame, measure
-from bevel_tui.text.display.time_formats import format_period
+from bevel_tui.text.display.time_formats import duration, format_period
 from bevel_tui.views.board.layout import draw_mark
 from bevel_tui.views.board.model import MarkState
 from bevel_tui.views.deployment.run_outline import name_problem
@@ -59,7 +59,7 @@ def draw_slow_step(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     if step is None or step.elapsed(now) < _SLOW_SECONDS or view.list_stalled_steps() or view.list_awaited_domains():
         return []
     head = canvas.fit((f"  {step.cluster}  ", "dim"), name_work(view, step))
-    time = f" ({format_period(step.elapsed(now))})"
+    time = f" ({_format_elapsed(step, now)})"
     width = canvas.width - measure(head) - len(time) - 2
     latest = _cut_words(_describe_latest(view, step, width), width, canvas)
     return [canvas.fit(*head, f": {latest}" if latest else "", (time, "dim"))]
@@ -91,13 +91,19 @@ def _draw_panel(view: RunView, cluster: ClusterProgress, now: float, inner: Canv
         name = name_work(view, step)
         if len(owners) == 1:  # the board says whose cluster it is
             name = re.sub(rf"^{re.escape(owners[0])}(/|'s | )", "", name)
-        time = f" {format_period(step.elapsed(now))}"
+        time = f" {_format_elapsed(step, now)}"
         width = max(1, inner.width - 2 - len(time))
         state = "warning" if step.has_findings else _PANEL_MARKS.get(step.state, "stopped")
         text = inner.column(_cut_words(name, width, inner), width)
         lines.append(inner.fit(draw_mark(state, unicode=inner.unicode), f" {text}", (time, "dim")))
     lines += [()] * (inner.height - len(lines))
     return draw_frame(lines, replace(inner, width=inner.width + 4), [(cluster.name, "bold")])
+
+
+def _format_elapsed(step: StepView, now: float) -> str:
+    """Format a step's time in whole seconds, so that it changes once a second."""
+    seconds = step.elapsed(now)
+    return format_period(seconds) if 0 <= seconds < 60 else duration(seconds)
 
 
 def name_work(view: RunView, step: StepView) -> str:
