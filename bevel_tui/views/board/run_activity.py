@@ -84,6 +84,9 @@ def draw_cluster_panels(view: RunView, now: float, canvas: Canvas) -> list[Line]
 
 def _draw_panel(view: RunView, cluster: ClusterProgress, now: float, inner: Canvas) -> list[Line]:
     steps = [step for step in cluster.steps if step.started is not None and not _is_queued(view, step)]
+    steps = [
+        step for step in steps if step.kind != "handoff" or step.state not in DONE
+    ]  # they would crowd out the rest
     steps.sort(key=lambda step: (step.state not in BAD, step.ended, -(step.finished or 0.0), not step.is_node))
     owners = [name for name in cluster.organizations if name]
     lines: list[Line] = []
@@ -93,11 +96,19 @@ def _draw_panel(view: RunView, cluster: ClusterProgress, now: float, inner: Canv
             name = re.sub(rf"^{re.escape(owners[0])}(/|'s | )", "", name)
         time = f" {_format_elapsed(step, now)}"
         width = max(1, inner.width - 2 - len(time))
-        state = "warning" if step.has_findings else _PANEL_MARKS.get(step.state, "stopped")
-        text = inner.column(_cut_words(name, width, inner), width)
-        lines.append(inner.fit(draw_mark(state, unicode=inner.unicode), f" {text}", (time, "dim")))
+        lines.append(
+            inner.fit(
+                draw_mark(_mark_work(step), unicode=inner.unicode), f" {inner.column(name, width)}", (time, "dim")
+            )
+        )
     lines += [()] * (inner.height - len(lines))
     return draw_frame(lines, replace(inner, width=inner.width + 4), [(cluster.name, "bold")])
+
+
+def _mark_work(step: StepView) -> MarkState:
+    if step.has_findings:
+        return "cause" if any(finding.severity == "error" for finding in step.findings) else "warning"
+    return _PANEL_MARKS.get(step.state, "stopped")
 
 
 def _format_elapsed(step: StepView, now: float) -> str:
