@@ -115,7 +115,7 @@ async def test_cancelling_keeps_or_removes_the_objects_of_the_run(tmp_path: Path
         world, servers = cast("SandboxRuntime", clusters.runtime).world, cast("Any", clusters.clusters)
         cpu = await activate_fault(world, servers, "no-cpu:*validator-1*")
         first = await ann.deploys("tiny.yaml", clusters.kubeconfig)
-        await ann.wait_for_text("✗ 1")
+        await ann.wait_for_text("! 1")
         assert [problem.code for problem in list_run_problems(first.view)] == ["POD-SCHED-CPU"]
         assert state(validator)(first.view) == "running"  # the cause is told while it still waits
         await ann.select_step(first, validator)
