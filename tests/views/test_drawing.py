@@ -10,12 +10,13 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import CheckDone, DnsWaiting
 from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas
+from bevel_tui.views.board.run_attention import draw_action_items
 from bevel_tui.views.deployment.next_steps import after
-from bevel_tui.views.deployment.run_drawing import describe_run
-from bevel_tui.views.deployment.run_problems import draw_action_items, write_sandbox_update
-from bevel_tui.views.drawing import ClusterBox, Drawing, DrawingPart, DrawnNode, OrganizationBox, Phase, draw, name_role
+from bevel_tui.views.deployment.run_problems import write_sandbox_update
+from bevel_tui.views.drawing import ClusterBox, Drawing, DrawingPart, DrawnNode, OrganizationBox, draw, name_role
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.report import facts, page
+from bevel_tui.views.report.run_drawing import describe_run
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.snapshots.overview import overview
 from bevel_tui.views.state import RunView
@@ -23,15 +24,12 @@ from tests.sample_events import SampleRuns
 from tests.ui.dashboard.sample_snapshots import with_missing_image
 from tests.ui.replayed_sessions import load_recording, take_events_until
 
-PHASES = ("Gateway", "DNS", "CAs", "Peers", "Checks")
-
 
 def plain(lines: list[Line]) -> list[str]:
     return ["".join(text for text, _ in line) for line in lines]
 
 
-def network_of(count: int, *, with_phases: bool = False) -> Drawing:
-    phases = tuple(Phase(title, "ok", "a note") for title in PHASES) if with_phases else ()
+def network_of(count: int) -> Drawing:
     nodes = (*[DrawnNode("orderer", "ok")] * 3, DrawnNode("peer", "failed"))
     clusters = tuple(
         ClusterBox(
@@ -41,14 +39,12 @@ def network_of(count: int, *, with_phases: bool = False) -> Drawing:
             "10.0.0.1",
             "ok",
             "a.example.org",
-            phases,
         )
         for i in range(count)
     )
     return Drawing(
         clusters,
         {("c0", "c1"): "failed", ("c1", "c0"): "ok"} if count > 1 else {},
-        topics=PHASES if with_phases else (),
     )
 
 
@@ -56,7 +52,7 @@ def network_of(count: int, *, with_phases: bool = False) -> Drawing:
 def test_every_cluster_is_named_and_nothing_overflows(count: int) -> None:
     for width in (78, 99, 138, 198):
         for height in (1, 3, 5, 8, 12, 22, 60):
-            picture = draw(network_of(count, with_phases=height > count), Canvas(width, height))
+            picture = draw(network_of(count), Canvas(width, height))
             lines = plain(picture.lines)
             assert len(lines) <= height and max(map(cell_len, lines)) <= width, (width, height)
             for number in range(count):
@@ -86,6 +82,7 @@ def test_a_cell_leads_to_the_organization_that_it_shows() -> None:
         ("acme-validator-2-node", "validator"),
         ("node-acme-1", "node"),
         ("acme", "service"),
+        ("node-acme-1-p2p", "p2p"),
     ],
 )
 def test_a_release_is_named_by_its_role(release: str, role: str) -> None:
@@ -94,11 +91,10 @@ def test_a_release_is_named_by_its_role(release: str, role: str) -> None:
 
 def test_a_run_is_drawn_in_the_users_words() -> None:
     events = load_recording("besu-haproxy")
-    east, west = describe_run(RunView.of(take_events_until(events, "address-known"))).clusters
-    assert [phase.title for phase in west.phases] == ["Gateway", "DNS", "Genesis", "Members", "Checks"]
+    east, _ = describe_run(RunView.of(take_events_until(events, "address-known"))).clusters
     assert [node.state for node in east.organizations[0].nodes] == ["planned"] * 5
     finished = describe_run(RunView.of(events))
-    assert {phase.state for cluster in finished.clusters for phase in cluster.phases} == {"ok"}
+    assert {cluster.state for cluster in finished.clusters} == {"ok"}
     assert finished.links == {("east", "west"): "ok", ("west", "east"): "ok"}
 
 
@@ -126,13 +122,13 @@ def test_an_exposure_is_shown_and_leaves_the_drawing_green() -> None:
         [*events, CheckDone(result=CheckResult(id="exposure-route", category="exposure", status="warning", **seen))]
     )
     assert describe_run(view) == describe_run(RunView.of(events))
-    assert "admin is open" in plain(draw_action_items(view, Canvas(100)))[1]
+    assert "admin is open" in plain(draw_action_items(view, Canvas(100)))[0]
     assert after(view.finished, "a.yaml", checks=view.checks)[0].command == "bevel-tui close --preset a.yaml"
 
 
 def test_the_report_has_the_drawing_and_the_table() -> None:
     html = page.render(facts.of(RunView.of(load_recording("besu-haproxy"))))
-    assert "Validators" in html and "All 18 hostnames" in html
+    assert "validator" in html and "All 18 hostnames" in html
 
 
 def test_only_the_node_with_the_fault_is_marked() -> None:

@@ -4,7 +4,7 @@ import pytest
 
 from bevel_tui.records import events as ev
 from bevel_tui.text.display.text_width import Canvas, wrap
-from bevel_tui.views.deployment.run_activity import draw_activity
+from bevel_tui.views.board.run_activity import draw_slow_step
 from bevel_tui.views.state import RunView
 
 
@@ -34,15 +34,15 @@ def draw_first_step(*events):
         ),
     )  # fmt: skip
     started = ev.RunStarted(time=0, network="n", plan="p", platform="besu", clusters=("east",), steps=steps)
-    return plain(draw_activity(RunView.of([started, *events]), 1.0, Canvas(84, 4)))[1].rstrip(" │")
+    return plain(draw_slow_step(RunView.of([started, *events]), 9.0, Canvas(80)))[0].removesuffix(" (9 s)")
 
 
 @pytest.mark.parametrize(
     ("reason", "message", "shown"),
     [
-        ("Service haproxy-ingress: no address yet", "no address yet", "  no address yet"),
-        ("the pods of StatefulSet besu-node-validator-1", "", "  waiting for the pods of…"),
-        ("the name of a server (ns1.example.org: no such name)", "", "  waiting for the name of a server…"),
+        ("Service haproxy-ingress: no address yet", "no address yet", ": no address yet"),
+        ("the pods of StatefulSet besu-node-validator-1", "", ": waiting for the pods of StatefulSet…"),
+        ("the name of a server (ns1.example.org: no such name)", "", ": waiting for the name of a server…"),
     ],
 )
 def test_a_long_wait_loses_whole_words(reason, message, shown):

@@ -15,8 +15,8 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.sandbox.faults.catalogue import FAULTS
 from bevel_tui.text.display.state_labels import CAUSE, strip_styles
 from bevel_tui.text.display.text_width import Canvas
-from bevel_tui.views.deployment.run_drawing import describe_reachability, describe_run
 from bevel_tui.views.drawing import AFFECTED, CONNECTED, draw
+from bevel_tui.views.report.run_drawing import describe_run
 from bevel_tui.views.state import RunView
 from tests.diagnosis.record import normalize_snapshot
 from tests.remedies.cases import CASES
@@ -176,10 +176,10 @@ def test_an_unreachable_cluster_is_red():
 
 
 @pytest.mark.parametrize(
-    ("check_id", "category", "mark", "topic"),
-    [("dns-address", "dns", "west DNS", "DNS"), ("protocol", "ledger", "carrier/member#1", "Checks")],
+    ("check_id", "category", "mark"),
+    [("dns-address", "dns", "west DNS"), ("protocol", "ledger", "carrier/member#1")],
 )
-def test_the_checks_of_a_run_mark_the_first_broken_link(check_id, category, mark, topic):
+def test_the_checks_of_a_run_mark_the_first_broken_link(check_id, category, mark):
     def break_check(event):
         check = getattr(event, "result", None)
         if not isinstance(check, CheckResult) or (check.id, check.cluster) != (check_id, "west"):
@@ -187,5 +187,4 @@ def test_the_checks_of_a_run_mark_the_first_broken_link(check_id, category, mark
         return event.model_copy(update={"result": check.model_copy(update={"status": "failed", "category": category})})
 
     view = RunView.of(map(break_check, load_recording("besu-haproxy")))
-    assert list_marks(describe_reachability(view, view.checks)) == [mark]
-    assert next(phase.title for phase in describe_run(view).clusters[1].phases if phase.state == "failed") == topic
+    assert list_marks(describe_run(view)) == [mark]

@@ -17,8 +17,9 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction
 from bevel_tui.text.display.state_labels import strip_styles
 from bevel_tui.text.display.text_width import Canvas
-from bevel_tui.views.deployment.run_drawing import describe_run
-from bevel_tui.views.deployment.run_problems import draw_action_items, list_failed_checks
+from bevel_tui.views.board.deployment import build_run_board
+from bevel_tui.views.board.run_attention import draw_action_items
+from bevel_tui.views.deployment.run_problems import list_failed_checks
 from bevel_tui.views.deployment.run_progress import summarize_result
 from bevel_tui.views.hosts.host_rows import HERE, list_rows_by_origin
 from bevel_tui.views.situation.chains import list_current_events
@@ -102,9 +103,9 @@ def fail_check_because_of_north() -> RunView:
 
 
 def test_a_failed_check_marks_the_cluster_and_the_node_of_its_cause():
-    east, north = describe_run(fail_check_because_of_north()).clusters
-    assert (east.state, north.state) == ("affected", "failed")
-    assert [(phase.title, phase.nodes[0].state) for phase in north.phases] == [("Peers", "failed")]
+    east, north = build_run_board(fail_check_because_of_north()).rows
+    assert (east.state, north.state) == ("planned", "cause")
+    assert north.cells["PEER"].marks == (("cause", 1, "peer0"),)
 
 
 def test_a_diagnosed_check_has_one_frame_with_the_causes_location():
