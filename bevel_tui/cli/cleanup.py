@@ -50,7 +50,7 @@ def command(
     Examples:
       bevel-tui cleanup my-network --context spare
     """
-    from bevel_tui.cli.output import short_summary
+    from bevel_tui.cli.output import summary
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.operations.deploy.remove.cleanup_cluster import clean_up, find_cleanup_target, preview_cleanup
@@ -69,12 +69,12 @@ def command(
         with cancel_on_signals() as cancel:
             code, view = await show_run(clean_up(target, run_options, cancel), output, color)
         if output == "text" and code:
-            write_summary(view, color, (), is_short=True)
+            write_summary(view, color)
         elif output == "text":
             printer = results(colour=color)
             verdict = f"Network {network} was removed from context {context}. No other cluster was changed."
             printer.line(printer.sign("ok"), (verdict, "bold"))
-            short_summary.write_removal_details(printer, view)
+            summary.write_removal_details(printer, view)
         return code
 
     return asyncio.run(run())

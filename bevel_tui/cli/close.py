@@ -14,7 +14,7 @@ from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import describe_contexts
 from bevel_tui.cli.common.effects_prompt import confirm_effects, needs_new_consent, print_preview
-from bevel_tui.cli.common.run_output import show_run, write_summary
+from bevel_tui.cli.common.run_output import show_run
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command
 from bevel_tui.records.errors import BevelError, Code, ExitCode
@@ -66,7 +66,7 @@ def _refuse_adopted_network(network: Network) -> None:
 
 
 async def _close_network(network: Network, run_options: api.RunOptions, output: str, color: str, *, yes: bool) -> int:
-    from bevel_tui.cli.output import short_summary
+    from bevel_tui.cli.output import summary
     from bevel_tui.cli.output.choose_renderer import results
 
     if not yes:
@@ -77,8 +77,6 @@ async def _close_network(network: Network, run_options: api.RunOptions, output: 
         code, view = await show_run(api.deploy(network, run_options, cancel=cancel), output, color)
     if output != "jsonl" and needs_new_consent(view):
         return await _close_network(network, run_options, output, color, yes=yes)
-    if output == "text" and view.finished is not None and short_summary.is_short(view):
-        short_summary.write(results(colour=color), view, view.finished)
-    elif output != "jsonl":
-        write_summary(view, color, ())
+    if output != "jsonl":
+        summary.write(results(colour=color), view, network=network, is_wide=output != "text", has_shown_plan=not yes)
     return code

@@ -318,7 +318,7 @@ async def _deploy_contract(
     async def show(events: AsyncIterator[AnyEvent]) -> None:
         code, view = await show_run(events, "text", given["color"])
         if code and given["output"] == "text":
-            write_summary(view, given["color"], ())
+            write_summary(view, given["color"], is_wide=True)
 
     # There is no run to handle a cancellation here, so Ctrl+C must exit the command.
     if contracts.add_contract(network, source) is None:

@@ -21,7 +21,7 @@ from bevel_tui.cli.common import options as shared
 from bevel_tui.cli.common.confirmation import describe_contexts
 from bevel_tui.cli.common.effects_prompt import confirm_effects, needs_new_consent, spell_notes
 from bevel_tui.cli.common.options import can_show_screens, is_served
-from bevel_tui.cli.common.run_output import show_run, suggest_path_export, write_summary
+from bevel_tui.cli.common.run_output import show_run, suggest_path_export
 from bevel_tui.cli.common.run_settings import read_appearance
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.clusters.kube.tls_buffers import shrink_tls_buffers
@@ -115,7 +115,8 @@ async def _run_deployment(preset: str, options: DeployArguments, given_options: 
             async with _open_clusters(network, options, run_options.kubeconfig) as (network, kubeconfig):
                 run_options = replace(run_options, kubeconfig=kubeconfig)
                 events = _deploy_in_started_clusters(network, run_options, cancel, start_clusters)
-                code, view = await show_run(events, options.output, options.color)
+                others = {one.name: one.cluster for one in network.organizations if not one.managed}
+                code, view = await show_run(events, options.output, options.color, others)
     if options.output == "jsonl":  # JSONL output covers exactly one run
         return code
     if needs_new_consent(view):
@@ -208,10 +209,9 @@ def _refuse_conflicting_options(options: DeployArguments) -> None:
 def _write_result(
     view: RunView, network: Network, preset_file: str | None, options: DeployArguments, kubeconfig: str | None
 ) -> None:
-    from bevel_tui.cli.output import short_summary
+    from bevel_tui.cli.output import summary
     from bevel_tui.cli.output.choose_renderer import results
-    from bevel_tui.clusters.local_networks import is_local
-    from bevel_tui.views.deployment.next_steps import after, lines, suggest_for_open_items
+    from bevel_tui.views.deployment.next_steps import after, suggest_for_open_items
 
     steps = after(
         view.finished,
@@ -223,24 +223,15 @@ def _write_result(
         network=None if options.sandbox else network,
     )
     open_steps = {} if options.sandbox else suggest_for_open_items(network, preset_file, kubeconfig=kubeconfig)
-    if options.output != "plain" and short_summary.is_short(view) and view.finished is not None:
-        first_steps = (*suggest_path_export(), *steps[: 2 if is_local(network) else 1])
-        short_summary.write(
-            results(colour=options.color),
-            view,
-            view.finished,
-            first_steps,
-            is_wide=options.output == "wide",
-            open_steps=open_steps,
-        )
-    else:
-        write_summary(
-            view,
-            options.color,
-            lines((*suggest_path_export(), *steps)),
-            is_short=options.output != "plain",
-            open_steps=open_steps,
-        )
+    summary.write(
+        results(colour=options.color),
+        view,
+        (*suggest_path_export(), *steps),
+        network=network,
+        is_wide=options.output in ("wide", "plain"),
+        has_shown_plan=options.needs_consent,
+        open_steps=open_steps,
+    )
 
 
 @asynccontextmanager

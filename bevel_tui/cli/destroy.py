@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import sys
-from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
@@ -68,22 +67,8 @@ def command(preset: str | None, yes: bool, output: str, color: str, **run_fields
     code, view = asyncio.run(run())
     if output != "jsonl":
         steps = _list_next_steps(view, network.name)
-        _write_result(view, color, steps, is_wide=output == "wide")
+        write_summary(view, color, steps, is_wide=output == "wide")
     return code
-
-
-def _write_result(view: RunView, color: str, steps: Sequence[NextStep], *, is_wide: bool) -> None:
-    from bevel_tui.cli.output.choose_renderer import results
-    from bevel_tui.cli.output.short_summary import write_removal_details
-    from bevel_tui.cli.output.summary import describe_verdict
-    from bevel_tui.views.deployment.next_steps import lines
-
-    if is_wide or view.finished is None or view.finished.exit_code:
-        write_summary(view, color, lines(steps))
-        return
-    printer = results(colour=color)
-    printer.line(*describe_verdict(printer, view, view.finished))
-    write_removal_details(printer, view, steps)
 
 
 def _require_unambiguous_network(*, is_named: bool) -> None:

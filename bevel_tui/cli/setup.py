@@ -119,9 +119,8 @@ def _describe_missing(kubeconfig: Path) -> str:
 
 def _print_result(app: BevelApp, setup: Setup) -> None:
     """Print the last run's result, its files and the next commands after the wizard has closed."""
-    from bevel_tui.cli.output import short_summary
+    from bevel_tui.cli.output import summary
     from bevel_tui.cli.output.choose_renderer import results
-    from bevel_tui.cli.output.summary import closing
     from bevel_tui.views.deployment.next_steps import suggest_for_open_items
 
     last = last_rehearsal = None
@@ -145,13 +144,13 @@ def _print_result(app: BevelApp, setup: Setup) -> None:
         network, run_options = last.deployed
         preset = str(setup.saved) if setup.saved else None
         open_steps = suggest_for_open_items(network, preset, kubeconfig=run_options.kubeconfig)
-    # After a rehearsal the addresses no longer work, so show all next steps instead of the short summary.
-    if last_rehearsal is None and short_summary.is_short(last.view) and last.view.finished is not None:
-        short_summary.write(
-            results(), last.view, last.view.finished, steps[:1], saved=str(setup.saved or ""), open_steps=open_steps
-        )
-    else:
-        closing(results(), last.view, preset=setup.saved, report=last.report, steps=steps, open_steps=open_steps)
+    files = [f"Preset  {setup.saved}"] if setup.saved else []
+    if last.report and last.view.finished is not None and last.view.finished.exit_code:
+        files.append(f"Report  {last.report / 'report.html'}")
+    deployed = last.deployment.network if last.deployment else None
+    summary.write(
+        results(), last.view, steps, network=deployed, has_shown_plan=True, open_steps=open_steps, files=files
+    )
     if last.deployment is not None and last.deployment.rehearsal:
         results().line(
             "The simulated clusters are gone. To use real ones, run bevel-tui and select them in the Clusters step."

@@ -25,6 +25,8 @@ BAD: frozenset[StepState] = frozenset({"failed", "timed-out"})
 
 #: maximum number of notices and log lines to keep in memory; the journal has all of them
 KEPT = 200
+#: seconds for which a step is making progress after the list of what it awaits has become shorter
+_ADVANCING_SECONDS = 30.0
 _OUTCOMES: dict[ExitCode, events.RunOutcome] = {
     ExitCode.OK: "ok",
     ExitCode.USAGE: "unusable",
@@ -113,6 +115,9 @@ class StepView:
     stall: events.StepStalled | None = None
     #: `StepFinished.code`
     code: str | None = None
+    #: when the list of what the step awaits last became shorter, and its length in the latest report of a stall
+    _advanced_at: float = field(default=float("-inf"), repr=False)
+    _stalled_count: int = field(default=0, repr=False)
 
     @property
     def label(self) -> str:
@@ -160,6 +165,9 @@ class StepView:
     def wait(self, event: events.StepWaiting) -> None:
         """Record what the step is waiting for. `waiting_since` is only reset if that has changed."""
         self.awaited_nodes = event.nodes
+        if len(event.waiting_for) < len(self.waiting_for):
+            self._advanced_at = event.time
+            self.stall = self.stall if self.stall and (self.stall.causes or self.stall.is_holding) else None
         if self.waiting_for != event.waiting_for:
             self.waiting_for = event.waiting_for
             self.waiting_since = event.time
@@ -191,7 +199,11 @@ class StepView:
         """Record that the step is stalled or has gone on, and drop the findings that are no longer its causes."""
         outdated = set(self.stall.causes if self.stall is not None else ()).difference(event.causes)
         self.findings = [finding for finding in self.findings if finding.id not in outdated]
-        self.stall = None if event.is_over else event
+        if len(event.waiting_for) < self._stalled_count and not event.is_over:
+            self._advanced_at = event.time
+        self._stalled_count = len(event.waiting_for)
+        is_advancing = event.time - self._advanced_at < _ADVANCING_SECONDS and not (event.causes or event.is_holding)
+        self.stall = None if event.is_over or is_advancing else event
 
     def record_release(self, event: events.ReleaseApplied) -> None:
         """Record that Helm has applied the step's release."""

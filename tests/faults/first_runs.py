@@ -145,7 +145,7 @@ def print_run(events, output: str, *, is_terminal: bool = False) -> str:
             if event.type in ("finding-raised", "run-finished"):
                 renderer.tick(event.time)
     if output != "jsonl":
-        summary.write(results(colour="never", stdout=stdout), RunView.of(events), is_short=output != "plain")
+        summary.write(results(colour="never", stdout=stdout), RunView.of(events), is_wide=output == "plain")
     return stdout.getvalue()
 
 

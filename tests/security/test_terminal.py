@@ -65,7 +65,8 @@ def test_lines_and_summary(story: list[AnyEvent], colour: bool) -> None:
     view.close()
     harmless(out.getvalue(), colour=colour)
     ending = io.StringIO()
-    summary.write(TextStream(ending, colour), view.view)
+    for is_wide in (False, True):
+        summary.write(TextStream(ending, colour), view.view, is_wide=is_wide)
     harmless(ending.getvalue(), colour=colour)
 
 

@@ -15,7 +15,7 @@ async def test_summaries_say_what_happened_and_agree_with_status(operator: Opera
     destroy = f"bevel-tui destroy --preset {PRESET} --yes"
     status = f"bevel-tui status --preset {PRESET}"
     unchanged = (await operator.deploy()).output.splitlines()
-    assert "Changed    nothing" in unchanged
+    assert "  Nothing was changed." in unchanged
     assert len(unchanged) <= 14, unchanged
     assert "unchanged validator-1" in (await operator.deploy("-o plain")).output
 

@@ -299,8 +299,8 @@ deployment = options(
     yes,
     output(
         *("text", "wide", "plain", "jsonl", "screen"),
-        text="wide: also show unchanged addresses and unrelated warnings; "
-        "plain: one line per event; jsonl: one JSON object per event; screen: the full-screen interface.",
+        text="wide: every step, address, check and warning; "
+        "plain: the same, as one line per event; jsonl: one JSON object per event; screen: the full-screen interface.",
     ),
     color,
     speed,

@@ -6,7 +6,7 @@ import asyncio
 import os
 import shutil
 import sys
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -15,7 +15,6 @@ from bevel_tui.records.invocation import RETRY_OPTIONS, get_invocation
 from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
-    from bevel_tui.cli.output.open_items import OpenSteps
     from bevel_tui.records.events import AnyEvent
     from bevel_tui.views.deployment.next_steps import NextStep
     from bevel_tui.views.state import RunView
@@ -31,10 +30,14 @@ def suggest_path_export() -> tuple[NextStep, ...]:
     program = Path(sys.argv[0])
     if os.name == "nt" or program.name != "bevel-tui" or shutil.which(program.name):
         return ()
-    return (NextStep("Add bevel-tui to this shell's PATH", f'export PATH={quoted(program.absolute().parent)}:"$PATH"'),)
+    command = f'export PATH={quoted(program.absolute().parent)}:"$PATH"'
+    return (NextStep("Add bevel-tui to this shell's PATH", command, is_main=True),)
 
 
-async def show_run(events: AsyncIterator[AnyEvent], output: str, color: str) -> tuple[int, RunView]:
+async def show_run(
+    events: AsyncIterator[AnyEvent], output: str, color: str, others: Mapping[str, str] | None = None
+) -> tuple[int, RunView]:
+    """Show a run and save its report. `others` has the cluster of each organization that another operator runs."""
     from bevel_tui.cli.output.choose_renderer import choose
     from bevel_tui.cli.output.renderer import render
     from bevel_tui.views.report.saved_runs import save
@@ -47,7 +50,7 @@ async def show_run(events: AsyncIterator[AnyEvent], output: str, color: str) -> 
             view.apply(event)
             yield event
 
-    finished = await render(choose(output, colour=color), track_events())
+    finished = await render(choose(output, colour=color, others=others), track_events())
     await asyncio.to_thread(save, view, print_warning)
     return finished.exit_code, view
 
@@ -59,19 +62,13 @@ def print_warning(text: str) -> None:
     TextStream(sys.stderr).line(f"warning: {text}")
 
 
-def write_summary(
-    view: RunView,
-    color: str,
-    next_steps: tuple[str, ...],
-    *,
-    is_short: bool = False,
-    open_steps: OpenSteps | None = None,
-) -> None:
+def write_summary(view: RunView, color: str, steps: Sequence[NextStep] = (), *, is_wide: bool = False) -> None:
+    """Print the end of a run. After an interruption, the next step is by default to repeat the command."""
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.cli.output.summary import write
-    from bevel_tui.views.deployment.next_steps import NextStep, lines
+    from bevel_tui.views.deployment.next_steps import NextStep
 
     is_interrupted = view.finished is not None and view.finished.outcome == "interrupted"
-    if is_interrupted and not next_steps and get_invocation().subcommand in RETRY_OPTIONS:
-        next_steps = lines([NextStep("Continue where this run stopped", retry_command().spell())])
-    write(results(colour=color), view, next_steps=next_steps, is_short=is_short, open_steps=open_steps)
+    if is_interrupted and not steps and get_invocation().subcommand in RETRY_OPTIONS:
+        steps = [NextStep("Continue where this run stopped", retry_command().spell())]
+    write(results(colour=color), view, steps, is_wide=is_wide)

@@ -17,11 +17,12 @@ def choose(
     output: str = "text",
     *,
     colour: str = "auto",
+    others: Mapping[str, str] | None = None,
     stdout: TextIO | None = None,
     stderr: TextIO | None = None,
     environ: Mapping[str, str] | None = None,
 ) -> Renderer:
-    """Return the renderer for ``-o text|plain|jsonl``.
+    """Return the renderer for ``-o text|wide|plain|jsonl``. For `others`, see `LineRenderer`.
 
     The live view requires both stdout and stderr to be terminals that support cursor movement. Progress goes to stderr,
     and JSON lines go to stdout. NO_COLOR only disables colors.
@@ -51,7 +52,7 @@ def choose(
         return LiveView(console, unicode=TextStream(err).unicode)
     from bevel_tui.cli.output.lines import LineRenderer
 
-    return LineRenderer(err, colour=coloured, is_brief=output != "plain")
+    return LineRenderer(err, colour=coloured, is_brief=output not in ("plain", "wide"), others=others)
 
 
 def results(

@@ -1,12 +1,13 @@
 """Render a run as plain lines (time, cluster, state, message) for pipes, CI jobs and simple terminals.
 
-A line is printed whenever something changes, but updates on what a step is waiting for are limited to one every few
-seconds. A heartbeat line is printed during long silences, because CI systems kill jobs that produce no output.
+The full form has a line for every change, but limits updates on what a step is waiting for to one every few seconds.
+The brief form of a deployment has only its milestones, its problems and what the user must do. A heartbeat line is
+printed during long silences, because CI systems kill jobs that produce no output.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from datetime import tzinfo
 from typing import TextIO
 
@@ -14,15 +15,18 @@ from bevel_tui import api
 from bevel_tui.cli.output.renderer import Renderer
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records import events
-from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command, next_command
 from bevel_tui.text.display.state_labels import Span, few, plural, strip_styles, style, word
 from bevel_tui.text.display.time_formats import duration, time_of_day
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import about
+from bevel_tui.views.deployment.run_problems import list_wrong_records
+from bevel_tui.views.deployment.run_results import ADDRESS_DOUBTED, merge_shared_notices
 from bevel_tui.views.deployment.run_stalls import HOLD_NOTE, IGNORE_OPTION
 from bevel_tui.views.findings.problems import spell_advice
 from bevel_tui.views.hosts.host_rows import HERE, name_origin
-from bevel_tui.views.run_parts import StepView
+from bevel_tui.views.run_parts import BAD, DONE, StepView
 from bevel_tui.views.state import RunView
 from bevel_tui.views.trace import draw_hops
 
@@ -32,6 +36,8 @@ WAITING_LINE_INTERVAL = 10.0
 NODE_LINE_INTERVAL = 30.0
 #: Seconds of silence before a heartbeat line is printed.
 HEARTBEAT = 60.0
+#: The same for the brief form, in which the heartbeat is the only line about an ordinary wait.
+BRIEF_HEARTBEAT = 30.0
 
 #: These kinds of steps are quick, so only their completion is printed.
 _QUIET = frozenset({"namespace", "secret", "keys", "handoff", "links", "check"})
@@ -42,14 +48,26 @@ _RUN = ("run", "bold")
 class LineRenderer(Renderer):
     """Prints events to `stderr`, with timestamps in the time zone `zone` (by default, local time).
 
-    With `is_brief`, a deployment to an existing network only reports changes, problems and long waits.
+    With `is_brief`, a deployment omits its routine. `others` has the cluster of each organization that another operator
+    runs, whose steps wait for that operator's bundle.
     """
 
     def __init__(
-        self, stderr: TextIO, *, colour: bool = False, zone: tzinfo | None = None, is_brief: bool = False
+        self,
+        stderr: TextIO,
+        *,
+        colour: bool = False,
+        zone: tzinfo | None = None,
+        is_brief: bool = False,
+        others: Mapping[str, str] | None = None,
     ) -> None:
         self._is_brief = is_brief
         self._omits_routine = False
+        self._is_first_deployment = False
+        self._others = others or {}
+        self._printed_bundles: dict[str, set[str]] = {}
+        #: warnings that are held back for a moment, because other clusters may have the same
+        self._warnings: list[events.Notice] = []
         self._printer = TextStream(stderr, colour)
         self._zone = zone
         self.view = RunView()
@@ -82,7 +100,7 @@ class LineRenderer(Renderer):
             events.CheckRetried: self._print_check_retry,
             events.FindingRaised: self._print_finding,
             events.LogLine: self._print_log_line,
-            events.Notice: lambda event: self._report(event, self._format_state(event.level), event.text),
+            events.Notice: self._print_notice,
             events.Interrupted: self._print_interruption,
             events.RunPaused: lambda event: self._report(event, _RUN, "paused" if event.paused else "resumed"),
             events.RunHeld: self._print_run_held,
@@ -95,37 +113,76 @@ class LineRenderer(Renderer):
     def handle(self, event: events.AnyEvent) -> None:
         """Apply the event to the view, and print it if it is worth reporting."""
         self.view.apply(event)
+        if not isinstance(event, events.Notice):
+            self._print_warnings()
+        if isinstance(event, events.StepFinished) and event.outcome == "ok":  # the next wait is for a new bundle
+            self._printed_bundles.pop(self._find_finished_operator(event), None)
         if not (self._omits_routine and self._is_routine(event)):
             self._printers[type(event)](event)
 
     def _is_routine(self, event: events.AnyEvent) -> bool:
-        """Return whether a run that finds everything in order would also emit this event."""
+        """Return whether the event is neither a milestone nor a problem, and asks nothing of the user."""
         match event:
             case events.StepStarted():
-                is_new = event.release and not self.view.steps[event.step].existed
-                return event.attempt == 1 and not is_new
+                is_new = event.release and not self.view.steps[event.step].existed and not self._is_first_deployment
+                return event.attempt == 1 and not (is_new and not self._find_operator(self.view.steps[event.step]))
             case events.StepFinished():
-                is_as_expected = event.outcome == "unchanged" or (event.kind, event.outcome) == ("check", "ok")
-                return is_as_expected and event.step not in self._printed_waits
+                return self._is_routine_end(event)
+            case events.ReleaseApplied() | events.HandoffMoved():
+                return self._is_first_deployment
+            case events.LinksTested():
+                return not self._printed_links and all(result.status == "ok" for result in event.results)
+            case events.LogLine():  # a step that fails prints its own
+                return True
             case events.DnsReady():
                 return not event.behind and (event.cluster, event.domain) not in self._printed_records
             case events.AddressKnown():
-                return all(step.applied is None for step in self.view.clusters[event.cluster].steps)
+                is_doubted = any(notice.code == ADDRESS_DOUBTED for notice in self.view.notices)
+                return not is_doubted and all(step.applied is None for step in self.view.clusters[event.cluster].steps)
             case events.CheckDone():
-                return event.result.status == "ok"
+                return event.result.status == "ok" and self._name_retry(event.result) not in self._printed_warnings
         return isinstance(event, events.Notice) and event.code == events.PLACEHOLDER_CHARTS
+
+    def _is_routine_end(self, event: events.StepFinished) -> bool:
+        step = self.view.steps[event.step]
+        if step.state not in DONE:
+            return event.outcome == "skipped" and bool(self._find_operator(step))
+        if step.id in self._printed_waits or any(key[0] == step.id for key in self._printed_findings):
+            return False
+        is_minor = not step.is_node if self._is_first_deployment else step.kind == "check"
+        return is_minor or event.outcome == "unchanged" or bool(self._find_operator(step))
+
+    def _find_finished_operator(self, event: events.StepFinished) -> str:
+        """Return the operator whose last awaited bundle the event confirms, or ""."""
+        operator = self._find_operator(self.view.steps[event.step])
+        return "" if operator in map(self._find_operator, self.view.list_steps("running")) else operator
+
+    def _find_operator(self, step: StepView) -> str:
+        """Return whose bundle a step needs, or "" if this run performs the step itself."""
+        if step.organization is not None:
+            return step.organization if step.organization in self._others else ""
+        residents = filter(None, self.view.clusters[step.cluster].organizations)
+        if any(name not in self._others for name in residents):
+            return ""
+        return next((name for name, cluster in self._others.items() if cluster == step.cluster), "")
 
     def tick(self, now: float) -> None:
         """Print any rate-limited lines that are now due, and a heartbeat if needed."""
         if self.view.started is None or self.view.finished is not None:
             return
+        self._print_warnings()
         self._print_waits(now)
-        if now - self._last_output_time >= HEARTBEAT:
+        if now - self._last_output_time >= (BRIEF_HEARTBEAT if self._omits_routine else HEARTBEAT):
             running = self.view.list_steps("running")
-            waits = "; ".join(f"{self.view.name(s)}: {few(s.waiting_for) or 'in progress'}" for s in running[:3])
-            more = f"; and {len(running) - 3} more" if len(running) > 3 else ""
-            text = f"{plural(len(running), 'step')} running: {waits}{more}" if running else "in progress"
+            waits = list(dict.fromkeys(map(self._describe_wait, running)))
+            more = f"; and {len(waits) - 3} more" if len(waits) > 3 else ""
+            text = f"{plural(len(running), 'step')} running: {'; '.join(waits[:3])}{more}" if running else "in progress"
             self._print_line(now, "", ("still", ""), text)
+
+    def _describe_wait(self, step: StepView) -> str:
+        if self._omits_routine and (operator := self._find_operator(step)):
+            return f"waiting for a bundle from {operator}"
+        return f"{self.view.name(step)}: {few(step.waiting_for) or 'in progress'}"
 
     # ------------------------------------------------------------ layout
 
@@ -157,12 +214,12 @@ class LineRenderer(Renderer):
     # ------------------------------------------------------------ events
 
     def _print_run_started(self, event: events.RunStarted) -> None:
-        has_nodes = any(step.is_node and step.existed for step in event.steps)
-        self._omits_routine = self._is_brief and event.command == "deploy" and has_nodes
+        self._is_first_deployment = not any(step.is_node and step.existed for step in event.steps)
+        self._omits_routine = self._is_brief and event.command == "deploy"
         self._width = max((len(name) for name in event.clusters), default=0)
         description = f"{event.command} network {event.network} ({event.platform}) on {', '.join(event.clusters)}"
         self._report(event, _RUN, f"{description}; {plural(len(event.steps), 'step')}")
-        if event.simulated:
+        if event.simulated and not self._omits_routine:  # the summary says so
             self._report(event, ("simulated", "yellow"), f"{', '.join(event.simulated)}: no containers are started")
 
     def _print_step_started(self, event: events.StepStarted) -> None:
@@ -180,7 +237,11 @@ class LineRenderer(Renderer):
 
     def _print_waits(self, now: float) -> None:
         for step in self.view.list_steps("running"):
-            if self._omits_routine and step.elapsed(now) < WAITING_LINE_INTERVAL:
+            if self._omits_routine and step.waiting_for and (operator := self._find_operator(step)):
+                self._print_bundle_wait(operator, step, now)
+                continue
+            is_ordinary = self._is_first_deployment and not step.awaited_nodes
+            if self._omits_routine and (is_ordinary or step.elapsed(now) < WAITING_LINE_INTERVAL):
                 continue
             if step.awaited_nodes:
                 self._print_node_waits(step, now)
@@ -191,6 +252,26 @@ class LineRenderer(Renderer):
                 text = f"{self.view.name(step)} is waiting for: {few(step.waiting_for)}"
                 self._print_line(now, step.cluster, ("waiting", style("waiting")), text)
 
+    def _print_bundle_wait(self, operator: str, step: StepView, now: float) -> None:
+        """Print one line for all that is awaited from an operator, and another if they come to need our bundle first."""
+        requests = step.waiting_for[1:]
+        if operator not in self._printed_bundles or not self._printed_bundles[operator].issuperset(requests):
+            self._printed_bundles.setdefault(operator, set()).update(requests)
+            text = f"for a bundle from {operator}: {next_command('handoff import FILE').spell()}"
+            self._print_line(now, step.cluster, ("waiting", style("waiting")), "; ".join((text, *requests)))
+
+    def _print_notice(self, event: events.Notice) -> None:
+        if self._omits_routine and event.level == "warning" and event.cluster:
+            self._warnings.append(event)
+            return
+        self._print_warnings()
+        self._report(event, self._format_state(event.level), event.text)
+
+    def _print_warnings(self) -> None:
+        for notice in merge_shared_notices(self._warnings):
+            self._report(notice, self._format_state("warning"), notice.text)
+        self._warnings.clear()
+
     def _print_stall(self, event: events.StepStalled) -> None:
         """Print that a step is stalled, after the findings with its causes, or that it has gone on."""
         name = self._name_step(event.step)
@@ -200,13 +281,18 @@ class LineRenderer(Renderer):
             if had_causes:
                 self._report(event, ("cleared", style("ok")), f"{name} is no longer held up")
             return
+        step = self.view.steps[event.step]
+        if step.stall is None or (self._omits_routine and not event.causes and self._find_operator(step)):
+            return
         printed_at, had_causes = self._printed_stalls.get(event.step, (float("-inf"), False))
+        if self._omits_routine and not event.causes:  # steps that stall together share a line, and the heartbeat
+            printed_at = max((time for time, _ in self._printed_stalls.values()), default=printed_at)
         if had_causes == bool(event.causes) and (event.causes or event.time - printed_at < HEARTBEAT):
             return
         self._printed_stalls[event.step] = (event.time, bool(event.causes))
         if event.is_holding:
             self._report(event, ("held", style("warning")), f"{HOLD_NOTE} {IGNORE_OPTION}")
-        elif self.view.steps[event.step].kind == "links":
+        elif step.kind == "links":
             self._print_continuation("No step waits for this link, but the final check fails unless it works.")
         elif event.causes:
             self._report(
@@ -247,7 +333,9 @@ class LineRenderer(Renderer):
         step = self.view.steps[event.step]
         if event.outcome in ("ok", "unchanged"):
             took = "" if event.outcome == "unchanged" else f" in {duration(event.duration)}"
-            self._report(event, self._format_state(event.outcome), f"{self.view.name(step)}{took}")
+            has_recovered = self._is_brief and any(key[0] == step.id for key in self._printed_findings)
+            note = "; the problems reported for it no longer apply" if has_recovered else ""
+            self._report(event, self._format_state(event.outcome), f"{self.view.name(step)}{took}{note}")
             return
         if event.code == events.CLUSTER_ABSENT:  # a notice says so once for all of these steps
             return
@@ -260,6 +348,9 @@ class LineRenderer(Renderer):
         self._report(event, self._format_state(event.outcome), f"{self.view.name(step)}{after}{reason}")
         if event.remedy and event.remedy not in (finding.remedy for finding in step.findings):
             self._print_remedy(event.remedy)
+        if self._omits_routine and step.state in BAD:
+            for line in step.logs:
+                self._print_log_line(line)
 
     def _print_release_applied(self, event: events.ReleaseApplied) -> None:
         source = {"own": "bevel-tui's own charts"}.get(event.chart_source, event.chart_source)
@@ -281,21 +372,27 @@ class LineRenderer(Renderer):
         self._report(event, ("handoff", ""), text)
 
     def _print_address(self, event: events.AddressKnown) -> None:
-        self._report(event, ("address", ""), f"{event.service} is at {' '.join(event.addresses)}")
+        was_doubted = any((one.code, one.cluster) == (ADDRESS_DOUBTED, event.cluster) for one in self.view.notices)
+        note = "; the warning about its address no longer applies" if was_doubted else ""
+        self._report(event, ("address", ""), f"{event.service} is at {' '.join(event.addresses)}{note}")
 
     def _print_dns_waiting(self, event: events.DnsWaiting) -> None:
         key = (event.cluster, event.domain)
         if self._printed_records.get(key) != event.records:
+            is_first = not self._printed_records
             self._printed_records[key] = event.records
             self._report(event, ("dns", "yellow"), _introduce_dns_records(event, event.cluster in self.view.simulated))
-            for line in api.dns_recipe(event, "table").splitlines():
+            is_repeated = self._omits_routine and not is_first
+            for line in api.dns_recipe(event, "table").splitlines()[1 if is_repeated else 0 :]:
                 self._printer.write_unwrapped(" " * (24 + self._width), (line, "bold"))
-            if self.view.needs_manual_records(event):
+            if self.view.needs_manual_records(event) and not is_repeated:
                 forms = ", ".join(form for form in api.dns_forms() if form != "table")
                 command = bevel_tui_command(ANY_PRESET, "dns").spell()
                 self._print_continuation(f"for other formats, run in another terminal: {command} -o {{{forms}}}")
         last_printed, last_answers = self._printed_servers.get(key, (float("-inf"), {}))
-        if last_answers != event.servers and event.time - last_printed >= WAITING_LINE_INTERVAL:
+        if self._omits_routine and key not in self._printed_servers and not list_wrong_records([event]):
+            self._printed_servers[key] = (event.time, event.servers)  # new records are missing at first
+        elif last_answers != event.servers and event.time - last_printed >= WAITING_LINE_INTERVAL:
             self._printed_servers[key] = (event.time, event.servers)
             for server, answer in event.servers.items():
                 self._print_continuation(f"{server} returns: {answer}")
@@ -308,8 +405,9 @@ class LineRenderer(Renderer):
     def _print_check(self, event: events.CheckDone) -> None:
         result = event.result
         if result.status == "warning":  # the summary shows the remedy and the other targets
-            if (result.cluster, result.id, result.code) not in self._printed_warnings:
-                self._printed_warnings.add((result.cluster, result.id, result.code))
+            key = ("" if self._omits_routine else result.cluster, result.id, result.code)
+            if key not in self._printed_warnings:
+                self._printed_warnings.add(key)
                 self._print_line(
                     event.time, result.cluster, self._format_state("warning"), f"check {result.id}: {about(result)}"
                 )
@@ -325,12 +423,20 @@ class LineRenderer(Renderer):
                 self._print_remedy(result.advice.spell())
             for fact in result.evidence:
                 self._print_continuation(f"detail: {fact}", "dim")
+        elif result.status == "ok" and self._name_retry(result) in self._printed_warnings:
+            if not any(self._name_retry(one.result) == self._name_retry(result) for one in self.view.list_retries()):
+                self._printed_warnings.remove(self._name_retry(result))
+                self._print_line(event.time, result.cluster, ("cleared", style("ok")), f"check {result.id} passes now")
         elif result.id == "protocol" and result.status == "ok":
             self._print_line(event.time, result.cluster, self._format_state("ok"), about(result))
 
+    @staticmethod
+    def _name_retry(result: CheckResult) -> tuple[str, str, None]:
+        return result.cluster, f"retry {result.id}", None
+
     def _print_check_retry(self, event: events.CheckRetried) -> None:
         result = event.result
-        key = (result.cluster, f"retry {result.id}", result.code)
+        key = self._name_retry(result)
         if key not in self._printed_warnings and event in self.view.list_failing_links():
             self._printed_warnings.add(key)
             text = f"check {result.id}, for another {duration(event.seconds_left)}: {about(result)}"
@@ -343,7 +449,8 @@ class LineRenderer(Renderer):
     def _print_finding(self, event: events.FindingRaised) -> None:
         finding = event.finding
         finding_key = (event.step, finding.severity, finding.cause)
-        if finding_key in self._printed_findings:
+        is_shared = finding.severity != "error" and any(key[1:] == finding_key[1:] for key in self._printed_findings)
+        if finding_key in self._printed_findings or (is_shared and self._omits_routine):
             return
         self._printed_findings.add(finding_key)
         namespace_prefix = f"{finding.namespace}/" if finding.namespace else ""
@@ -353,7 +460,7 @@ class LineRenderer(Renderer):
         self._print_remedy(remedy)
         if command:
             self._print_continuation(f"  $ {command}")
-        for fact in finding.evidence:
+        for fact in () if self._omits_routine and finding.severity != "error" else finding.evidence:
             self._print_continuation(f"detail: {fact}", "dim")
 
     def _print_timeout_extended(self, event: events.BudgetExtended) -> None:

@@ -21,10 +21,11 @@ if TYPE_CHECKING:
 
 
 class NextStep(NamedTuple):
-    """A suggested command and its purpose."""
+    """A suggested command and its purpose. A short summary only shows the commands with `is_main`."""
 
     purpose: str
     command: str
+    is_main: bool = False
 
 
 def after(
@@ -51,7 +52,9 @@ def after(
     if finished is None or finished.exit_code == ExitCode.USAGE or finished.code == Code.LEASE_HELD:
         return ()  # the error's remedy already explains what to do
     if rehearsal:
-        return tuple(_after_rehearsal(_select_network(preset, None, None, is_local=False)))
+        return tuple(
+            _after_rehearsal(_select_network(preset, None, None, is_local=False), has_failed=bool(finished.exit_code))
+        )
     if finished.code == Code.NOT_ADMITTED and refused(finished):
         return ()  # nothing was changed, so there is nothing to diagnose or continue
     local = find_local_network(network) if network is not None else None
@@ -70,7 +73,7 @@ def after(
 def suggest_for_open_items(
     network: Network, preset: str | None, *, kubeconfig: str | None = None
 ) -> dict[OpenAction, NextStep]:
-    """Return the command for each action of an open item. See `after` for the arguments."""
+    """Return the words and the command that settle each open item. See `after` for the arguments."""
     from bevel_tui.clusters.local_networks import is_local
 
     options = _select_network(preset, kubeconfig, network, is_local=is_local(network))
@@ -79,10 +82,10 @@ def suggest_for_open_items(
     back_up = options.for_running("backup")
     dashboard = options.for_running("dashboard")
     return {
-        "back-up": NextStep("Back up", f"{back_up} --new-key backup-key.txt"),
-        "back-up-volumes": NextStep("Save its data", f"{back_up} --volumes copy --new-key volumes-key.txt"),
-        "restrict": NextStep("Set `exposure` in the preset, or press E in", dashboard),
-        "spread": NextStep("To add nodes elsewhere, press E in", dashboard),
+        "back-up": NextStep("", f"{back_up} --new-key backup-key.txt"),
+        "back-up-volumes": NextStep("", f"{back_up} --volumes copy --new-key volumes-key.txt"),
+        "restrict": NextStep(f"Set `exposure` in {preset or 'the preset'}", ""),
+        "spread": NextStep("To add nodes elsewhere, press E in ", dashboard),
     }
 
 
@@ -117,9 +120,9 @@ def _select_network(preset: str | None, kubeconfig: str | None, network: Network
 
 def _list_urgent_steps(checks: Sequence[CheckResult], options: _Options) -> Iterator[NextStep]:
     if options.running and is_closable(checks):
-        yield NextStep("Replace the insecure defaults", options.for_running("close"))
+        yield NextStep("Replace the insecure defaults", options.for_running("close"), is_main=True)
     if options.running and any(check.code in ("tls-expires-soon", "tls-expired") for check in checks):
-        yield NextStep("Renew the certificates", options.for_running("renew"))
+        yield NextStep("Renew the certificates", options.for_running("renew"), is_main=True)
 
 
 def _add_local_steps(
@@ -138,11 +141,11 @@ def _add_local_steps(
     return steps
 
 
-def _after_rehearsal(options: _Options) -> Iterator[NextStep]:
-    yield NextStep("Read the report", "bevel-tui report")
+def _after_rehearsal(options: _Options, *, has_failed: bool) -> Iterator[NextStep]:
+    yield NextStep("Read the report", "bevel-tui report", is_main=not has_failed)
     if options.has_file:
         yield NextStep("See every step of the plan", options.for_preset("plan"))
-        yield NextStep("Rehearse again", options.for_preset("deploy --sandbox"))
+        yield NextStep("Rehearse again", options.for_preset("deploy --sandbox"), is_main=has_failed)
         purpose = "Start long-running simulated clusters to use with kubectl and helm"
         yield NextStep(purpose, f"bevel-tui sandbox up --preset {quoted(options.invocation.preset)}")
 
@@ -150,7 +153,7 @@ def _after_rehearsal(options: _Options) -> Iterator[NextStep]:
 def _after_failure(finished: RunFinished, options: _Options, *, records_missing: bool) -> Iterator[NextStep]:
     if finished.exit_code == ExitCode.CLUSTER:
         doctor = next_command("doctor").without("--preset").complete(options.invocation)
-        yield NextStep("Check the kubeconfig and its credential plugins", doctor.render())
+        yield NextStep("Check the kubeconfig and its credential plugins", doctor.render(), is_main=True)
         if options.has_file:
             yield NextStep("Rehearse on simulated clusters", options.for_preset("deploy --sandbox"))
         return
@@ -163,26 +166,23 @@ def _after_failure(finished: RunFinished, options: _Options, *, records_missing:
         purpose = "Fix the cause or undo the change in the preset, then continue"
     is_stored = options.running and not refused(finished)  # the clusters have the wizard's answers
     if options.invocation.preset or is_stored:
-        yield NextStep(purpose, options.for_preset("deploy", is_retry=True))
+        yield NextStep(purpose, options.for_preset("deploy", is_retry=True), is_main=True)
 
 
 def _after_failed_checks(options: _Options) -> Iterator[NextStep]:
     if options.running:
         yield NextStep("Recheck whether the network is reachable", options.for_running("check"))
-        yield NextStep("Fix the cause, then finish the deployment", options.for_preset("deploy", is_retry=True))
+        yield NextStep(
+            "Fix the cause, then finish the deployment", options.for_preset("deploy", is_retry=True), is_main=True
+        )
     yield NextStep("Read the report", "bevel-tui report")
 
 
 def _after_deployment(options: _Options) -> Iterator[NextStep]:
-    yield NextStep("Watch the network", options.for_running("dashboard"))
+    yield NextStep("Watch the network", options.for_running("dashboard"), is_main=True)
     if options.running:
         yield NextStep("Recheck whether the network is reachable", options.for_running("check"))
     if options.has_file:
         compare = options.for_preset("plan --diff")
         yield NextStep("After you change the preset, see what a deployment would change", compare)
     yield NextStep("Read the report", "bevel-tui report")
-
-
-def lines(steps: Sequence[NextStep]) -> tuple[str, ...]:
-    """Format each step as two lines, with the command on a line of its own so that it is easy to select."""
-    return tuple(line for step in steps for line in (f"{step.purpose}:", f"  {step.command}"))

@@ -23,6 +23,14 @@ def list_row_states(view: RunView) -> list[tuple[ChangeRow, RowState]]:
     return [(row, _find_state(view, row, is_complete=is_complete)) for row in view.changes]
 
 
+def has_surprises(view: RunView) -> bool:
+    """Return whether the list would say more than the verdict: a change did not happen, or something was removed."""
+    rows = list_row_states(view)
+    is_edit = view.finished is not None and view.finished.was_deployed
+    expected = ("done",) if is_edit or any(state == "done" for _, state in rows) else ("not finished", "not started")
+    return any(state not in expected or row.sign == "-" for row, state in rows)
+
+
 def draw_run_changes(view: RunView, canvas: Canvas, *, most: int | None = None, is_alone: bool = False) -> list[Line]:
     """Draw the counts and the list for a finished run. Beyond the first `most` rows, only removals are drawn.
 

@@ -1,4 +1,4 @@
-"""Decide which warnings and addresses concern a deployment. The others are left to `-o wide`.
+"""Decide which warnings concern a deployment. The others are left to `-o wide`.
 
 A warning is only omitted if its code is listed here, so new warnings are shown by default. Never list a code that is
 about security or data, or that explains why an edit has no effect.
@@ -6,7 +6,7 @@ about security or data, or that explains why an edit has no effect.
 
 from __future__ import annotations
 
-from bevel_tui.records.events import EndpointSummary, Notice, RunFinished
+from bevel_tui.records.events import Notice, RunFinished
 from bevel_tui.views.state import RunView
 
 #: warnings of checks about lasting quirks of a cluster's DNS or gateway, despite which the network works
@@ -49,17 +49,6 @@ def is_unrelated(view: RunView, code: str | None) -> bool:
     has_routine_rows = all(row.steps and routine_ids.issuperset(row.steps) for row in view.changes)
     has_routine_releases = all(step.id in routine_ids for step in steps if step.applied is not None)
     return has_routine_rows and has_routine_releases and not any(map(_is_route_change, view.notices))
-
-
-def has_new_address(view: RunView, endpoint: EndpointSummary) -> bool:
-    """Return whether an edit may have changed an organization's main address. If in doubt, it has."""
-    if all(step.applied is None for step in view.steps.values() if step.cluster == endpoint.cluster):
-        return False
-    node = view.steps.get(endpoint.id.rpartition("/")[0])
-    if node is None or (node.applied is not None and node.applied.action in ("install", "adopt")):
-        return True
-    # after a removal, another node may have become the main one
-    return any(notice.code == "nodes-remove" or _is_route_change(notice) for notice in view.notices)
 
 
 def _is_route_change(notice: Notice) -> bool:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+from collections.abc import Iterable
 from dataclasses import field
 
 from bevel_tui.deferred_dataclass import dataclass
@@ -15,8 +17,10 @@ from bevel_tui.views.state import RunView
 
 #: `Notice.code`: the screen could not save the report. This notice follows the run, so it is not in the journal
 REPORT_NOT_SAVED = "report-not-saved"
+#: `Notice.code`: a forecast that a cluster's gateway may get no address
+ADDRESS_DOUBTED = "SVC-LBPEND"
 #: forecasts that the end of the run makes obsolete: what it will delete, and that its gateway may get no address
-_OBSOLETE = (REMOVAL_LISTED, "SVC-LBPEND")
+_OBSOLETE = (REMOVAL_LISTED, ADDRESS_DOUBTED)
 _LOSSES = ("nodes-remove", LAST_COPY_DELETED, CODES["lost"])
 
 
@@ -34,13 +38,29 @@ class RunResults:
 def collect_results(view: RunView) -> RunResults:
     """Return a sentence for each notice that still matters. The run must have completed its changes."""
     results = RunResults()
-    for notice in view.notices:
+    for notice in merge_shared_notices(view.notices):
         group = _choose_group(results, notice)
         sentence = notice.result or notice.text
         is_listed = bool(view.changes) and notice.code in RESTATED_EFFECTS
         if _is_lasting(view, notice) and not is_listed and sentence not in group:
             group.append(sentence)
     return results
+
+
+def merge_shared_notices(notices: Iterable[Notice]) -> list[Notice]:
+    """Merge the warnings that differ only in the name of their cluster into the first, which then names the others."""
+    groups: dict[object, list[Notice]] = {}
+    for number, notice in enumerate(notices):
+        key: object = number
+        if notice.cluster and notice.level == "warning" and not (notice.is_effect or notice.step):
+            key = (notice.code, *re.split(rf"(?<![\w./-]){re.escape(notice.cluster)}(?![\w/-]|\.\w)", notice.text))
+        groups.setdefault(key, []).append(notice)
+    merged = []
+    for first, *rest in groups.values():
+        others = dict.fromkeys(str(notice.cluster) for notice in rest if notice.cluster != first.cluster)
+        text = f"{first.text} (also in {join_names(others)})"
+        merged.append(first.model_copy(update={"text": text}) if others else first)
+    return merged
 
 
 def list_open_access(view: RunView) -> list[str]:

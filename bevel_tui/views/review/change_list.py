@@ -64,6 +64,10 @@ def draw_rows(rows: Sequence[tuple[ChangeRow, RowState]], canvas: Canvas) -> lis
     subject_width = max((len(row.subject) for row, _ in rows if len(row.subject) <= limit), default=0)
     value_width = max((len(value) for value in values if len(value) <= limit * 2 // 3), default=0)
     hang = subject_width + len("  +   ")
+    # The states of an incomplete run are read as a column, so a long value widens it if there is room.
+    stated = [len(value) for (_, state), value in zip(rows, values, strict=True) if state not in _WORDS]
+    room = canvas.width - hang - len("  not finished")
+    value_width = max([value_width, *(width for width in stated if width <= room)])
     lines: list[Line] = []
     for (row, state), value in zip(rows, values, strict=True):
         outcome = _describe_outcome(row, state)

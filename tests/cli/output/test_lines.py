@@ -30,7 +30,7 @@ from bevel_tui.records.events import (
     StepWaiting,
 )
 from bevel_tui.records.findings import Finding
-from bevel_tui.views.deployment.next_steps import after
+from bevel_tui.views.deployment.next_steps import NextStep, after
 from bevel_tui.views.state import RunView
 
 SNAPSHOTS = Path(__file__).parent / "snapshots"
@@ -57,10 +57,12 @@ def test_golden_lines(sample_runs, state):
 
 
 @pytest.mark.parametrize("state", ["failed", "done"])
-def test_golden_summary(sample_runs, state):
+@pytest.mark.parametrize("is_wide", [False, True])
+def test_golden_summary(sample_runs, state, is_wide):
+    step = NextStep("Check it", "bevel-tui check --preset besu.yaml")
     out = io.StringIO()
-    write(TextStream(out), RunView.of(getattr(sample_runs, state)), next_steps=("bevel-tui check --preset besu.yaml",))
-    matches(f"summary-{state}", out.getvalue())
+    write(TextStream(out), RunView.of(getattr(sample_runs, state)), [step], is_wide=is_wide)
+    matches(f"summary-{state}" if is_wide else f"summary-{state}-short", out.getvalue())
 
 
 def test_run_that_ends_without_records_repeats_them(sample_runs):
@@ -271,5 +273,5 @@ def test_warnings_of_one_kind_are_printed_once():
     events = [CheckDone(result=result) for result in results]
     assert len(said(events).splitlines()) == 1
     out = io.StringIO()
-    write(TextStream(out), RunView.of([*events, RunFinished(outcome="ok", exit_code=0, duration=9)]))
+    write(TextStream(out), RunView.of([*events, RunFinished(outcome="ok", exit_code=0, duration=9)]), is_wide=True)
     assert out.getvalue().count("subject peer") == 1 and "peer5 and 4 more" in out.getvalue()

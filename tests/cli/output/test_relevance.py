@@ -8,8 +8,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.cli.common.effects_prompt import list_known_quirks
-from bevel_tui.cli.output import short_summary, summary
-from bevel_tui.cli.output.open_items import print_open_items
+from bevel_tui.cli.output import summary
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.network import rules
 from bevel_tui.network.load import parse
@@ -67,9 +66,9 @@ def run_edit(*more, applied=(), added=(), **ending):
     return view
 
 
-def print_short(view, *, is_wide=False):
+def print_short(view, *steps, **options):
     stream = io.StringIO()
-    short_summary.write(TextStream(stream), view, view.finished, is_wide=is_wide)
+    summary.write(TextStream(stream), view, steps, **options)
     return stream.getvalue()
 
 
@@ -83,19 +82,17 @@ def announce(code, **fields):
 
 
 @pytest.mark.parametrize(
-    ("view", "expected"),
-    [
-        pytest.param(run_edit(), [], id="repeat"),
-        pytest.param(run_edit(applied=[MAKER, BANK]), [], id="restart"),
-        pytest.param(run_edit(announce("access-widens"), applied=[MAKER], added=[BANK]), ["bank"], id="newcomer"),
-        pytest.param(run_edit(announce("rpc-clients"), applied=[MAKER, BANK]), ["maker", "bank"], id="token"),
-        pytest.param(run_edit(announce("gateways-narrow"), applied=[GATEWAY]), ["bank"], id="one cluster"),
-        pytest.param(run_edit(was_deployed=False), ["maker", "bank"], id="first deployment"),
-    ],
+    ("sign", "has_shown_plan", "is_listed"), [("~", True, False), ("~", False, True), ("-", True, True)]
 )
-def test_only_wide_output_lists_unchanged_addresses(view, expected):
-    assert [name for name in ("maker", "bank") if f"http://{name}.test" in print_short(view)] == expected
-    assert print_short(view, is_wide=True).count("http://") == 2
+def test_a_confirmed_plan_is_only_repeated_if_it_has_removed_something(sign, has_shown_plan, is_listed):
+    view = run_edit(events.ChangesPlanned(rows=[{"sign": sign, "subject": "bank/node"}]))
+    assert (f"  {sign} bank/node" in print_short(view, has_shown_plan=has_shown_plan)) == is_listed
+
+
+def test_a_confirmed_plan_is_repeated_if_the_result_differs():
+    plan = events.ChangesPlanned(rows=[{"sign": "~", "subject": "bank/node", "steps": [BANK]}])
+    text = print_short(run_edit(plan, outcome="failed", exit_code=1), has_shown_plan=True)
+    assert "Changes    1 not started" in text.splitlines()
 
 
 @pytest.mark.parametrize(
@@ -113,7 +110,7 @@ def test_a_quirk_is_only_shown_if_it_concerns_the_run(run, is_shown):
     view = run_edit(warn_in_west("dns-split-horizon"), **run)
     text = print_short(view)
     assert ("[dns-split-horizon]" in text) == is_shown
-    assert ("Warnings   1 unrelated to this run: bevel-tui report" in text) != is_shown
+    assert ("! 1 warning unrelated to this run: bevel-tui report" in text) != is_shown
     assert "[dns-split-horizon]" in print_short(view, is_wide=True)
 
 
@@ -139,28 +136,17 @@ def test_only_the_warning_that_the_ledger_line_states_is_omitted():
     checks = [warn_in_west("ledger-behind"), warn_in_west("ledger-few-peers")]  # with the same words
     line = summarize_ledger_checks([check.result for check in checks], "east", "trade", lambda _: ())
     text = print_short(run_edit(*checks, events.CheckDone(result=line)))
-    assert [row for row in text.splitlines() if row.endswith("]")] == ["Warnings   a.test: odd [ledger-few-peers]"]
+    assert [row for row in text.splitlines() if row.endswith("]")] == ["! a.test: odd [ledger-few-peers]"]
 
 
-def test_the_next_command_follows_the_open_items():
-    view = run_edit(open_items=(OpenItem(topic="backup", state="warning", text="No backup."),))
-    steps = [NextStep("Watch it", "bevel-tui dashboard")]
-    short, closing = io.StringIO(), io.StringIO()
-    short_summary.write(TextStream(short), view, view.finished, steps, open_steps={})
-    summary.closing(TextStream(closing), view, preset=None, report=None, steps=steps, open_steps={})
-    for stream in (short, closing):
-        *earlier, last = stream.getvalue().splitlines()
-        assert "Open       ! No backup." in earlier
-        assert "bevel-tui dashboard" in last
-
-
-def test_open_items_are_aligned_and_settled_ones_need_wide_output():
+def test_the_next_command_follows_the_open_items_and_settled_ones_need_wide_output():
     backup = OpenItem(topic="backup", state="warning", text="No backup.", action="back-up")
     view = run_edit(open_items=(OpenItem(topic="access", state="ok", text="Closed."), backup))
-    stream = io.StringIO()
-    print_open_items(TextStream(stream), view, {"back-up": NextStep("Back up", "bevel-tui backup")})
-    assert stream.getvalue().splitlines() == ["Open       ! No backup.", "             Back up: bevel-tui backup"]
-    assert "Settled    Closed." in print_short(view, is_wide=True)
+    open_steps = {"back-up": NextStep("", "bevel-tui backup")}
+    lines = print_short(view, NextStep("Watch it", "bevel-tui dashboard"), open_steps=open_steps).splitlines()
+    assert lines[-4:] == ["", "! No backup.  bevel-tui backup", "", "Next  bevel-tui dashboard"]
+    assert "  Closed." not in lines
+    assert "  Closed." in print_short(view, is_wide=True).splitlines()
 
 
 @pytest.mark.parametrize("outcome", ["failed", "timed-out", "interrupted"])
@@ -181,8 +167,8 @@ def test_open_items_are_aligned_and_settled_ones_need_wide_output():
 )
 def test_an_incomplete_run_says_who_stays_open(notice, expected, outcome):
     stream = io.StringIO()
-    summary.write(TextStream(stream), run_edit(notice, applied=[MAKER], outcome=outcome, exit_code=1), is_short=True)
-    assert [line[4:] for line in stream.getvalue().splitlines() if line.startswith("  ! ")] == expected
+    summary.write(TextStream(stream), run_edit(notice, applied=[MAKER], outcome=outcome, exit_code=1))
+    assert [line[2:] for line in stream.getvalue().splitlines() if line.startswith("! ")] == expected
 
 
 def test_the_prompt_only_omits_harmless_warnings_of_the_deployed_preset():

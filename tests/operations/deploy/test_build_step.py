@@ -23,12 +23,12 @@ def test_a_build_shows_what_it_waits_for():
     assert step.state == "ok"
 
 
-@pytest.mark.parametrize("is_short", [True, False])
-def test_a_failed_build_keeps_the_output_of_its_builder(is_short):
+@pytest.mark.parametrize("is_wide", [True, False])
+def test_a_failed_build_keeps_the_output_of_its_builder(is_wide):
     view, output = RunView(), io.StringIO()
     with pytest.raises(BevelError), report_as_step(view.apply, "west", "image", "image of chaincode cars"):
         raise BevelError(Code.BUILD_FAILED, "No image.")
     error = "No image.\ncars.go:7: undefined: wheel"
     view.apply(RunFinished(outcome="failed", exit_code=1, duration=1, error=error, code=str(Code.BUILD_FAILED)))
-    summary.write(TextStream(output), view, is_short=is_short)
+    summary.write(TextStream(output), view, is_wide=is_wide)
     assert "undefined: wheel" in output.getvalue()

@@ -9,7 +9,7 @@ from pathlib import Path
 import yaml
 
 from bevel_tui import api
-from bevel_tui.cli.output import short_summary
+from bevel_tui.cli.output import summary as run_summary
 from bevel_tui.cli.output.lines import LineRenderer
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.network.ownership import seen_by
@@ -69,7 +69,7 @@ def render(events):
     for event in events:
         renderer.handle(event)
     assert events[-1].exit_code == 0, (events[-1].error, events[-1].remedy)
-    short_summary.write(TextStream(summary), renderer.view, events[-1])
+    run_summary.write(TextStream(summary), renderer.view)
     return log.getvalue(), summary.getvalue()
 
 

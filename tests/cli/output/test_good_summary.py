@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import io
+from types import SimpleNamespace
 
 import pytest
 
-from bevel_tui.cli.output import short_summary
+from bevel_tui.cli.output import summary
 from bevel_tui.cli.output.addresses import name_target
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import EndpointSummary, Notice
@@ -37,22 +38,24 @@ def summarize(organizations, effects, *more):
     )
     notices = [Notice(time=1.0, text=f"effect {n} " + "word " * 20, is_effect=True) for n in range(effects)]
     finished = finished.model_copy(update={"endpoints": endpoints})
+    owners = [SimpleNamespace(name=f"org{n}", cluster="east", managed=True) for n in range(organizations)]
+    network = SimpleNamespace(organizations=owners)
     view, stream = build_view([*events, *notices, *more, finished]), io.StringIO()
-    assert short_summary.is_short(view)
-    short_summary.write(TextStream(stream), view, finished, [NextStep("Watch it", "bevel-tui dashboard")])
+    summary.write(TextStream(stream), view, [NextStep("Watch it", "bevel-tui dashboard")], network=network)
     return stream.getvalue()
 
 
 def test_each_organization_gets_one_address():
     text = summarize(organizations=2, effects=1)
     assert ("main.org0" in text, "main.org1" in text, "other." in text, "effect 0" in text) == (True, True, False, True)
-    assert len(text.splitlines()) <= 12
+    assert len(text.splitlines()) <= 18
 
 
 @pytest.mark.parametrize(("organizations", "effects"), [(40, 0), (2, 30), (40, 30)])
-def test_large_networks_fit_and_keep_the_next_command(organizations, effects):
+def test_large_networks_are_shortened_and_keep_the_next_command(organizations, effects):
     lines = summarize(organizations, effects).splitlines()
-    assert sum(-(-len(line) // 80) for line in lines) <= 22
+    assert sum("effect " in line for line in lines) <= 6
+    assert sum("main.org" in line for line in lines) == min(organizations, 12)
     assert lines[-1].endswith("bevel-tui dashboard")
 
 
@@ -71,10 +74,6 @@ def test_a_warning_names_the_node_behind_a_url():
     assert name_target("https://b.test", [endpoint]) == "https://b.test"
 
 
-def test_a_failed_run_gets_the_long_summary():
-    assert not short_summary.is_short(build_view(SampleRuns().failed))
-
-
 def test_no_warning_about_an_effect_is_omitted():
     warnings = [Notice(time=1.0, level="warning", text=f"port {n} opens", is_effect=True) for n in range(20)]
     later_notices = [Notice(time=1.0, text="waiting")] * 300
@@ -82,19 +81,13 @@ def test_no_warning_about_an_effect_is_omitted():
     assert [warning.text for warning in warnings if warning.text not in text] == []
 
 
-def test_notes_are_omitted_before_other_warnings():
-    warnings = [Notice(time=1.0, level="warning", text=f"warning {n} " + "word " * 20) for n in range(9)]
-    note = Notice(time=1.0, text="a Secret can be recreated", code="data-deleted", is_effect=True)
-    text = summarize(2, 9, note, *warnings)
-    assert ("warning 3" in text, "effect 0" in text, note.text in text) == (True, False, False)
-
-
-def test_warnings_follow_the_result_worst_first_and_in_the_past_tense():
+def test_warnings_come_worst_first_and_in_the_past_tense():
     notices = [
         Notice(level="warning", text="the cluster has one node"),
         Notice(level="warning", text="the ledger pauses", result="the ledger paused", is_effect=True),
         Notice(text="peer1 is removed", result="peer1 was removed", code="nodes-remove", is_effect=True),
     ]
     lines = summarize(2, 0, *notices).splitlines()
-    assert lines[1:3] == ["Warnings   peer1 was removed", "           the ledger paused"]
-    assert "           the cluster has one node" in lines[3:]
+    warnings = [line for line in lines if line.startswith("! ")]
+    assert warnings[:2] == ["! peer1 was removed", "! the ledger paused"]
+    assert "! the cluster has one node" in warnings[2:]

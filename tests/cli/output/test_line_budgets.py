@@ -1,0 +1,177 @@
+"""How much a deployment says, in a pipe and at its end, and what it says only once."""
+
+from __future__ import annotations
+
+import io
+import re
+from pathlib import Path
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.cli.output import summary
+from bevel_tui.cli.output.lines import BRIEF_HEARTBEAT, LineRenderer
+from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.records import events
+from bevel_tui.records.change_rows import ChangeRow
+from bevel_tui.records.findings import Finding
+from bevel_tui.sandbox.process import ClusterSpec, serve
+from bevel_tui.text.display.state_labels import strip_styles
+from bevel_tui.text.display.text_width import Canvas
+from bevel_tui.views.deployment.next_steps import after, suggest_for_open_items
+from bevel_tui.views.review.change_list import draw_rows
+from bevel_tui.views.state import RunView
+from tests.cli.handoff_operators import ROOT, exchange_bundles, serve_operators
+from tests.cli.virtual_commands import run_command
+from tests.virtual_clock import in_virtual_time
+
+PLACE = {"step": "east/maker/peer0", "cluster": "east"}
+START = (
+    events.RunStarted(
+        time=0,
+        network="trade",
+        plan="p",
+        platform="fabric",
+        clusters=("east", "west"),
+        steps=[{"id": PLACE["step"], "kind": "release", "cluster": "east", "release": "peer0", "is_node": True}],
+    ),
+    events.StepStarted(time=0, kind="release", release="peer0", **PLACE),
+)
+
+
+def print_lines(*run, until=0, **options) -> list[str]:
+    """Return the brief lines of a run, without their times and padding."""
+    stream = io.StringIO()
+    renderer = LineRenderer(stream, is_brief=True, **options)
+    for event in run:
+        renderer.handle(event)
+    renderer.tick(until)
+    return [" ".join(line[8:].split()) for line in stream.getvalue().splitlines()[1:]]
+
+
+def print_summary(view, *steps, **options) -> list[str]:
+    stream = io.StringIO()
+    summary.write(TextStream(stream, width=80), view, steps, **options)
+    return stream.getvalue().splitlines()
+
+
+@pytest.mark.sandbox
+@in_virtual_time
+async def test_the_readmes_network_fits_50_lines_and_ends_in_18(tmp_path: Path, monkeypatch) -> None:
+    preset = tmp_path / "my-network.yaml"
+    preset.write_text(re.search(r"```yaml\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL)[1])
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
+    network = api.load(str(preset))
+    specs = [ClusterSpec(cluster.context) for cluster in network.clusters]
+    domains = [cluster.domain for cluster in network.clusters]
+    async with serve(specs, state_dir=tmp_path / "sandbox", domains=domains) as sandbox:
+        monkeypatch.setenv("KUBECONFIG", str(sandbox.kubeconfig))
+        output = await run_command(f"bevel-tui deploy {preset} --yes")
+    assert len(output.splitlines()) <= 50, output
+
+    (journal,) = tmp_path.glob("bevel-tui/runs/*/events.jsonl")
+    view = RunView.of(map(events.EVENTS.validate_json, journal.read_text().splitlines()))
+    steps = after(view.finished, "my-network.yaml", network=network)
+    lines = print_summary(view, *steps, open_steps=suggest_for_open_items(network, "my-network.yaml"))
+    assert len(lines) <= 18, lines
+    assert max(map(len, lines)) <= 80
+    assert lines[0].startswith("✓ trade is deployed and accepts transactions  ")
+    assert lines[2:4] == [
+        "  CLUSTER  ORG      NODES  CONNECT TO",
+        "  east     maker    ●●●    peer0.maker-net.east.example.test:443",
+    ]
+    assert lines[-5:] == [
+        "! No backup of the keys is recorded.",
+        "  bevel-tui backup trade --new-key backup-key.txt",
+        "! Anyone can connect to the gateways.  Set `exposure` in my-network.yaml",
+        "",
+        "Next  bevel-tui dashboard trade",
+    ]
+
+
+@pytest.mark.sandbox
+@in_virtual_time
+async def test_a_wait_for_bundles_is_one_line_for_each_operator(tmp_path: Path) -> None:
+    preset = "fabric-two-clusters"
+    async with serve_operators(preset, tmp_path) as operators:
+        for operator in operators:
+            operator.start(preset)
+        await exchange_bundles(preset, *operators, tmp_path / "bundle.yaml")
+    for operator, other in (operators, operators[::-1]):
+        run = [events.EVENTS.validate_python(event) for event in operator.events]
+        awaited = {one.step for one in run if one.type == "step-waiting" and "handoff import" in one.waiting_for[0]}
+        first_arrival = next(n for n, one in enumerate(run) if one.type == "step-finished" and one.step in awaited)
+        others = dict.fromkeys(other.organizations, other.cluster)
+        waits = [line for line in print_lines(*run[:first_arrival], others=others) if "bundle from" in line]
+        assert len(waits) == len(other.organizations), waits
+        assert f"waiting for a bundle from {other.organizations[0]}: bevel-tui handoff import FILE" in waits[0]
+
+
+def test_a_long_step_shows_that_it_is_alive():
+    waiting = events.StepWaiting(time=1, waiting_for=("its image",), **PLACE)
+    assert print_lines(*START, waiting, until=BRIEF_HEARTBEAT - 1) == []
+    assert print_lines(*START, waiting, until=BRIEF_HEARTBEAT) == ["still 1 step running: peer0: its image"]
+
+
+@pytest.mark.parametrize(("outcome", "is_shown"), [("ok", False), ("failed", True)])
+def test_only_a_failed_step_shows_its_log(outcome, is_shown):
+    log = events.LogLine(source="helm", text="NotFound", **PLACE)
+    lines = print_lines(*START, log, events.StepFinished(kind="release", outcome=outcome, **PLACE))
+    assert ("east log helm: NotFound" in lines) == is_shown
+
+
+def test_a_warning_that_clusters_share_is_said_once():
+    warnings = [
+        events.Notice(level="warning", cluster=name, text=f"cluster {name} has one node") for name in ("east", "west")
+    ]
+    assert print_lines(*START, *warnings) == ["east warning cluster east has one node (also in west)"]
+    view = RunView.of([*START, *warnings, events.RunFinished(outcome="ok", exit_code=0, duration=1)])
+    assert [line for line in print_summary(view) if line.startswith("!")] == [
+        "! cluster east has one node (also in west)"
+    ]
+
+
+def test_a_warning_is_withdrawn_when_its_step_succeeds():
+    finding = Finding(code="QUOTA", severity="warning", cluster="east", kind="Pod", name="a", cause="Full.", remedy="x")
+    raised = events.FindingRaised(step=PLACE["step"], finding=finding)
+    lines = print_lines(*START, raised, events.StepFinished(kind="release", outcome="ok", duration=2, **PLACE))
+    assert lines[-1] == "east ok peer0 in 2.0 s; the problems reported for it no longer apply"
+
+
+@pytest.mark.parametrize(("later", "is_stalled"), [(("a", "b"), False), (("a", "b", "d"), True)])
+def test_a_step_whose_list_is_shrinking_is_not_stalled(later, is_stalled):
+    run = (
+        *START,
+        events.StepWaiting(time=1, waiting_for=("a", "b", "c"), **PLACE),
+        events.StepWaiting(time=25, waiting_for=later, **PLACE),
+        events.StepStalled(time=31, seconds=30, waiting_for=later, **PLACE),
+    )
+    assert bool(RunView.of(run).list_stalled_steps()) == is_stalled
+    assert bool(print_lines(*run)) == is_stalled
+
+
+@pytest.mark.parametrize(("budget", "suggests_timeout"), [(300, True), (3, False)])
+def test_a_timeout_has_a_code_and_suggests_the_option_that_would_help(budget, suggests_timeout):
+    started = START[1].model_copy(update={"budget": budget})
+    ended = events.StepFinished(kind="release", outcome="timed-out", duration=3, reason="the time is up", **PLACE)
+    finished = events.RunFinished(outcome="timed-out", exit_code=4, duration=3)
+    lines = print_summary(RunView.of([START[0], started, ended, finished]))
+    cause = lines.index("✗ 1  The time is up")
+    assert lines[cause + 1] == "     peer0 in east · [timed-out]"
+    assert ("--timeout" in " ".join(lines)) == suggests_timeout
+
+
+def test_a_long_cause_takes_three_lines():
+    ended = events.StepFinished(kind="release", outcome="failed", reason="word " * 200, **PLACE)
+    lines = print_summary(RunView.of([*START, ended, events.RunFinished(outcome="failed", exit_code=1, duration=3)]))
+    cause = next(number for number, line in enumerate(lines) if line.startswith("✗ 1"))
+    assert len(lines[cause:]) == 3
+
+
+def test_the_states_of_unfinished_changes_are_aligned():
+    rows = [
+        ChangeRow(sign="+", subject="organization maker", detail="in east: 1 CA, 1 orderer, 1 peer"),
+        ChangeRow(sign="+", subject="channel orders"),
+    ]
+    lines = draw_rows([(row, "not finished") for row in rows], Canvas(79))
+    assert len({strip_styles(line).index("not finished") for line in lines}) == 1
