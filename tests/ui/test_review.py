@@ -162,6 +162,13 @@ async def test_after_a_deployment_the_review_is_locked_current_and_next_to_home(
             ("ctrl+r", "Ready to deploy"),
             ("ctrl+n", "Access: Only pods in the cluster."),
             ("y", "is deployed"),
+        ):
+            await user.press_keys(key)
+            await user.wait_for_text(text)
+        review = app.screen_stack[-2]
+        review._poll_for_changes()
+        assert review._compared is None, "the review must not preview anything behind the deployment's screen"
+        for key, text in (
             ("escape", "Nothing would change"),
             ("home", "Permanent and locked"),
             ("escape", "Your networks"),

@@ -23,7 +23,7 @@ from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.wizard.recent_presets import RecentPresets
 from bevel_tui.ui.wizard.session import Hooks, Setup
 from bevel_tui.ui.wizard.start import StartScreen
-from bevel_tui.ui.wizard.step import StepScreen
+from bevel_tui.ui.wizard.step_screen import StepScreen
 from tests.ui.snapshot import read_screen, settle
 
 

@@ -82,7 +82,7 @@ def _derive_address(keys: Mapping[str, bytes]) -> Mapping[str, str]:
 PLATFORM = describe_platform(
     name="besu",
     title="Hyperledger Besu",
-    purpose="Ethereum for organizations that know each other",
+    purpose="Ethereum for known organizations",
     sentence="Ethereum for organizations that know each other. Blocks are final within seconds; applications use JSON-RPC.",
     needs="four validators (one can fail), one member node per organization",
     maintenance="maintained",

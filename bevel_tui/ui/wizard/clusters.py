@@ -35,7 +35,7 @@ from bevel_tui.ui.wizard.context_rows import column_widths, context_cells, conte
 from bevel_tui.ui.wizard.drafts import Source
 from bevel_tui.ui.wizard.preview import MIN_WIDTH_FOR_SIDE_PREVIEW
 from bevel_tui.ui.wizard.session import Setup
-from bevel_tui.ui.wizard.step import StepScreen
+from bevel_tui.ui.wizard.step_screen import StepFactory, StepScreen
 from bevel_tui.views.findings.problems import format_error
 
 #: Seconds to batch survey results before drawing them
@@ -98,8 +98,10 @@ class ClustersScreen(StepScreen):
         Binding("ctrl+l", "again", "Refresh", id="clusters.again", tooltip="Query all clusters again"),
     ]
 
-    def __init__(self, setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> None:
-        super().__init__(setup, editing=editing, focus=focus)
+    def __init__(
+        self, setup: Setup, create_step: StepFactory, *, editing: bool = False, focus: YamlPath | None = None
+    ) -> None:
+        super().__init__(setup, create_step, editing=editing, focus=focus)
         self._updated_contexts: set[str] = set()
         #: the visible columns and their widths
         self._widths: dict[str, int] = {}

@@ -18,7 +18,7 @@ from bevel_tui.ui.wizard.preset_file import PresetFile, write_preset
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
-    from bevel_tui.ui.wizard.step import StepScreen
+    from bevel_tui.ui.wizard.step_screen import StepScreen
 
 
 _NO_EDITOR = (

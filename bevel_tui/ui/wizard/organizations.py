@@ -30,7 +30,7 @@ from bevel_tui.ui.widgets.dialog import link_actions
 from bevel_tui.ui.widgets.form import FieldRow, Form, draw_field_problem
 from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
-from bevel_tui.ui.wizard.step import DONE, StepScreen
+from bevel_tui.ui.wizard.step_screen import DONE, StepScreen
 
 _HELP = (
     "Each organization has its own keys and nodes. The first one, the founder, creates the ledger. "

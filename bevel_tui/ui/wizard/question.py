@@ -25,7 +25,7 @@ from bevel_tui.ui.widgets.choice import ListedChoice
 from bevel_tui.ui.widgets.form import FieldRow, Form
 from bevel_tui.ui.wizard.preview import NetworkPreview
 from bevel_tui.ui.wizard.session import Setup
-from bevel_tui.ui.wizard.step import DONE, StepScreen
+from bevel_tui.ui.wizard.step_screen import DONE, StepFactory, StepScreen
 
 #: The lines of a short terminal that are left between the progress line, the details and the hint
 _BODY_LINES = 15
@@ -40,9 +40,17 @@ class QuestionScreen(StepScreen):
         Binding("ctrl+t", "try", "Test", id="services.try", tooltip="Test whether secrets and chart sources exist"),
     ]
 
-    def __init__(self, setup: Setup, section_id: str, *, focus: YamlPath | None = None, editing: bool = False) -> None:
+    def __init__(
+        self,
+        setup: Setup,
+        create_step: StepFactory,
+        section_id: str,
+        *,
+        focus: YamlPath | None = None,
+        editing: bool = False,
+    ) -> None:
         self.section_id = section_id
-        super().__init__(setup, editing=editing, focus=focus)
+        super().__init__(setup, create_step, editing=editing, focus=focus)
 
     def _list_fields(self) -> list[Field]:
         return [field for group in self.list_groups() for field in group.fields]
@@ -134,8 +142,16 @@ class EditScreen(QuestionScreen):
         Binding("escape", "back", "Cancel", id="back", tooltip="Undo the changes on this page and go back"),
     ]
 
-    def __init__(self, setup: Setup, section_id: str, *, focus: YamlPath | None, is_single: bool = False) -> None:
-        super().__init__(setup, section_id, focus=focus, editing=True)
+    def __init__(
+        self,
+        setup: Setup,
+        create_step: StepFactory,
+        section_id: str,
+        *,
+        focus: YamlPath | None,
+        is_single: bool = False,
+    ) -> None:
+        super().__init__(setup, create_step, section_id, focus=focus, editing=True)
         self._earlier_answers = copy.deepcopy(self.draft.export())
         self._selection = FieldSelection(self.section, self.draft, focus) if is_single and focus else None
 

@@ -44,7 +44,7 @@ from bevel_tui.ui.wizard.editor import edit_preset
 from bevel_tui.ui.wizard.question import EditScreen
 from bevel_tui.ui.wizard.review_list import ReviewList
 from bevel_tui.ui.wizard.session import Setup
-from bevel_tui.ui.wizard.step import StepScreen, create_step_screen
+from bevel_tui.ui.wizard.step_screen import StepFactory, StepScreen
 from bevel_tui.ui.yaml_text import yaml_content
 from bevel_tui.views.drawing import Drawing
 from bevel_tui.views.findings.problems import format_error
@@ -116,8 +116,10 @@ class ReviewScreen(StepScreen):
         Binding("4", "command", "Command", show=False, id="review.command", tooltip="Show the equivalent command"),
     ]
 
-    def __init__(self, setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> None:
-        super().__init__(setup, editing=editing, focus=focus)
+    def __init__(
+        self, setup: Setup, create_step: StepFactory, *, editing: bool = False, focus: YamlPath | None = None
+    ) -> None:
+        super().__init__(setup, create_step, editing=editing, focus=focus)
         self._view: View = "needs"
         #: The validation result that is currently displayed
         self._validation: ValidationResult | None = None
@@ -263,7 +265,8 @@ class ReviewScreen(StepScreen):
         return Content.assemble(badge, fact, (warnings, "$warning"))
 
     def _compare_if_running(self) -> None:
-        if not self.is_current:  # a deployment may be changing the clusters
+        # A deployment may be changing the clusters. `is_current` would also hold for the screen just below its own.
+        if not self.is_active:
             return
         network = self.draft.evaluate().network if self.setup.is_running else None
         finished_runs = sum(not run.running for run in cast("RunHost", self.app).sessions)
@@ -344,9 +347,9 @@ class ReviewScreen(StepScreen):
         elif row.section == "review":
             self.action_edit_text()
         elif row.is_single:
-            self.app.push_screen(EditScreen(self.setup, row.section, focus=row.path, is_single=True))
+            self.app.push_screen(EditScreen(self.setup, self.create_step, row.section, focus=row.path, is_single=True))
         else:
-            self.app.push_screen(create_step_screen(row.section, self.setup, editing=True, focus=row.path))
+            self.app.push_screen(self.create_step(row.section, self.setup, editing=True, focus=row.path))
 
     async def action_more(self) -> None:
         self._close_view()

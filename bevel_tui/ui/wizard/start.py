@@ -11,7 +11,6 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import replace
 from functools import partial
-from importlib import import_module
 from time import monotonic, time
 from typing import TYPE_CHECKING, ClassVar, NamedTuple, cast
 
@@ -611,9 +610,11 @@ class StartScreen(BaseScreen):
 
 
 def _import_next_screens() -> None:
-    import_module("bevel_tui.network.schema").at(("platform",))
-    steps = ("clusters", "question", "review", "organizations")
-    for name in (*steps, "network_actions", "existing_networks"):
-        import_module(f"bevel_tui.ui.wizard.{name}")
-    for name in ("plan.build", "views.dashboard.network_list"):
-        import_module(f"bevel_tui.{name}")
+    """Load what the next key press needs, while the user reads the home screen."""
+    import bevel_tui.plan.build
+    import bevel_tui.ui.wizard.existing_networks
+    import bevel_tui.ui.wizard.network_actions
+    import bevel_tui.views.dashboard.network_list  # noqa: F401
+    from bevel_tui.network import schema
+
+    schema.at(("platform",))
