@@ -14,7 +14,7 @@ import click
 from bevel_tui import __version__
 from bevel_tui.cli.common import help_format
 from bevel_tui.cli.common import options as shared
-from bevel_tui.cli.common.command_names import ALIASES, COMMANDS, EVERYDAY, HIDDEN, MODULES, SECTIONS, SHOWS_ALL
+from bevel_tui.cli.common.command_names import ALIASES, COMMANDS, HIDDEN, MODULES, SECTIONS, SHOWS_ALL
 from bevel_tui.cli.common.record_invocation import record_invocation
 from bevel_tui.cli.common.run_settings import SettingsDefaults, require_valid_settings
 from bevel_tui.clusters.silent_contexts import remember_silence
@@ -26,11 +26,6 @@ Exit codes: 0 ok, 1 deployment failed, 2 usage or invalid preset, 3 a cluster
 cannot be used, 4 timed out, 5 deployed but not reachable, 6 plan --exit-code
 with changes pending, 7 diagnose found errors or a certificate expires soon,
 130 interrupted."""
-_MORE_HELP = (
-    ("bevel-tui help COMMAND", "show a command's options"),
-    ("bevel-tui help CODE", "explain a code, such as POD-CRASH"),
-    ("bevel-tui help all", "list all commands and exit codes"),
-)
 
 #: The kubectl options that bevel-tui also supports.
 _KUBECTL_OPTIONS = ("--kubeconfig", "--context", "-n", "--namespace")
@@ -75,26 +70,21 @@ class _Commands(help_format.ClickGroup):
         """Resolve aliases first, so that usage lines show the command's canonical name."""
         return super().resolve_command(ctx, [ALIASES.get(args[0], args[0]), *args[1:]])
 
-    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """List the everyday commands or, for `help all`, every command, the `deploy` options and the exit codes."""
-        self.format_commands(ctx, formatter)
-        if ctx.meta.get(SHOWS_ALL):
-            help_format.GroupedCommand.format_options(self, ctx, formatter)
-            formatter.write_paragraph()
-            formatter.write_text(_EXIT_CODES)
-            return
-        with formatter.section("More"):
-            formatter.write_dl(_MORE_HELP)
+    def get_help(self, ctx: click.Context) -> str:
+        """Return the overview or, for `help all`, the full help."""
+        from bevel_tui.cli.common.short_help import format_overview
 
-    def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """List the commands without importing them."""
-        names = COMMANDS if ctx.meta.get(SHOWS_ALL) else EVERYDAY
-        width = max(map(len, names))
+        return super().get_help(ctx) if ctx.meta.get(SHOWS_ALL) else format_overview(ctx.command_path)
+
+    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """List every command without importing it, then the `deploy` options and the exit codes."""
+        width = max(map(len, COMMANDS))
         for heading, commands in SECTIONS.items():
-            rows = [(name.ljust(width), description) for name, description in commands.items() if name in names]
-            if rows:
-                with formatter.section(heading):
-                    formatter.write_dl(rows)
+            with formatter.section(heading):
+                formatter.write_dl([(name.ljust(width), description) for name, description in commands.items()])
+        help_format.GroupedCommand.format_options(self, ctx, formatter)
+        formatter.write_paragraph()
+        formatter.write_text(_EXIT_CODES)
 
 
 @click.group(

@@ -42,7 +42,7 @@ if TYPE_CHECKING:
 @shared.preset
 @shared.deployment
 def command(preset: str | None, **given: Any) -> int:
-    """Deploy the network defined in a preset to its clusters, or apply preset changes.
+    """Create the network that a preset defines, apply changes to it, or repair it.
 
     Subsequent runs apply only what has changed. If a run is interrupted, the next run resumes it.
 
@@ -50,7 +50,7 @@ def command(preset: str | None, **given: Any) -> int:
     Examples:
       bevel-tui deploy my-network.yaml              show the effects, then ask
       bevel-tui deploy my-network.yaml --yes        no prompt
-      bevel-tui deploy my-network                   resume a stopped network
+      bevel-tui deploy my-network                   repair a network, or resume it
       bevel-tui deploy besu-haproxy --sandbox       rehearse
       bevel-tui deploy besu-haproxy --local         run on this machine, with kind
     """

@@ -18,9 +18,6 @@ from tests.docs.argument_parsing import parse_arguments
 
 #: commands that are too simple to need an example
 WITHOUT_EXAMPLES = ("bevel-tui completion", "bevel-tui paths")
-#: limits that keep `bevel-tui --help` short; `help all` lists the other commands
-EVERYDAY_COMMAND_COUNT = 18
-MAX_HELP_LINES = 42
 
 
 def render_help(path: str) -> list[str]:
@@ -41,6 +38,8 @@ def test_help_fits_in_80_columns(path: str) -> None:
 @pytest.mark.parametrize("path", COMMANDS)
 def test_examples_in_help_are_valid_command_lines(path: str) -> None:
     for example in list_examples(path):
+        if " help " in example and path == "bevel-tui":  # sentences about the other pages
+            continue
         command_line = example.split("  ")[0].split(" > ")[0]  # drop the explanation and any redirection
         command, *arguments = shlex.split(command_line)
         while arguments and f"{command} {arguments[0]}" in COMMANDS:
@@ -61,12 +60,15 @@ def test_help_all_groups_every_command_and_option() -> None:
     assert {path.split()[1] for path in COMMANDS if path.count(" ") == 1} <= listed
 
 
-def test_help_shows_only_the_everyday_commands() -> None:
-    lines = render_help("bevel-tui")
-    listed = {line.split()[0] for line in lines if line.startswith("  ") and line.split()}
-    assert len([name for name in listed if f"bevel-tui {name}" in COMMANDS]) == EVERYDAY_COMMAND_COUNT
-    assert len(lines) <= MAX_HELP_LINES
-    assert {"dns", "connect", "sandbox"} <= listed  # other commands and the tutorial refer to them
+@pytest.mark.parametrize("flag", ["-h", "--help"])
+def test_help_teaches_the_main_commands_first(flag: str) -> None:
+    lines = CliRunner().invoke(cli, [flag], prog_name="bevel-tui").output.splitlines()
+    taught = re.findall(r"^  bevel-tui ([a-z]+)", "\n".join(lines), re.MULTILINE)
+    assert taught == ["demo", "plan", "deploy", "status", "dashboard", "destroy"]
+    others = {name for line in lines if re.match(r"  [A-Z]", line) for name in re.findall(r" ([a-z]+)", line)}
+    assert {"dns", "connect", "sandbox"} <= others  # other commands and the tutorial refer to them
+    assert {f"bevel-tui {name}" for name in others} <= set(COMMANDS)
+    assert len(lines) <= 23
 
 
 def list_first_options(path: str) -> list[str]:

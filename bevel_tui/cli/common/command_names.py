@@ -1,4 +1,4 @@
-"""The names and descriptions of all commands, so that `--help` can list them without importing them."""
+"""The names and descriptions of all commands, so that `help all` can list them without importing them."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ SECTIONS = {
         "doctor": "Before you deploy, check this machine and your clusters.",
     },
     "Change": {
-        "deploy": "Deploy a network, or apply the changes in its preset.",
+        "deploy": "Create, change or repair a network.",
         "plan": "Show what a deployment would do, or what it would change now.",
         "close": "Secure a network that bevel-tui 0.1 or 0.2 deployed.",
         "renew": "Renew a network's certificates, one node at a time.",
@@ -25,11 +25,11 @@ SECTIONS = {
         "cleanup": "Empty a retired cluster or one used for a restore drill.",
     },
     "Inspect": {
-        "status": "Show whether the ledger accepts transactions, and from whom.",
+        "status": "Show whether the ledger works and, if not, the cause and fix.",
         "check": "Test every connection, also from pods inside the clusters.",
         "ledger": "Watch blocks, transactions and each node's block height.",
         "dns": "Show the DNS records to create, in your provider's format.",
-        "diagnose": "Find the cause of a problem, and the command that fixes it.",
+        "diagnose": "Explain each cause in full, with its evidence.",
         "certificates": "List certificates by expiry date.",
         "dashboard": "Watch and repair a network in a full-screen dashboard.",
         "mcp": "Give your AI assistant read-only access to diagnostics (MCP).",
@@ -52,30 +52,6 @@ SECTIONS = {
 }
 COMMANDS = tuple(name for commands in SECTIONS.values() for name in commands)
 
-#: The commands that `--help` lists. `help all` lists the rest too.
-EVERYDAY = frozenset(
-    {
-        "demo",
-        "setup",
-        "presets",
-        "sandbox",
-        "doctor",
-        "deploy",
-        "plan",
-        "renew",
-        "backup",
-        "restore",
-        "destroy",
-        "status",
-        "check",
-        "dns",
-        "diagnose",
-        "dashboard",
-        "contract",
-        "connect",
-    }
-)
-
 #: Key in a click context's `meta` that makes the help list all commands.
 SHOWS_ALL = "bevel_tui.shows_all"
 
@@ -85,5 +61,5 @@ MODULES = {"import": "import_network"}
 #: Command aliases, which `--help` does not list.
 ALIASES = {"apply": "deploy", "up": "deploy"}
 
-#: commands that `--help` does not list
+#: commands that `help all` does not list
 HIDDEN = ("help", "version", "logs")

@@ -11,13 +11,27 @@ from collections.abc import Sequence
 
 import click
 
-from bevel_tui.cli.common.command_names import SECTIONS
 from bevel_tui.text.enumerations import join_names
 
-_MAIN_COMMANDS = ("deploy", "plan", "status", "diagnose", "dashboard", "destroy")
+#: what the overview teaches: paragraphs of commands with their purposes, and then further commands by topic
+_MAIN_COMMANDS = (
+    {"": "Set up a network, step by step", "demo": "Try it on simulated clusters"},
+    {
+        "plan FILE": "Show what a deployment would do",
+        "deploy FILE": "Create, change or repair a network",
+        "status": "Does it work? If not, why, and the fix",
+        "dashboard": "The same, live, with logs",
+        "destroy NAME": "Stop or delete a network",
+    },
+)
+_TOPICS = {
+    "Practice": "presets, sandbox",
+    "Connections": "doctor, dns, check",
+    "Applications": "connect, contract",
+    "Upkeep": "backup, restore, renew",
+}
 #: The common options of the commands for which the first group of `--help` is not the right choice.
 COMMON_OPTIONS = {
-    "": ("--preset", "--yes", "--version"),
     "adopt": ("--context", "--file", "--name", "--force"),
     "backup": ("--to", "--new-key", "--folder", "--volumes", "--yes"),
     "check": ("--wait", "--transaction", "--watch", "--output"),
@@ -34,8 +48,26 @@ _VERBATIM = "\b\n"
 _SENTENCE_END = re.compile(r"(?<=[^.]\.) ")
 
 
+def format_overview(program: str) -> str:
+    """Return the program's own help, which teaches the main commands first."""
+    lines = [
+        f"Usage: {program} [COMMAND] [OPTIONS]",
+        "",
+        "Run Fabric and Besu networks across Kubernetes clusters.",
+        "",
+    ]
+    for commands in _MAIN_COMMANDS:
+        lines += [*(f"  {program} {command:<16} {purpose}" for command, purpose in commands.items()), ""]
+    lines += [*(f"  {topic:<13} {names}" for topic, names in _TOPICS.items()), ""]
+    lines.append(f"{program} help COMMAND shows options, and help CODE explains a code.")
+    lines.append(f"{program} help all lists the other commands, and the exit codes.")
+    return "\n".join(lines)
+
+
 def format_short_help(ctx: click.Context, main_parameters: Sequence[click.Parameter]) -> str:
     """Return the short help of the context's command. `main_parameters` are those that `--help` lists first."""
+    if ctx.parent is None:
+        return format_overview(ctx.command_path)
     formatter = ctx.make_formatter()
     ctx.command.format_usage(ctx, formatter)
     summary, *paragraphs = inspect.cleandoc(ctx.command.help or "").split("\n\n")
@@ -48,7 +80,7 @@ def format_short_help(ctx: click.Context, main_parameters: Sequence[click.Parame
             with formatter.section(title):
                 formatter.write_dl(rows)
     formatter.write_paragraph()
-    formatter.write_text(f"{'Details and all options' if ctx.parent else 'More commands'}: {ctx.command_path} --help")
+    formatter.write_text(f"Details and all options: {ctx.command_path} --help")
     return formatter.getvalue().rstrip("\n")
 
 
@@ -61,9 +93,6 @@ def _list_examples(paragraphs: Sequence[str]) -> list[str]:
 def _list_commands(ctx: click.Context) -> list[tuple[str, str]]:
     if not isinstance(ctx.command, click.Group):
         return []
-    if ctx.parent is None:  # importing the commands would be slow
-        descriptions = {name: text for section in SECTIONS.values() for name, text in section.items()}
-        return [(name, descriptions[name]) for name in _MAIN_COMMANDS]
     return [(name, command.get_short_help_str(1000)) for name, command in ctx.command.commands.items()]
 
 
