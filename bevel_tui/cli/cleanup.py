@@ -54,6 +54,7 @@ def command(
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.operations.deploy.remove.cleanup_cluster import clean_up, find_cleanup_target, preview_cleanup
+    from bevel_tui.views.board.model import Verdict
 
     async def run() -> int:
         run_options = api.RunOptions(
@@ -71,10 +72,8 @@ def command(
         if output == "text" and code:
             write_summary(view, color)
         elif output == "text":
-            printer = results(colour=color)
-            verdict = f"Network {network} was removed from context {context}. No other cluster was changed."
-            printer.line(printer.sign("ok"), (verdict, "bold"))
-            summary.write_removal_details(printer, view)
+            sentence = f"Network {network} was removed from context {context}. No other cluster was changed."
+            summary.write(results(colour=color), view, verdict=Verdict("ok", sentence))
         return code
 
     return asyncio.run(run())

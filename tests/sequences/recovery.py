@@ -14,7 +14,7 @@ from tests.sequences.shell import Result
 ROUNDS = 5
 _NEW_LEDGER = "--allow-destructive genesis"
 #: lines with advice, as `deploy`, `check`, `diagnose` and errors print them
-_ADVICE = re.compile(r"^\s*(?:remedy[^:]*:|run:|\$|Fix |Run |Inspect ) +(.*)$", re.MULTILINE)
+_ADVICE = re.compile(r"^\s*(?:remedy[^:]*:|run:|\$|Fix (?:[\d,]+ )?|Run |Inspect ) +(.*)$", re.MULTILINE)
 _COMMAND = re.compile(r"\b(?:bevel-tui|kubectl|helm) .*")
 #: what ends a command inside a sentence
 _END = re.compile(r"(?:\)|[.,;:](?= |$)|,? (?:then|and|if|or|which|deletes|shows|brings)\b| \().*$")

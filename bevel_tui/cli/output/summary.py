@@ -24,7 +24,7 @@ from bevel_tui.text.display.state_labels import Line, plural
 from bevel_tui.text.display.text_width import Canvas, wrap_for_terminal
 from bevel_tui.views.board.deployment_result import build_result_board, judge_run
 from bevel_tui.views.board.layout import draw_board, draw_verdict
-from bevel_tui.views.board.model import Board
+from bevel_tui.views.board.model import Board, Verdict
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment.address_access import describe_access
 from bevel_tui.views.deployment.next_steps import NextStep
@@ -66,6 +66,7 @@ def write(
     has_shown_plan: bool = False,
     open_steps: OpenSteps | None = None,
     files: Sequence[str] = (),
+    verdict: Verdict | None = None,
 ) -> None:
     """Print the summary of a finished run, which ends with the main one of the next `steps`.
 
@@ -74,11 +75,12 @@ def write(
     - `has_shown_plan`: the user has confirmed the changes, so they are only listed if the result differs.
     - `open_steps`: None leaves out the open items.
     - `files`: a line for each file that was saved.
+    - `verdict`: replaces the run's own.
     """
     finished = view.finished
     if finished is None:
         return
-    verdict = judge_run(view, finished)
+    verdict = verdict or judge_run(view, finished)
     if verdict.facts:
         _print_lines(printer, draw_verdict(verdict, Canvas(printer.width or _PIPE_WIDTH, unicode=printer.unicode)))
     else:
@@ -101,14 +103,6 @@ def write(
     ]
     _print_block(printer, [*risks, *_draw_open_items(printer, finished, open_steps)])
     _print_block(printer, _draw_next_steps(steps, has_choice=is_wide or view.command == "destroy"))
-
-
-def write_removal_details(printer: TextStream, view: RunView) -> None:
-    """Print what a successful removal has deleted and left behind, for a caller that has its own verdict."""
-    results = collect_results(view)
-    lines = [_wrap(printer, "warning", text) for text in (*results.losses, *results.risks, *results.warnings)]
-    lines += [_wrap(printer, "  ", text) for text in (*_count_releases(view), *results.changes, *results.notes)]
-    _print_block(printer, [line for wrapped in lines for line in wrapped])
 
 
 def _print_lines(printer: TextStream, lines: Sequence[Line]) -> None:

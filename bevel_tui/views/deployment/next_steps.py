@@ -52,9 +52,8 @@ def after(
     if finished is None or finished.exit_code == ExitCode.USAGE or finished.code == Code.LEASE_HELD:
         return ()  # the error's remedy already explains what to do
     if rehearsal:
-        return tuple(
-            _after_rehearsal(_select_network(preset, None, None, is_local=False), has_failed=bool(finished.exit_code))
-        )
+        is_repeated = bool(finished.exit_code) or not get_invocation().preset  # after the wizard, the command is news
+        return tuple(_after_rehearsal(_select_network(preset, None, None, is_local=False), is_repeated=is_repeated))
     if finished.code == Code.NOT_ADMITTED and refused(finished):
         return ()  # nothing was changed, so there is nothing to diagnose or continue
     local = find_local_network(network) if network is not None else None
@@ -83,7 +82,7 @@ def suggest_for_open_items(
     dashboard = options.for_running("dashboard")
     return {
         "back-up": NextStep("", f"{back_up} --new-key backup-key.txt"),
-        "back-up-volumes": NextStep("", f"{back_up} --volumes copy --new-key volumes-key.txt"),
+        "back-up-volumes": NextStep("Save its data: ", f"{back_up} --volumes copy --new-key volumes-key.txt"),
         "restrict": NextStep(f"Set `exposure` in {preset or 'the preset'}", ""),
         "spread": NextStep("To add nodes elsewhere, press E in ", dashboard),
     }
@@ -141,11 +140,11 @@ def _add_local_steps(
     return steps
 
 
-def _after_rehearsal(options: _Options, *, has_failed: bool) -> Iterator[NextStep]:
-    yield NextStep("Read the report", "bevel-tui report", is_main=not has_failed)
+def _after_rehearsal(options: _Options, *, is_repeated: bool) -> Iterator[NextStep]:
+    yield NextStep("Read the report", "bevel-tui report", is_main=not is_repeated)
     if options.has_file:
         yield NextStep("See every step of the plan", options.for_preset("plan"))
-        yield NextStep("Rehearse again", options.for_preset("deploy --sandbox"), is_main=has_failed)
+        yield NextStep("Rehearse again", options.for_preset("deploy --sandbox"), is_main=is_repeated)
         purpose = "Start long-running simulated clusters to use with kubectl and helm"
         yield NextStep(purpose, f"bevel-tui sandbox up --preset {quoted(options.invocation.preset)}")
 
