@@ -200,7 +200,8 @@ def assert_failure_is_reported(run: RecordedRun, exit_code: int) -> None:
     assert (stored["exit_code"], load_problem(stored["problems"][0])) == (exit_code, problem)
     hops = "".join(text for text, _ in draw_hops(problem.trace)) if problem.trace else ""
     for name, text in {**summaries, **reports, "screen": asyncio.run(draw_screen(events))}.items():
-        for expected in (problem.cause, hops):
+        # The summary on a terminal gives a cause three lines, or two above a path.
+        for expected in (problem.cause[:120] if name == "terminal" else problem.cause, hops):
             assert _keep_letters(expected) in _keep_letters(text), f"{name} does not show {expected!r}:\n{text}"
 
 

@@ -147,10 +147,14 @@ class LineRenderer(Renderer):
         step = self.view.steps[event.step]
         if step.state not in DONE:
             return event.outcome == "skipped" and bool(self._find_operator(step))
-        if step.id in self._printed_waits or any(key[0] == step.id for key in self._printed_findings):
+        if step.id in self._printed_waits or self._has_recovered(step):
             return False
         is_minor = not step.is_node if self._is_first_deployment else step.kind == "check"
         return is_minor or event.outcome == "unchanged" or bool(self._find_operator(step))
+
+    def _has_recovered(self, step: StepView) -> bool:
+        """Return whether a step's success ends its printed problems. A link test also ends if a link stays blocked."""
+        return step.kind != "links" and any(key[0] == step.id for key in self._printed_findings)
 
     def _find_finished_operator(self, event: events.StepFinished) -> str:
         """Return the operator whose last awaited bundle the event confirms, or ""."""
@@ -333,7 +337,7 @@ class LineRenderer(Renderer):
         step = self.view.steps[event.step]
         if event.outcome in ("ok", "unchanged"):
             took = "" if event.outcome == "unchanged" else f" in {duration(event.duration)}"
-            has_recovered = self._is_brief and any(key[0] == step.id for key in self._printed_findings)
+            has_recovered = self._is_brief and self._has_recovered(step)
             note = "; the problems reported for it no longer apply" if has_recovered else ""
             self._report(event, self._format_state(event.outcome), f"{self.view.name(step)}{took}{note}")
             return

@@ -223,7 +223,7 @@ def _list_risks(view: RunView, finished: RunFinished, *, is_wide: bool) -> Itera
     if line is not None and "untested" in line.facts:
         yield "unknown", f"Not tested: {line.facts['untested']}"
     state, sentence = summarize_grid(build_run_grid(view))
-    if finished.outcome in ("ok", "unreachable") and state not in ("ok", "skipped"):
+    if finished.outcome == "ok" and state not in ("ok", "skipped"):
         yield state, sentence
 
 

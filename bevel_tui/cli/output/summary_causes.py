@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import count
 
@@ -14,6 +15,7 @@ from bevel_tui.views.deployment.run_causes import list_run_causes
 from bevel_tui.views.deployment.run_problems import list_failed_checks
 from bevel_tui.views.findings.problems import EFFECTS, draw_difference_table, has_separate_command
 from bevel_tui.views.state import RunView
+from bevel_tui.views.trace import draw_hops
 
 _MAX_LINES = 3
 _INDENT = " " * 5
@@ -32,43 +34,52 @@ def explain_timeout(view: RunView, problem: Problem) -> Problem:
 
 
 def draw_causes(view: RunView, canvas: Canvas) -> list[Line]:
-    """Draw the causes with their numbers on the board. A fix is never shortened, and a shared one is drawn once."""
+    """Draw the causes with their numbers on the board. Those with the same words are drawn once."""
     of_checks = [problem for _, problem in list_failed_checks(view)]
     # The warnings of checks are listed with the other risks.
     causes = [one for one in list_run_causes(view) if one.problem.severity == "error" or one.problem not in of_checks]
-    lines: list[Line] = []
-    fixes: dict[tuple[str, str, str], list[str]] = {}
     spare_numbers = count(1 + max((one.number for one in causes), default=0))
-    for own_number, problem, _ in causes:
-        number = own_number or next(spare_numbers)
-        cause = explain_timeout(view, problem)
-        lines += _draw_cause(number, cause, canvas)
-        command = cause.command if has_separate_command(cause) else ""
-        if cause.remedy or command:
-            fixes.setdefault((cause.remedy, EFFECTS.get(cause.effect, ""), command), []).append(str(number))
-    shown = [one.problem for one in causes]
-    if hidden := sum(problem.severity == "error" and problem not in shown for problem in of_checks):
+    groups: dict[tuple[str, str], tuple[Problem, list[int]]] = {}
+    for number, problem, _ in causes:
+        group = groups.setdefault((problem.cause, problem.remedy), (explain_timeout(view, problem), []))
+        group[1].append(number or next(spare_numbers))
+    lines = [line for problem, numbers in groups.values() for line in _draw_cause(problem, numbers, canvas)]
+    if hidden := sum(one.severity == "error" and (one.cause, one.remedy) not in groups for one in of_checks):
         lines.append(((f"{_INDENT}and {hidden} more: bevel-tui report", "dim"),))
-    lines += [()] if fixes else []
-    for (remedy, effect, command), numbers in fixes.items():
-        label = "Fix  " if len(numbers) == len(causes) else f"Fix {','.join(numbers)}  "
-        margin = " " * len(label)
-        for index, text in enumerate(filter(None, (*remedy.splitlines(), effect))):
-            lines += wrap_for_terminal(
-                canvas.width, (margin if index else label, "bold"), text.strip(), hang=len(label)
-            )
-        lines += [((margin if remedy or effect else label, "bold"), (command, "cyan"))] if command else []
-    return lines
+    fixes = list(_draw_fixes(list(groups.values()), canvas))
+    return [*lines, (), *fixes] if fixes else lines
 
 
-def _draw_cause(number: int, cause: Problem, canvas: Canvas) -> list[Line]:
-    """Draw the cause, its details as far as they fit, and a last line with its places and its code."""
-    sign = (f"{glyph(cause.severity, unicode=canvas.unicode)} {number:<2} ", style(cause.severity))
-    place = canvas.dot.join(filter(None, (join_names(cause.places, most=3), cause.code and f"[{cause.code}]")))
-    room = _MAX_LINES - bool(place)
-    lines = wrap_briefly(replace(canvas, height=room), sign, cause.cause, hang=len(_INDENT))
+def _draw_cause(cause: Problem, numbers: Sequence[int], canvas: Canvas) -> list[Line]:
+    """Draw the cause and its path. Its details, and then its places and its code, get the lines that are left."""
+    sign = (f"{glyph(cause.severity, unicode=canvas.unicode)} {_join_numbers(numbers):<2} ", style(cause.severity))
+    hops = draw_hops(cause.trace, unicode=canvas.unicode) if cause.trace else ()
+    lines = wrap_briefly(replace(canvas, height=_MAX_LINES - bool(hops)), sign, cause.cause, hang=len(_INDENT))
+    lines += [((_INDENT, ""), *hops)] if hops else []
     details = " ".join(filter(None, (cause.change, *cause.details)))
-    if details and len(lines) < room:
-        lines += wrap_briefly(replace(canvas, height=room - len(lines)), _INDENT, details, hang=len(_INDENT))
-    lines += [canvas.fit(_INDENT, (place, "dim"))] if place else []
+    if details and len(lines) < _MAX_LINES:
+        lines += wrap_briefly(replace(canvas, height=_MAX_LINES - len(lines)), _INDENT, details, hang=len(_INDENT))
+    footer = canvas.dot.join(filter(None, (cause.code and f"[{cause.code}]", join_names(cause.places, most=3))))
+    if footer and len(lines) < _MAX_LINES:
+        lines.append(canvas.fit(_INDENT, (footer, "dim")))
     return [*lines, *draw_difference_table(cause, canvas)]
+
+
+def _draw_fixes(causes: Sequence[tuple[Problem, list[int]]], canvas: Canvas) -> Iterator[Line]:
+    """Draw each fix once, and in full. A command that only inspects is left to `-o wide`."""
+    fixes: dict[tuple[str, str], list[int]] = {}
+    for cause, numbers in causes:
+        command = cause.command if has_separate_command(cause) and cause.effect != "reads" else ""
+        fixes.setdefault((f"{cause.remedy}\n{EFFECTS.get(cause.effect, '')}", command), []).extend(numbers)
+    for (advice, command), numbers in fixes.items():
+        label = "Fix  " if len(fixes) == 1 else f"Fix {_join_numbers(numbers)}  "
+        for index, text in enumerate(filter(None, (*advice.splitlines(), command))):
+            start = (" " * len(label) if index else label, "bold")
+            if text == command:
+                yield start, (command, "cyan")
+            else:
+                yield from wrap_for_terminal(canvas.width, start, text.strip(), hang=len(label))
+
+
+def _join_numbers(numbers: Sequence[int]) -> str:
+    return ",".join(map(str, numbers))

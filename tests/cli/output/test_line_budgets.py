@@ -131,11 +131,13 @@ def test_a_warning_that_clusters_share_is_said_once():
     ]
 
 
-def test_a_warning_is_withdrawn_when_its_step_succeeds():
+@pytest.mark.parametrize(("kind", "is_withdrawn"), [("release", True), ("links", False)])
+def test_a_warning_is_withdrawn_when_its_step_succeeds_unless_a_link_stays_blocked(kind, is_withdrawn):
+    started = START[0].model_copy(update={"steps": (START[0].steps[0].model_copy(update={"kind": kind}),)})
     finding = Finding(code="QUOTA", severity="warning", cluster="east", kind="Pod", name="a", cause="Full.", remedy="x")
     raised = events.FindingRaised(step=PLACE["step"], finding=finding)
-    lines = print_lines(*START, raised, events.StepFinished(kind="release", outcome="ok", duration=2, **PLACE))
-    assert lines[-1] == "east ok peer0 in 2.0 s; the problems reported for it no longer apply"
+    lines = print_lines(started, raised, events.StepFinished(kind=kind, outcome="ok", duration=2, **PLACE))
+    assert (lines[-1] == "east ok peer0 in 2.0 s; the problems reported for it no longer apply") == is_withdrawn
 
 
 @pytest.mark.parametrize(("later", "is_stalled"), [(("a", "b"), False), (("a", "b", "d"), True)])
@@ -157,7 +159,7 @@ def test_a_timeout_has_a_code_and_suggests_the_option_that_would_help(budget, su
     finished = events.RunFinished(outcome="timed-out", exit_code=4, duration=3)
     lines = print_summary(RunView.of([START[0], started, ended, finished]))
     cause = lines.index("✗ 1  The time is up")
-    assert lines[cause + 1] == "     peer0 in east · [timed-out]"
+    assert lines[cause + 1] == "     [timed-out] · peer0 in east"
     assert ("--timeout" in " ".join(lines)) == suggests_timeout
 
 
