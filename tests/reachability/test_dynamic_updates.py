@@ -104,6 +104,25 @@ async def test_what_a_person_changed_is_left(server, updater, real_dns):
     assert "198.51.100.1" in await answers(server, f"rpc.{DOMAIN}")
 
 
+async def test_a_deleted_record_is_written_again(server, updater, real_dns):
+    import dns.asyncquery
+    import dns.tsigkeyring
+    import dns.update
+
+    await updater.publish(DOMAIN, FIRST, "n1")
+    published = await answers(server, f"rpc.{DOMAIN}")
+    by_hand = dns.update.UpdateMessage(
+        "example.test", keyring=dns.tsigkeyring.from_text({"updater": real_dns.key}), keyalgorithm="hmac-sha256"
+    )
+    by_hand.delete(f"*.{DOMAIN}.")
+    assert (await dns.asyncquery.tcp(by_hand, "127.0.0.1", port=server.port, timeout=5)).rcode() == 0
+    with pytest.raises(UpdateError) as refused:
+        await updater.publish(DOMAIN, FIRST, "n2")
+    assert refused.value.problem.code == "update-record-taken"
+    assert (await updater.publish(DOMAIN, FIRST, "n1")).outcome == "created"
+    assert await answers(server, f"rpc.{DOMAIN}") == published
+
+
 async def test_a_record_without_our_mark_is_somebodys(real_dns):
     server = real_dns.bind({"example.test": ZONE + "*.east IN A 198.51.100.7\neast IN A 198.51.100.8\n"})
     updater = Updater(Dialer(), server.where, TsigKey("updater", "hmac-sha256", real_dns.key))

@@ -201,7 +201,7 @@ class Updater:
         """Compare the existing records with the desired ones.
 
         Return None if the records need to be written and bevel-tui is allowed to write them. Raise UpdateError if they
-        belong to someone else, or were modified after bevel-tui wrote them.
+        belong to someone else, or were modified after bevel-tui wrote them. Recreating deleted ones overwrites nothing.
         """
         star = f"*.{domain}"
         mark = present.mark
@@ -212,7 +212,7 @@ class Updater:
                 owner_name = f"network {mark.network}" if mark is not None else "someone else"
                 problem = f"{star} already exists and belongs to {owner_name} ({_describe_records(present.wild) or 'no address'})"
                 raise UpdateError("update-record-taken", problem, _advise_taken(domain))
-        elif mark.digest != _digest_records(present.wild) and present.wild != desired:
+        elif present.wild and mark.digest != _digest_records(present.wild) and present.wild != desired:
             problem = f"another client has changed {star} since bevel-tui wrote it ({_describe_records(present.wild)})"
             raise UpdateError("update-record-changed", problem, _advise_taken(domain))
         elif present.wild == desired and (
