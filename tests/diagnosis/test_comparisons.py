@@ -14,7 +14,7 @@ from bevel_tui.kubernetes_objects.changed_objects import record_changes
 from bevel_tui.kubernetes_objects.comparison import FieldChange
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.measurements import ConnectionCounts, Measurements
-from bevel_tui.records.snapshot import Access, ChangedObject, ClusterSnapshot, Snapshot
+from bevel_tui.records.snapshot import Access, ChangedObject, ClusterSnapshot, DeploymentForecast, Snapshot
 from tests.diagnosis.compared_evidence import (
     SERVER_FAILURE,
     add_dns_log,
@@ -179,7 +179,12 @@ def edit_validators(field, *values):
 
 
 def test_identical_arguments_in_two_clusters_are_one_cause_that_a_deployment_repairs():
-    (root,) = diagnose(edit_validators("args", *["--min-gas-price=1000"] * 4)).roots
+    snapshot = edit_validators("args", *["--min-gas-price=1000"] * 4)
+    assert diagnose(snapshot).roots[0].advice.command.program == "helm"
+    changes = [(cluster.cluster, change) for cluster in snapshot.clusters for change in cluster.changed]
+    places = tuple(f"{cluster}/{one.namespace}/{one.kind}/{one.name}" for cluster, one in changes)
+    forecast = DeploymentForecast(snapshot.networks[0].name, restored=places)
+    (root,) = diagnose(replace(snapshot, forecasts=(forecast,))).roots
     assert (root.code, len(root.facts.also_changed), root.advice.command.subcommand) == ("CHANGED", 3, "deploy")
 
 

@@ -1,6 +1,6 @@
-"""Inject each of the sandbox's faults into a deployed network, follow the first finding, and end at Healthy.
+"""Inject each of the sandbox's faults into a deployed network, run the fix that `status` gives, and end at Healthy.
 
-`cases.toml` says what the user does about each fault.
+If only a person or the outside world can repair a fault, `cases.toml` says why, and what the user does about it.
 """
 
 from __future__ import annotations
@@ -13,11 +13,11 @@ from dataclasses import dataclass, field
 
 import pytest
 
-from bevel_tui.records.findings import Finding
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.faults.catalogue import BY_NAME
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.ledger_certificates import self_signed
+from bevel_tui.views.board.fixes import Fix
 from tests.deployed import mark_deployed_copy, with_deployed_copy
 from tests.remedies.cases import CASES
 from tests.remedies.user import User
@@ -46,6 +46,8 @@ ALWAYS = {
     "api-down", "api-slow", "clock", "gas-hog", "future-block", "channel-unloaded", "pod-network", "partition",
     "create-refused",
 }  # fmt: skip
+#: the faults that a command repairs, for which the dashboard may have an action of its own
+DASHBOARD_REPAIRS = {name for name, case in CASES.items() if "says" not in case} | {"disk-full", "channel-unloaded"}
 NEW_CERTIFICATE, _ = self_signed("node", ["node.supplychain-bes.example.com"], days=365)
 
 
@@ -64,6 +66,7 @@ class RemedyCase:
     says: str = ""
     shell: str = ""
     preset: dict[str, object] = field(default_factory=dict)
+    deploys: bool = False
     deploy: bool = False
     records: bool = False
     until: dict[str, str] = field(default_factory=dict)
@@ -90,14 +93,25 @@ def list_cases():
 @pytest.mark.sandbox
 @pytest.mark.parametrize("name", list_cases())
 def test_following_the_remedy_ends_at_healthy(name, tmp_path, monkeypatch):
+    run_case(name, tmp_path, monkeypatch, is_in_dashboard=False)
+
+
+@pytest.mark.sandbox
+@pytest.mark.repeated
+@pytest.mark.parametrize("name", [case for case in list_cases() if case.values[0] in DASHBOARD_REPAIRS])
+def test_the_dashboards_repair_ends_at_healthy(name, tmp_path, monkeypatch):
+    run_case(name, tmp_path, monkeypatch, is_in_dashboard=True)
+
+
+def run_case(name, tmp_path, monkeypatch, *, is_in_dashboard):
     assert name in CASES, f"Add the remedy for {name} to cases.toml."
     monkeypatch.chdir(tmp_path)
     (tmp_path / "tls.crt").write_bytes(NEW_CERTIFICATE)
     case = RemedyCase(**CASES[name])
-    with_deployed_copy(case.network)(inject_and_repair)(fault=BY_NAME[name], case=case)
+    with_deployed_copy(case.network)(inject_and_repair)(fault=BY_NAME[name], case=case, is_in_dashboard=is_in_dashboard)
 
 
-async def inject_and_repair(deployed, fault, case):
+async def inject_and_repair(deployed, fault, case, is_in_dashboard):
     cluster, namespace, pod = PLACES[case.network]
     user = User(deployed, cluster, namespace)
     if case.restore:
@@ -126,25 +140,27 @@ async def inject_and_repair(deployed, fault, case):
     assert {root.code for root in user.diagnosis.roots} == {case.code or fault.code, *case.also}, causes
     assert finding.code == (case.code or fault.code), causes
     assert not case.until or f"{fault.name}:{target}" in user.world.active_faults.active, "the fault ended by itself"
-    assert case.says in finding.remedy, causes
+    fix = user.list_fixes()[0]
+    assert case.says in fix.advice, causes
+    assert (fix.command == f"bevel-tui deploy {user.network.name}") == case.deploys, fix
 
-    if finding.command and finding.effect != "reads":
-        assert not (case.shell or case.preset), f"{finding.command} must work on its own"
+    if fix.command and fix.effect != "reads":
+        assert not (case.shell or case.preset), f"{fix.command} must work on its own"
         if case.outside:
             await remove_fault()
-        await user.follow(finding)
+        await (user.follow(finding) if is_in_dashboard else user.paste(fix.command))
     else:
         assert case.says, f"the case must quote the advice that it follows: {causes}"
-        await follow_advice(user, finding, case, remove_fault)
+        await follow_advice(user, fix, case, remove_fault)
     await user.expect_healthy()
 
 
-async def follow_advice(user: User, finding: Finding, case: RemedyCase, remove_fault) -> None:
+async def follow_advice(user: User, fix: Fix, case: RemedyCase, remove_fault) -> None:
     """Run the command that shows the details, then do what the remedy says in words."""
     is_reachable = all(cluster.access.state == "ok" for cluster in user.snapshot.clusters)
     # curl, dig and openssl would use this machine's DNS server instead of the sandbox's
-    if is_reachable and (finding.command or "").startswith(("kubectl ", "helm ", "bevel-tui ")):
-        await user.paste(finding.command)
+    if is_reachable and fix.command.startswith(("kubectl ", "helm ", "bevel-tui ")):
+        await user.paste(fix.command)
     if case.outside:
         await remove_fault()
     if case.restore:

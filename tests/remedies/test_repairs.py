@@ -67,7 +67,7 @@ async def test_no_deployment_is_suggested_until_a_lost_key_is_restored(deployed)
     by_code = {finding.code: finding for finding in user.diagnosis.findings}
     assert by_code["WL-ZERO"].remedy == (
         "Network fabric-two-clusters cannot be deployed now (see the other findings), so restore the backup before any "
-        "deployment. Scale up the workload, or deploy again."
+        "deployment. Scale up the workload."
     )
     assert by_code["HELM-GONE"].command == "bevel-tui restore FILE --key KEY-FILE --context bevel-west"
     async with api.watch([user.network], kubeconfig=kubeconfig, probe=60) as dashboard:

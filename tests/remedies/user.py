@@ -16,7 +16,8 @@ from bevel_tui.api.repairs import is_fix, list_repairs
 from bevel_tui.network.load import parse
 from bevel_tui.network.save import dump
 from bevel_tui.records.findings import Finding
-from bevel_tui.views.network_state import evaluate_networks
+from bevel_tui.views.board.fixes import Fix, list_fixes
+from bevel_tui.views.network_state import evaluate_networks, explain_networks
 from tests.deployed import DeployedNetwork
 from tests.tools import binaries
 
@@ -41,6 +42,10 @@ class User:
         self.diagnosis = api.diagnose(self.snapshot)
         self.state = evaluate_networks(self.snapshot, self.diagnosis)[self.network.name]
         return next(iter(self.diagnosis.findings), None)
+
+    def list_fixes(self) -> list[Fix]:
+        """Return the fixes that `status` gives for what the user saw last."""
+        return list_fixes(self.snapshot, explain_networks(self.snapshot, self.diagnosis))
 
     async def expect_healthy(self) -> None:
         for pause in _RECOVERY_PAUSES:

@@ -11,16 +11,16 @@ from functools import reduce
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.finding import find_access
+from bevel_tui.diagnosis.forecast_repairs import find_forecast, name_place
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
-from bevel_tui.diagnosis.refused_deployments import list_deploy_refusals
 from bevel_tui.diagnosis.rules.manual_changes import build_repair_command, describe_change, find_release_namespace
-from bevel_tui.kubernetes_objects.changed_objects import CONTAINER_FIELD, is_in_pod_template, name_object
+from bevel_tui.kubernetes_objects.changed_objects import is_in_pod_template, name_object
 from bevel_tui.masking.redaction import MASK
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
 from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import parse_time
 from bevel_tui.records.remedy import Remedy
-from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot, NetworkFacts, ReleaseState, Snapshot
+from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot, NetworkFacts, Snapshot
 from bevel_tui.text.enumerations import join_names
 
 #: Masked values cannot be compared, so they count as equal if one tool set them within this many seconds.
@@ -116,11 +116,8 @@ def _describe_group(
 def _advise_on_group(snapshot: Snapshot, network: NetworkFacts, edits: Sequence[_ObjectEdit]) -> Remedy:
     """Prefer a deployment where it undoes the change, because it restarts the nodes in an order that keeps the quorum."""
     change = edits[0].change
-    is_adopted = any(
-        one.network is None for edit in edits for one in edit.cluster.releases if _is_release_of(edit, one)
-    )
-    is_deployable = not is_adopted and not list_deploy_refusals(snapshot, network.name)
-    if is_deployable and all(map(CONTAINER_FIELD.fullmatch, change.fields)):
+    forecast = find_forecast(snapshot, network.name)
+    if forecast and {name_place(*edit.place) for edit in edits}.issubset(forecast.restored):
         return Remedy(
             f"Deploy again, which undoes the change in all {len(edits)} releases.", bevel_tui_command(network.name)
         )
@@ -132,7 +129,3 @@ def _advise_on_group(snapshot: Snapshot, network: NetworkFacts, edits: Sequence[
             command = command.and_then(kubectl(edit.change.namespace, wait))
         commands.append(command.bind(find_access(snapshot, edit.cluster.cluster, None)))
     return Remedy(f"Undo the change in all {len(edits)} objects.", reduce(ShellCommand.and_then, commands))
-
-
-def _is_release_of(edit: _ObjectEdit, release: ReleaseState) -> bool:
-    return (release.namespace, release.name) == (edit.change.namespace, edit.change.release)

@@ -123,17 +123,15 @@ def _describe_shortage(health: Health) -> str:
 
 
 def _describe_outlook(faults: Sequence[ExplainedCause], health: Health) -> str:
-    if len(faults) < 2:
+    if len(faults) < 2 or health.answer == "yes":
         return ""
     enough = [str(number) for number, fault in enumerate(faults, start=1) if fault.is_enough == "yes"]
-    if health.answer == "yes":
-        outlook = "The ledger still works, but each needs its own repair."
-    elif len(enough) == len(faults):
+    if len(enough) == len(faults):
         outlook = f"Repairing {'either' if len(faults) == 2 else 'any'} one restores the quorum."
     elif enough:
         outlook = f"Repairing cause {join_names(enough, 'or')} is enough to restore the quorum."
     elif all(fault.is_enough == "no" for fault in faults):
-        outlook = "One repair is not enough to restore the quorum."
+        outlook = "Repairing only one does not restore the quorum."
     else:
-        outlook = "It is unknown whether one repair is enough."
+        return ""
     return f"{len(faults)} causes. {outlook}"

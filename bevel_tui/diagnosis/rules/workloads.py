@@ -109,7 +109,7 @@ def _report_stopped_workload(snapshot: ClusterSnapshot, kind: str, workload: Wor
     yield item.report(
         "WL-ZERO",
         f"{kind} {workload.name} is scaled to 0 replicas{consequence}.",
-        "Scale up the workload, or deploy again.",
+        "Scale up the workload.",
         command=item.kubectl("scale", "--replicas=1"),
         evidence=[f"changed by {change.by} {change.when}" for change in changes if change.by],
         # a tool such as the Fabric CLI has no Service, and does not have to be running

@@ -18,12 +18,15 @@ from bevel_tui.operations.deploy.run.backend_interface import Diagnoser, MemberS
 from bevel_tui.plan.observed.ledger_members import LedgerMembers
 
 if TYPE_CHECKING:
+    from bevel_tui.clusters.helm.chart_sources import ChartLocator
     from bevel_tui.clusters.helm.driver import HelmDriver
     from bevel_tui.clusters.helm.release_charts import ReleaseCharts
     from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 
 
-def choose_charts(network: Network, options: RunOptions, clusters: Mapping[str, ConnectedCluster]) -> ReleaseCharts:
+def choose_charts(
+    network: Network, options: RunOptions, clusters: Mapping[str, ConnectedCluster], locator: ChartLocator | None = None
+) -> ReleaseCharts:
     """Return the chart provider for a run.
 
     Chart sources set on the command line or in the preset take precedence. Otherwise, real clusters use the default
@@ -39,6 +42,7 @@ def choose_charts(network: Network, options: RunOptions, clusters: Mapping[str, 
         ledger=parse(options.charts) if options.charts else None,
         gateways=parse(options.gateway_charts) if options.gateway_charts else None,
         preset=network.charts,
+        locator=locator,
     )
 
 

@@ -11,7 +11,13 @@ from bevel_tui.network.ledger.services import list_services
 from bevel_tui.network.ledger.stop_rule import list_pauses, list_stoppable_nodes
 from bevel_tui.plan.decide.decision import Decision, pair_releases
 from bevel_tui.plan.decide.effects.applied_objects import list_applied_changes
-from bevel_tui.plan.decide.effects.object_change import ObjectChange, order_by_cluster, replaces_pods, starts_pods
+from bevel_tui.plan.decide.effects.object_change import (
+    ObjectChange,
+    list_restored_places,
+    order_by_cluster,
+    replaces_pods,
+    starts_pods,
+)
 from bevel_tui.plan.decide.effects.object_effects import find_lost_change, list_object_effects, list_restart_effects
 from bevel_tui.plan.decide.effects.permanence.grown_volumes import announce_grown_volumes
 from bevel_tui.plan.decide.effects.removed_objects import list_removed_changes
@@ -45,7 +51,14 @@ def describe_steps(proposal: DecidedProposal) -> Additions:
         effects += announce_reissues(proposal, step)
     effects += announce_grown_volumes(proposal.running, _list_releases_with_kept_data(proposal))
     notices = list(_describe_retained_changes(manual_changes, changes))
-    return Additions(effects=effects, gated_effects=effects, notices=notices, nodes=NodeWork(changes=tuple(nodes)))
+    return Additions(
+        effects=effects,
+        gated_effects=effects,
+        notices=notices,
+        nodes=NodeWork(changes=tuple(nodes)),
+        restored=frozenset(list_restored_places(changes)),
+        started=frozenset(change.place for change in changes if change.is_certain and starts_pods(change)),
+    )
 
 
 def _list_releases_with_kept_data(proposal: DecidedProposal) -> list[ReleaseStep]:
