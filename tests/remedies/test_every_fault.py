@@ -121,7 +121,8 @@ async def inject_and_repair(deployed, fault, case, is_in_dashboard):
         await user.deploy()
     stage = fault.effect.at if fault.effect else ""
     target = case.target or (f"{cluster}/{namespace}/{pod}" if stage else "*")
-    if stage == "vote":  # this fault halts a running chain, and a fast deployment ends before block 1
+    # These faults halt a running chain, and a fast deployment ends before block 1.
+    if stage == "vote" or fault.name == "future-block":
         await user.world.clock.sleep(60)
     remove_fault = await activate_fault(user.world, deployed.sandbox.clusters, f"{fault.name}:{target}")
     await asyncio.sleep(1)
