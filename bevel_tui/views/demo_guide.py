@@ -67,7 +67,7 @@ def choose_guide(
     `state` is None if no dashboard is open. `is_overdue` means that the network should have recovered by now.
     """
     if progress.firewall == "cut" and state is not None:
-        text = _CUT_TEXTS.get(state, "A firewall has cut off {}. Watch the map.")
+        text = _CUT_TEXTS.get(state, "A firewall has cut off {}. Watch the board.")
         return DemoGuide(2, text.format(progress.isolated_cluster), "reconnect")
     if progress.is_stopping_nodes:
         return DemoGuide(3, "A script is scaling nodes to 0. Watch the client.", "show-dashboard")
@@ -84,7 +84,7 @@ def choose_guide(
     if state in ("stopped", "removed", "absent", "unfinished", "waiting"):
         return DemoGuide(step, "Press Ctrl+N to deploy the network again.", "redeploy")
     if is_node_stopped:
-        return DemoGuide(step, "A script scaled nodes to 0. Press a on the Incident tab to undo it.", "redeploy")
+        return DemoGuide(step, "A script scaled nodes to 0. Press a on a ✗ to undo it.", "redeploy")
     if state != "running" and is_overdue:
         return DemoGuide(step, "The network has not recovered. Press Ctrl+N to deploy it again.", "redeploy")
     if state != "running" or is_checking_repair:

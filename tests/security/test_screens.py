@@ -76,7 +76,7 @@ def hostile() -> Snapshot:
 async def test_the_dashboard(size: tuple[int, int]) -> None:
     async with open_dashboard(FakeWatch(hostile()), size) as (pilot, _):
         harmless(pilot.app, poison=False)
-        await pilot.press("1", "enter")
+        await pilot.press("enter")
         await settle(pilot)
         assert isinstance(pilot.app.screen, FindingScreen)
         harmless(pilot.app)

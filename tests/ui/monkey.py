@@ -56,8 +56,8 @@ SIZES = (
 )
 #: the application handles them itself, and they would end most walks early
 _RARE_ACTIONS = ("quit", "interrupt", "command_palette")
-_GOOD_BADGE = re.compile(r"✓ (HEALTHY|Ready to deploy)")
-_BAD_BADGE = re.compile(r"✗ (DOWN|ACTION NEEDED)|! DEGRADED")
+_GOOD_BADGE = re.compile(r"✓ (HEALTHY|Ready to deploy)|  Healthy$", re.MULTILINE)
+_BAD_BADGE = re.compile(r"✗ (DOWN|ACTION NEEDED)|! DEGRADED|  (Down|Degraded)( for .*)?$", re.MULTILINE)
 
 
 class Monkey:

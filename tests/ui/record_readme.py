@@ -117,17 +117,17 @@ async def repair_outage(user: Recorder, network: Network, kubeconfig: str) -> No
     user.caption = "A client writes to the ledger"
     await user.press_keys("w")
     await user.until(lambda: user.client.committed >= 80, "enough traffic for the graph")
-    await user.show_live(3, "Dashboard", "HEALTHY")
-    user.caption = "A script stops three validators. One page shows the cause and the fix"
+    await user.show_live(3, "Dashboard", "Healthy")
+    user.caption = "A script stops three validators. The board shows the cause and the fix"
     await stop_ledger(network, kubeconfig)
     await user.until(lambda: user.client.failed >= 5, "failed writes")
-    await user.show_live(5, "DOWN", "Undo manual changes")
+    await user.show_live(5, "Down", "Undo manual changes")
     user.caption = "Press a to repair it"
     await user.show(2.5, "Not now", after="a")
     await user.press_keys("y")
     user.caption = "The repair is verified, and the client is back"
     await user.until(lambda: not user.client.error, "the client's recovery")
-    await user.show_live(4, "HEALTHY", "✓ The repair of")
+    await user.show_live(4, "Healthy", "✓ The repair of")
 
 
 async def look_around(user: Recorder) -> None:
@@ -135,7 +135,6 @@ async def look_around(user: Recorder) -> None:
     await user.show_live(3, "✓ transfer(0x", after="b")
     await user.press_keys("escape")
     user.caption = "Follow any node's log"
-    await user.press_keys("3")
     await user.show(3, "Imported #", after="l")
     await user.press_keys("escape")
     user.caption = "Every hostname is tested from this machine and from each cluster"
@@ -152,7 +151,7 @@ async def lose_cluster(user: Recorder, network: Network, kubeconfig: str) -> Non
     user.caption = "A firewall cuts off a whole cluster, and the ledger keeps running"
     await asyncio.sleep(60)  # so soon after the repair, the dashboard would take the partition for a passing symptom
     await set_partition(kubeconfig, is_cut=True, isolated=network.clusters[-1].context)
-    await user.show_live(6, "DEGRADED", "not connected", after="1")
+    await user.show_live(6, "Degraded", "not connected")
 
 
 async def record() -> str:

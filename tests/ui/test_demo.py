@@ -31,13 +31,13 @@ async def test_following_every_suggestion_ends_healthy():
         await follow(
             user,
             ("", "Demo 1/4"),
-            ("", "The network is running", "✓ HEALTHY", "6/6 nodes", "✓ Client is writing"),
+            ("", "The network is running", "Healthy", "6, needs 4", "✓ Client is writing"),
             ("b", "✓ transfer(0x"),
-            ("ctrl+n", "The ledger survives", "DEGRADED", "✓ Client is writing"),
-            ("ctrl+n", "It has caught up", "✓ HEALTHY", ", 0 failed"),
-            ("ctrl+n", "Demo 3/4", "DOWN", "3 of 6, needs 4", "✗ Client cannot write", "Undo manual changes"),
+            ("ctrl+n", "The ledger survives", "Degraded", "✓ Client is writing"),
+            ("ctrl+n", "It has caught up", "Healthy", ", 0 failed"),
+            ("ctrl+n", "Demo 3/4", "Down", "3, needs 4", "✗ Client cannot write", "Undo manual changes"),
             ("a", "Helm reapplies", "Not now"),
-            ("y", "set up your own network", "✓ The repair of", "✓ HEALTHY", "6/6 nodes", "✓ Client is writing"),
+            ("y", "set up your own network", "✓ The repair of", "Healthy", "6, needs 4", "✓ Client is writing"),
         )
         await pilot.press("q")
     assert app.return_value == 0

@@ -121,7 +121,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(tmp_path: Path, mo
         # a backup, from the dashboard, and its restore
         await ann.goes_to_network("7/7 nodes")
         await ann.press_keys("enter")
-        await ann.expect_screen("dashboard", "HEALTHY", "insurer")
+        await ann.expect_screen("dashboard", "Healthy", "insurer")
         await ann.press_keys("m")
         await ann.expect_screen("manage", "Back up keys")
         await ann.press_keys("b")
@@ -191,7 +191,7 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
         ann = Operator(app, pilot)
         await ann.expect_screen("found", "Your networks", network.name, "accepts transactions")
         await ann.press_keys("enter")
-        await ann.expect_screen("blocks", "HEALTHY", "Logs: ", "No backup recorded", "B Back up")
+        await ann.expect_screen("blocks", "Healthy", "Logs: ", "No backup recorded", "B Back up")
         await ann.press_keys("E")
         await ann.wait_for_text("Who may connect through the gateways.")
         await ann.press_keys("escape")

@@ -17,14 +17,16 @@ from bevel_tui.records.checks import name_connection
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import Line, clean, glyph, style
-from bevel_tui.text.display.text_width import Canvas, wrap
+from bevel_tui.text.display.text_width import Canvas, wrap, wrap_fact
 from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, SourceScreen
 from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.lines import Lines
+from bevel_tui.views.dashboard.cause_lines import draw_effects
 from bevel_tui.views.findings.finding_groups import describe_cause
 from bevel_tui.views.findings.problems import draw_problem
 from bevel_tui.views.situation.chains import get_subject
+from bevel_tui.views.situation.model import CausalChain
 from bevel_tui.views.snapshots.objects import ScreenSubject
 
 
@@ -62,7 +64,18 @@ class FindingScreen(SourceScreen):
 
     def on_lines_resized(self) -> None:
         box = self.query_one("#finding", Lines)
-        box.show(_draw_finding(self.finding, self.source.diagnosis, Canvas(min(box.room, 110)), resolved=self.over))
+        canvas = Canvas(min(box.room, 110))
+        situation, chain = next(
+            (one for one in self.source.list_chains() if self.finding in one[1].roots), (None, None)
+        )
+        lines = _draw_finding(self.finding, self.source.diagnosis, canvas, chain, resolved=self.over)
+        if situation is not None and chain is not None and len(chain.links) > 1:
+            lines += [(), (("Effect on the ledger", "bold"),), *draw_effects(chain, situation.taken, canvas)]
+            lines += wrap_fact(canvas, "  ", situation.explanation.outlook)
+        entry = BY_CODE.get(self.finding.code)
+        if entry is not None and not is_traced_cause(self.finding):
+            lines += [(), ((f"About {self.finding.code}", "bold"),), *wrap(canvas, "  ", (entry.text, "dim"))]
+        box.show(lines)
 
     def selected_finding(self) -> Finding:
         return self.finding
@@ -90,9 +103,18 @@ class FindingScreen(SourceScreen):
         self.app.push_screen(FindingScreen(self.source, root))
 
 
-def _draw_finding(finding: Finding, diagnosis: Diagnosis, canvas: Canvas, *, resolved: bool = False) -> list[Line]:
-    """Render a finding as lines wrapped to the canvas. Pass `resolved` if it is no longer in the latest snapshot."""
+def _draw_finding(
+    finding: Finding, diagnosis: Diagnosis, canvas: Canvas, chain: CausalChain | None, *, resolved: bool
+) -> list[Line]:
+    """Render a finding as lines wrapped to the canvas. Pass `resolved` if it is no longer in the latest snapshot.
+
+    A root cause has a `chain`, which adds its object's events to the evidence.
+    """
     problem = describe_cause(diagnosis, [finding])
+    if chain is not None:
+        known = (*problem.details, *problem.evidence)
+        more = (fact for fact in chain.links[0].evidence if fact not in known)
+        problem = replace(problem, evidence=(*problem.evidence, *more))
     lines: list[Line] = []
     if resolved:
         status = (f"{glyph('ok')} resolved", style("ok"))
@@ -103,9 +125,6 @@ def _draw_finding(finding: Finding, diagnosis: Diagnosis, canvas: Canvas, *, res
     groups = group_by_cause(list(list_consequences(diagnosis, finding)))
     consequences = [f"{name_cause(group[0])}: {describe_locations(group)}" for group in groups]
     lines += _draw_list("Caused by", causes, canvas) + _draw_list("Consequences", consequences, canvas)
-    entry = BY_CODE.get(finding.code)
-    if entry is not None and not is_traced_cause(finding):
-        lines += [(), ((f"About {finding.code}", "bold"),), *wrap(canvas, "  ", (entry.text, "dim"))]
     return lines
 
 

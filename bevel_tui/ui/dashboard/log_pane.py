@@ -1,4 +1,4 @@
-"""A small pane that follows one container's log, beside a table or the incident page."""
+"""A small pane that follows one container's log, beside the description of the selected cell."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.dashboard.log_box import LogEntry, draw_message
 from bevel_tui.ui.dashboard.snapshot_source import REDRAW_PERIOD, SnapshotSource
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.dashboard.incident_lines import draw_rule
+from bevel_tui.views.dashboard.state_lines import draw_rule
 
 #: The number of log lines to keep, which is more than any terminal can show
 _LOG_LINES = 100
@@ -40,10 +40,9 @@ class FollowedLog(NamedTuple):
 class LogPane(Lines):
     """Shows the latest lines of the log that was last passed to `follow`."""
 
-    def __init__(self, source: SnapshotSource, *, id: str, is_compact: bool = False) -> None:
+    def __init__(self, source: SnapshotSource, *, id: str) -> None:
         super().__init__(id=id, can_focus=False)
         self._source = source
-        self._is_compact = is_compact
         self._followed: FollowedLog | None = None
         self._entries: deque[str] = deque(maxlen=_LOG_LINES)
         self._has_new_lines = False
@@ -65,7 +64,7 @@ class LogPane(Lines):
         self._has_new_lines = True
         self._entries.clear()
         self.workers.cancel_group(self, "log")
-        if log is not None and log.pod:
+        if log is not None:
             self._read_log(log)
 
     @work(group="log")
@@ -96,11 +95,9 @@ class LogPane(Lines):
         for entry in reversed(self._entries):
             # A stack trace would push the error that it belongs to out of this small pane.
             if has_message(LogEntry.parse(entry).text):
-                lines[:0] = draw_message(entry, canvas, is_compact=self._is_compact)
+                lines[:0] = draw_message(entry, canvas, is_compact=True)
             if len(lines) > room:
                 self._ticks_to_wait = _SCROLL_TICKS
                 break
-        if self._followed is not None and not self._followed.pod:
-            lines = [canvas.fit(("There is no pod to read a log from.", "dim"))]
         lines = lines or [canvas.fit(("The container has not sent any log lines yet.", "dim"))]
         self.show([draw_rule(f"Logs: {self._followed.title}", canvas), *lines[-room:]] if self._followed else [])

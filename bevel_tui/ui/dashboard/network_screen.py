@@ -32,6 +32,15 @@ from bevel_tui.views.snapshots.one_network import find_network_name
 if TYPE_CHECKING:
     from bevel_tui.ui.wizard.network_actions import NetworkActions
 
+#: The keys that go to a part of the board, or to a page above it
+PAGE_KEYS = (
+    Binding("1", "go_to('causes')", "Causes", id="dashboard.findings", tooltip="Select the next cause or warning"),
+    Binding("2", "go_to('checks')", "Reachability", id="dashboard.tab-checks", show=False, tooltip="Reachability: which hostnames respond"),
+    Binding("3", "go_to('nodes')", "Nodes", id="dashboard.nodes", show=False, tooltip="Compare the figures of all nodes"),
+    Binding("H,4", "go_to('history')", "History", id="dashboard.timeline", tooltip="History: incidents and manual changes"),
+    Binding("5", "go_to('clusters')", "Clusters", id="dashboard.places", show=False, tooltip="Select the next cluster"),
+    Binding(NO_KEY, "go_to('checks')", id="dashboard.matrix", show=False),
+)  # fmt: skip
 NETWORK_KEYS = (
     MANAGE,
     Binding("b", "ledger", "Blocks", id="dashboard.ledger", tooltip="Watch blocks and transactions"),
@@ -57,7 +66,7 @@ class NetworkScreen(SourceScreen):
         """Return the name of the selected network, or an empty string if there is no network."""
         raise NotImplementedError
 
-    def action_tab(self, name: str) -> None:
+    def action_go_to(self, name: str) -> None:
         """Go to a part of the dashboard. ``checks`` is the reachability screen."""
         raise NotImplementedError
 
@@ -139,7 +148,7 @@ class NetworkScreen(SourceScreen):
 
     @activity("Testing the links", group="paths")
     async def _test_paths(self, tools: CliCallbacks, network: Network) -> None:
-        self.action_tab("checks")
+        self.action_go_to("checks")
         self.source.link_tests.begin()
         with notify_errors(self.app):
             self.source.add_checks(await tools.test_paths(network))

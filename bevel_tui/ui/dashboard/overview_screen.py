@@ -1,24 +1,23 @@
-"""The dashboard's main screen, which shows the ledger's health, the network map and a set of tabs.
+"""The dashboard's main screen: the verdict, the board, the pulse, and a description of the selected cell.
 
-The screen lays out these widgets and routes each key to the current selection. The tabs are in `overview_tabs`.
+The screen lays out these widgets and routes each key to the topic that `BoardCursor` has selected.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Set
+from collections.abc import Iterable
 from dataclasses import replace
 from functools import partial
-from typing import ClassVar, NamedTuple
+from typing import ClassVar
 
 from textual import events, on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.widget import Widget
 from textual.widgets import Input
 
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.state_labels import clean
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.activity import start_activity
 from bevel_tui.ui.dashboard import jump_targets
@@ -30,81 +29,58 @@ from bevel_tui.ui.dashboard.action_dialog import (
     offer_ending_run,
 )
 from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT
-from bevel_tui.ui.dashboard.changes_tab import ChangesTab
+from bevel_tui.ui.dashboard.board_cursor import BoardCursor
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
-from bevel_tui.ui.dashboard.dashboard_map import DashboardMap
+from bevel_tui.ui.dashboard.clickable_lines import ClickableLine, ClickableLines
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
-from bevel_tui.ui.dashboard.incident_tab import IncidentTab
-from bevel_tui.ui.dashboard.network_screen import NETWORK_KEYS, NetworkScreen
-from bevel_tui.ui.dashboard.nodes_tab import NodesTab
+from bevel_tui.ui.dashboard.history_screen import HistoryScreen
+from bevel_tui.ui.dashboard.log_pane import LogPane
+from bevel_tui.ui.dashboard.network_screen import NETWORK_KEYS, PAGE_KEYS, NetworkScreen
+from bevel_tui.ui.dashboard.nodes_screen import NodesScreen
 from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS
 from bevel_tui.ui.dashboard.organization_screen import OrganizationScreen
-from bevel_tui.ui.dashboard.overview_tabs import PLACE_KEYS, TABS, OverviewTabs
-from bevel_tui.ui.dashboard.place_panel import PlacePanel
 from bevel_tui.ui.dashboard.pulse_panel import PulsePanel
 from bevel_tui.ui.dashboard.snapshot_source import Retry, SnapshotSource
+from bevel_tui.ui.dashboard.suggested_fix import choose_fix
+from bevel_tui.ui.dashboard.topic_panel import TopicPanel
 from bevel_tui.ui.dashboard.watched_reachability import WatchedReachability
 from bevel_tui.ui.deployment.session import Session, get_host
 from bevel_tui.ui.network_keys import list_verb_keys
 from bevel_tui.ui.palette import PaletteCommand
+from bevel_tui.ui.widgets.board_view import BoardView
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.ui.widgets.network_map import NetworkMap
-from bevel_tui.ui.widgets.tabs import TabChosen
-from bevel_tui.views.dashboard.changes import ChangeEntry
-from bevel_tui.views.dashboard.node_rows import NodeRow
-from bevel_tui.views.dashboard.organization_table import list_organization_lines
-from bevel_tui.views.dashboard.place_details import index_places
+from bevel_tui.views.board.layout import draw_verdict
+from bevel_tui.views.board.model import BLANK, CLIENTS, CLUSTER, DNS, GATEWAY, LINKS
+from bevel_tui.views.dashboard.cause_lines import draw_cause_label
 from bevel_tui.views.dashboard.repair_outcome import draw_outcome
-from bevel_tui.views.dashboard.state_lines import draw_notes, draw_states
+from bevel_tui.views.dashboard.state_lines import date_verdict, draw_notes
+from bevel_tui.views.dashboard.topics import Topic
 from bevel_tui.views.deployment.open_items import draw_open_line
-from bevel_tui.views.drawing import DrawingPart
-from bevel_tui.views.network_drawings import describe_snapshot
-from bevel_tui.views.situation.chains import get_subject
 from bevel_tui.views.snapshots.objects import ScreenSubject
-from bevel_tui.views.snapshots.overview import ClusterRow, OrganizationRow
+from bevel_tui.views.snapshots.overview import OverviewPlace
 
-#: Seconds after a key or a click in which the tab does not change by itself
-_BUSY_SECONDS = 10.0
-#: The lines that the table of organizations leaves for the rest of the screen
-_LINES_BESIDE_TABLE = 18
-
-
-class _Selection(NamedTuple):
-    """What the selected row refers to: `target` for actions, `subject` for logs and YAML, and `texts` for copying."""
-
-    target: Finding | ScreenSubject | None = None
-    subject: ScreenSubject | None = None
-    texts: tuple[str, ...] = ()
-
-
-def _select_node(node: NodeRow) -> _Selection:
-    if node.cause is not None and node.condition.state != "ok":
-        return _Selection(node.cause, node.workload)
-    pod = node.workload._replace(kind="Pod", name=node.pod) if node.workload and node.pod else None
-    return _Selection(pod or node.workload, node.workload, (*node.addresses, node.pod or node.name))
-
-
-def _select_change(change: ChangeEntry) -> _Selection:
-    about = change.about
-    if isinstance(about, Finding):
-        return _Selection(about, get_subject(about))
-    if not about.cluster:
-        return _Selection()
-    return _Selection(about, about, (about.name, change.text))
+#: Seconds after a cause has gone by itself in which the repair key is taken to be meant for that cause
+_LATE_REPAIR_SECONDS = 10.0
+#: Seconds between redraws of what changes without a snapshot: durations, ages and the nodes' usage
+_CLOCK_PERIOD = 1.0
+#: The most causes without a cell that get a line each
+_MAX_CAUSE_NOTES = 2
+_PAGES = {"checks": "Reachability", "nodes": "Nodes", "history": "History"}
 
 
 class DashboardScreen(NetworkScreen):
-    """The dashboard's main screen. Enter opens the selected row."""
+    """The dashboard's main screen. Enter opens the selected cell."""
 
     heading = "Dashboard"
-    AUTO_FOCUS = ""
+    AUTO_FOCUS = "#board"
     BINDINGS: ClassVar[list[BindingType]] = [
-        *PLACE_KEYS,
         *(replace(binding, show=binding.id in ("dashboard.act", "dashboard.logs")) for binding in INSPECT),
+        *PAGE_KEYS,
         replace(COPY, show=False),
         *NETWORK_KEYS,
-        Binding("u", "tab('checks')", id="dashboard.filter", show=False),
+        Binding("u", "go_to('checks')", id="dashboard.filter", show=False),
+        Binding("space", "next_in_cell", "Next in cell", id="dashboard.next-in-cell", show=False, tooltip="Select the cell's next node or cause"),
     ]  # fmt: skip
 
     def __init__(
@@ -113,37 +89,30 @@ class DashboardScreen(NetworkScreen):
         super().__init__(source, tools)
         source.navigator = jump_targets
         source.retry = retry
+        self._board = BoardView()
+        self.cursor = BoardCursor(source, self._board)
         #: The state that determines the footer keys, stored to detect when they need a refresh
         self._footer_state: object = None
-        self._notes: list[Line] = []
-        self._incidents: Set[object] = set()
-        self._cause_codes: dict[str, set[str]] = {}
         self._moving_chains: set[tuple[str, int]] = set()
-        self._busy_until = 0.0
+        self._late_repair_until = 0.0
 
     def body(self) -> ComposeResult:
-        yield Lines(id="ledgers", can_focus=False)
-        yield DashboardMap()
+        yield ClickableLines(id="verdicts", can_focus=False)
+        yield self._board
         yield PulsePanel(self.source)
-        yield OverviewTabs(self.source)
-
-    @property
-    def _tabs(self) -> OverviewTabs:
-        return self.query_one(OverviewTabs)
+        yield TopicPanel(self.source)
+        yield ClickableLines(id="notes", can_focus=False)
 
     def on_mount(self) -> None:
-        self.watch(self, "focused", self._follow_focus)
+        self.set_interval(_CLOCK_PERIOD, self._follow_clock)
         self.run_worker(self.source.run(), name="source", group="source")
 
     def redraw(self) -> None:
-        """Draw the latest snapshot, or show the error in the Incident tab if the dashboard could not start."""
-        if self.source.problem is not None and self.source.snapshot is None:
-            self.query_one(IncidentTab).draw()
+        """Draw the latest snapshot, or show the error if the dashboard could not start."""
+        if self.source.snapshot is None:
+            self._draw_selection()
         super().redraw()
-        self._tabs.draw_footnote()
         if self.is_current and any(situation.onset for situation in self.source.situations.values()):
-            self._draw_headlines()
-            self._select_tab()
             self._confirm_recoveries()
 
     def _confirm_recoveries(self) -> None:
@@ -151,7 +120,7 @@ class DashboardScreen(NetworkScreen):
         watch = self.source.watch
         resumed = self.source.list_resumed_chains()
         for network, _ in resumed - self._moving_chains:
-            self.query_one(IncidentTab).draw()
+            self._draw_selection()
             if watch is not None:
                 start_activity(
                     self.app, "Confirming the recovery", partial(watch.probe, network), group=f"recovery {network}"
@@ -161,77 +130,71 @@ class DashboardScreen(NetworkScreen):
     # ------------------------------------------------------------ drawing
 
     def draw(self, snapshot: Snapshot) -> None:
-        self._draw_network(snapshot)
-        self._select_tab()
-        self._tabs.draw(snapshot)
-        self.query_one(PulsePanel).draw()
-        self._notes = self._draw_notes(snapshot)
-        self._draw_headlines()
-        footer_state = ([chain.key for _, chain in self.source.list_chains()], self.source.states)
-        if self._footer_state != footer_state:
-            self._footer_state = footer_state
-            self.refresh_bindings()
+        had_cause = self.selected_finding() is not None
+        had_board = self._board.display
+        self.cursor.update(snapshot)
+        if had_cause and self.selected_finding() is None:
+            self._late_repair_until = self.source.clock() + _LATE_REPAIR_SECONDS
+        if self._board.display and not had_board:
+            self._board.focus()
+        self._follow_clock()
 
-    def _select_tab(self) -> None:
-        """Open the Incident tab for a new incident, outage or kind of cause, as soon as the user is not busy elsewhere."""
-        situations = self.source.situations.values()
-        incidents = {(one.network, "incident") for one in situations if one.onset}
-        incidents |= {(one.network, "outage") for one in situations if one.open_outage}
-        for one in situations:
-            # A cause that comes and goes within an incident only opens the page once.
-            codes = self._cause_codes.get(one.network, set()) | {chain.fix.code for chain in one.causes if chain.roots}
-            self._cause_codes[one.network] = codes if one.onset else set()
-            incidents |= {(one.network, code) for code in self._cause_codes[one.network]}
-        if incidents - self._incidents:
-            self._tabs.forget_choice()
-            self.query_one(IncidentTab).select_first_cause()
-        self._incidents = incidents
-        has_nodes = any(one.nodes and one.state.has_nodes for one in situations)
-        wanted = "nodes" if has_nodes and not self.source.has_incident else "findings"
-        is_elsewhere = isinstance(self.focused, NetworkMap | Input)
-        is_busy = is_elsewhere or self.source.clock() < self._busy_until
-        # If an incident ends by itself, keys that were meant for its repair must not reach a healthy node.
-        may_be_repairing = self.source.repair_outcome is None and any(one.last_incident for one in situations)
-        if is_busy and (self._tabs.current != "findings" or may_be_repairing):
-            wanted = self._tabs.current
-        self._tabs.auto_select_tab(wanted, takes_focus=not is_elsewhere)
+    def _follow_clock(self) -> None:
+        if self.is_current and not isinstance(self.focused, Input):
+            self.cursor.follow_faults()
+        self._draw_selection()
 
     @on(events.Key)
     @on(events.MouseDown)
     def _note_activity(self) -> None:
-        self._busy_until = self.source.clock() + _BUSY_SECONDS
-
-    def _draw_network(self, snapshot: Snapshot) -> None:
-        height = self.app.size.height
-        drawing = describe_snapshot(snapshot, self.source.overview, self.source.situations)
-        room = 5 if height < 30 else height * 3 // 10
-        rows = list_organization_lines(self.source.situations.values()) if self.source.has_incident else []
-        is_table = bool(rows) and height < 30
-        if is_table:
-            room = max(3, height - _LINES_BESIDE_TABLE)
-        elif self.source.has_incident:  # leave more room for the cause and fix
-            needs_caption = len(drawing.clusters) > 2 and bool(drawing.broken_links)
-            room = (3 if height < 30 else height // 4) + needs_caption
-        elif height >= 30 and sum(len(box.nodes) for box in drawing.clusters) > height // 4:  # or for a long table
-            room = height // 6
-        network_map = self.query_one(DashboardMap)
-        network_map.use_rows(rows, is_preferred=is_table)
-        network_map.display = self.source.has_nodes or not self.source.states or self._tabs.is_showing_place
-        network_map.selectable = list(index_places(self.source.overview))
-        network_map.show_drawing(drawing, room)
+        self.cursor.note_activity()
 
     def on_resize(self) -> None:
-        if self.source.snapshot is not None:
-            self.call_after_refresh(self.draw, self.source.snapshot)
+        self.cursor.show_network(self.cursor.network)
 
-    def _draw_headlines(self) -> None:
-        width, height = self.app.size
-        canvas = Canvas(width - 2, 2 if self.source.has_incident else 4)
-        lines = draw_states(self.source.situations, self.source.now, canvas, menu_key=self.get_key_label("menu"))
-        lines += self._notes
-        box = self.query_one("#ledgers", Lines)
-        box.styles.height = min(len(lines), height // 3)
-        box.show(lines)
+    @on(BoardView.Selected)
+    @on(Lines.Resized)
+    @on(events.ScreenSuspend)
+    @on(events.ScreenResume)
+    def _draw_selection(self) -> None:
+        if not self.is_current:  # a log is only followed while it is visible
+            for pane in self.query(LogPane):
+                pane.follow(None)
+        if not self.is_current or not self.query(TopicPanel) or self.cursor.is_outdated:
+            return
+        topic = self.cursor.selected
+        footer_state = (topic and (topic.key, topic.target), bool(self.cursor.causes), self.source.states)
+        if self._footer_state != footer_state:
+            self._footer_state = footer_state
+            self.refresh_bindings()
+        self.query_one(TopicPanel).show_topic(topic, self.cursor.siblings if topic and topic.address else ())
+        self.query_one(PulsePanel).network = self.cursor.network
+        self.query_one(PulsePanel).draw()
+        canvas = Canvas(self.app.size.width - 2)
+        for name, entries in (("#verdicts", self._draw_verdicts(canvas)), ("#notes", self._draw_notes(canvas))):
+            box = self.query_one(name, ClickableLines)
+            box.styles.height = len(entries)
+            box.show_entries(entries)
+
+    def _draw_verdicts(self, canvas: Canvas) -> list[ClickableLine]:
+        """Draw a line for each network. A single verdict wraps into the blank line below it, so the board stays put."""
+        source = self.source
+        verdicts = {}
+        for name, board in self.cursor.boards.items():
+            menu_key = self.get_key_label("menu") if name == self.cursor.network else ""
+            verdicts[name] = date_verdict(board.verdict, source.situations[name], source.now, menu_key=menu_key)
+        if len(verdicts) == 1:
+            lines = draw_verdict(verdicts[self.cursor.network], canvas)
+            return [ClickableLine(line) for line in (*lines, ())[: max(2, len(lines))]]
+        entries = []
+        for name, verdict in verdicts.items():
+            cursor = ("> " if name == self.cursor.network else "  ", "cyan")
+            first = draw_verdict(verdict, Canvas(canvas.width - 2))[0]
+            entries.append(ClickableLine((cursor, *first), partial(self._show_network, name)))
+        room = max(2, self.app.size.height // 6)
+        top = max(0, list(verdicts).index(self.cursor.network) + 1 - room) if verdicts else 0
+        more = f"  and {len(entries) - room} more, with the arrow keys" if len(entries) > room else ""
+        return [*entries[top : top + room], ClickableLine(((more, "dim"),))]
 
     def _find_own_run(self) -> Session | None:
         """Return this terminal's unfinished run while a network is being changed. After a failure, it waits for the user."""
@@ -239,188 +202,152 @@ class DashboardScreen(NetworkScreen):
             return None
         return next((run for run in reversed(get_host(self.app).sessions) if run.running), None)
 
-    def _draw_notes(self, snapshot: Snapshot) -> list[Line]:
-        canvas = Canvas(self.app.size.width - 2)
+    def _draw_notes(self, canvas: Canvas) -> list[ClickableLine]:
+        source = self.source
         lines = []
         if self._find_own_run() is not None:
             key = (f"{self.get_key_label('act')} Show the run", "cyan")
             lines.append(canvas.fit("Your run has not finished, and may be waiting for you.  ", key))
-        elif self.source.repair_outcome is not None and not self.source.is_repair_running:
-            lines.append(draw_outcome(self.source.repair_outcome, canvas))
-        # An incident has the manual changes in its chain, and the list lags behind a repair.
-        elif self.source.has_nodes and not self.source.has_incident:
-            lines += draw_notes(snapshot, self.source.diagnosis, canvas)
-        name = self.get_selected_network_name()
-        label = name if len(self.source.states) > 1 else ""
-        lines += draw_open_line(self.source.list_open_items(name), list_verb_keys(self), canvas, label)
-        return lines
+        elif source.repair_outcome is not None and not source.is_repair_running:
+            lines.append(draw_outcome(source.repair_outcome, canvas))
+        # An incident has the manual changes in its causes, and the list lags behind a repair.
+        elif source.snapshot is not None and source.has_nodes and not source.has_incident:
+            lines += draw_notes(source.snapshot, source.diagnosis, canvas)
+            if self._has_untested_links():
+                key = self.get_key_label("test_paths")
+                hint = ((f"  {key}", "cyan"), (" Test links", "dim")) if key else ()
+                lines.append(canvas.fit(("? The links have not been tested from inside the clusters.", "dim"), *hint))
+        lines += draw_open_line(source.list_open_items(self.cursor.network), list_verb_keys(self), canvas)
+        return self._draw_causes_without_cell(canvas) + [ClickableLine(line) for line in lines]
 
-    @on(events.ScreenSuspend)
-    @on(events.ScreenResume)
-    def _follow_visible_log(self) -> None:
-        for tabs in self.query(OverviewTabs):
-            tabs.follow_logs()
+    def _has_untested_links(self) -> bool:
+        board = self.cursor.boards.get(self.cursor.network)
+        return board is not None and any(row.cells.get(LINKS, BLANK).state == "unknown" for row in board.rows)
 
-    # ------------------------------------------------------------ tabs
+    def _draw_causes_without_cell(self, canvas: Canvas) -> list[ClickableLine]:
+        shown = self.cursor.selected
+        entries = []
+        for topic in self.cursor.causes:
+            if topic.chain and topic.address is None and topic.network == self.cursor.network and topic is not shown:
+                line = canvas.fit(*draw_cause_label(topic.chain, topic.number), topic.chain.links[0].sentence)
+                entries.append(ClickableLine(line, partial(self._select, topic)))
+        if len(entries) <= _MAX_CAUSE_NOTES:
+            return entries
+        more = canvas.fit((f"     and {len(entries) - 1} more, which Causes selects in turn", "dim"))
+        return [entries[0], ClickableLine(more, partial(self.action_go_to, "causes"))]
 
-    def action_tab(self, name: str) -> None:
-        """Go to a tab, the map (``places``) or the reachability screen (``checks``).
+    # ------------------------------------------------------------ moving
 
-        Once the user has chosen a tab, only a new incident changes it.
-        """
+    def _select(self, topic: Topic) -> None:
+        self.cursor.select(topic)
+        self._draw_selection()
+
+    def _show_network(self, name: str) -> None:
+        self.cursor.show_network(name)
+        self._draw_selection()
+
+    def on_board_view_edge_reached(self, event: BoardView.EdgeReached) -> None:
+        self.cursor.leave_board(event.by)
+        self._draw_selection()
+
+    def action_next_in_cell(self) -> None:
+        self.cursor.select_next(self.cursor.siblings)
+        self._draw_selection()
+
+    def action_go_to(self, name: str) -> None:
+        """Select the next of the ``causes`` or ``clusters``, or open a page of `_PAGES`."""
         if name == "checks":
             if not isinstance(self.app.screen, WatchedReachability):
                 self.app.push_screen(WatchedReachability(self, self._tools))
-        elif name == "places":
-            self.query_one(NetworkMap).display = True
-            self.set_focus(self.query_one(NetworkMap))
+        elif name in _PAGES:
+            self.app.push_screen(NodesScreen(self.source) if name == "nodes" else HistoryScreen(self.source))
         else:
-            self._tabs.choose_tab(name)
-
-    def on_tab_chosen(self, event: TabChosen) -> None:
-        self.action_tab(list(TABS)[event.index])
+            clusters = [topic for topic in self.cursor.topics if topic.column == CLUSTER]
+            self.cursor.select_next(self.cursor.causes if name == "causes" else clusters)
+            self._draw_selection()
 
     def follow_findings(self) -> None:
-        """Switch tabs automatically again as findings come and go, even if the user has chosen a tab."""
-        self._tabs.forget_choice()
-        self._busy_until = 0.0
-        self.set_focus(None)
-
-    def action_back(self) -> None:
-        """Leave the map if it has the focus, because its details cover the tabs."""
-        if not self._tabs.is_showing_place:
-            super().action_back()
-        elif not self.clear_filter():
-            self._tabs.focus_tab()
-
-    def _follow_focus(self, focused: Widget | None) -> None:
-        if focused is None or isinstance(focused, Input):  # a filter belongs to the widget that had the focus
-            return
-        if isinstance(focused, NetworkMap) != self._tabs.is_showing_place:
-            self._tabs.show_place(is_shown=isinstance(focused, NetworkMap))
-            if self.source.snapshot is not None:
-                self._draw_network(self.source.snapshot)
+        """Let the next fault move the cursor at once, even if the user has just pressed a key."""
+        self.cursor.forget_activity()
 
     # ------------------------------------------------------------ the selection
 
-    def _find_selected_row(self) -> ClusterRow | OrganizationRow | None:
-        """Return the cluster or organization of the focused row, falling back to the selection in the network map."""
-        nodes = self.query_one(NodesTab)
-        part = self.query_one(NetworkMap).selected
-        if nodes.has_focus_within and nodes.selected is not None:
-            return nodes.selected.organization
-        return index_places(self.source.overview).get(part) if part is not None else None
-
-    def _read_selection(self) -> _Selection:
-        if self._tabs.is_showing_place:
-            return _Selection()
-        tab = self._tabs.current
-        if tab == "nodes":
-            node = self.query_one(NodesTab).selected
-            if node is not None:
-                return _select_node(node)
-        if tab == "timeline":
-            change = self.query_one(ChangesTab).selected
-            if change is not None:
-                return _select_change(change)
-        row = self.query_one(IncidentTab).selected
-        if tab == "findings" and row is not None:
-            root = next(iter(row.chain.roots), None)
-            command = row.chain.fix.command
-            return _Selection(root, row.subject, (command,) if root and command not in ("", root.command) else ())
-        return _Selection()
-
     def selected_finding(self) -> Finding | None:
-        """Return the selected finding, or the root cause of the selected row's problem."""
-        target = self._read_selection().target
-        return target if isinstance(target, Finding) else None
-
-    def get_selected_network_name(self) -> str:
-        """Return the name of the selected row's network, falling back to the first network."""
-        incident = self.query_one(IncidentTab)
-        if incident.has_focus_within and incident.selected and incident.selected.situation:
-            return incident.selected.situation.network
-        row = self._find_selected_row()
-        if isinstance(row, ClusterRow) and row.organizations:
-            row = row.organizations[0]
-        if isinstance(row, OrganizationRow):
-            return row.place.network
-        return next(iter(self.source.overview.networks), "")
+        topic = self.cursor.selected
+        return topic.finding if topic else None
 
     def selected_subject(self) -> ScreenSubject | None:
-        return self._read_selection().subject
+        topic = self.cursor.selected
+        return topic.subject if topic else None
+
+    def get_selected_network_name(self) -> str:
+        return self.cursor.network
+
+    def _find_place(self) -> OverviewPlace | None:
+        """Return the selected organization, or the shared parts of the selected cluster or gateway."""
+        topic = self.cursor.selected
+        if topic is None:
+            return None
+        own = topic.address.organization if topic.address else None
+        names = (None, own) if topic.column in (CLUSTER, GATEWAY) else (own,)
+        rows = (self.source.find_organization(topic.network, topic.cluster, name) for name in names)
+        return next((row.place for row in rows if row), None)
 
     def where(self) -> tuple[str, str | None] | None:
-        row = self._find_selected_row()
-        if isinstance(row, ClusterRow):
-            return row.cluster, None
-        return (row.place.cluster, row.place.namespaces[0] if row.place.namespaces else None) if row else None
+        place = self._find_place()
+        topic = self.cursor.selected
+        if place is not None:
+            return place.cluster, next(iter(place.namespaces), None)
+        return (topic.cluster, None) if topic and topic.cluster else super().where()
 
-    # ------------------------------------------------------------ drilling down
-
-    def on_network_map_selected(self) -> None:
-        self.query_one(PlacePanel).draw()
-
-    def on_network_map_opened(self) -> None:
-        """Open the selected organization, or the gateway of the selected cluster."""
-        self._open_place(self._find_selected_row())
-
-    def _open_place(self, row: ClusterRow | OrganizationRow | None, namespace: str | None = None) -> None:
-        if isinstance(row, ClusterRow) and row.organizations:
-            row = next((own for own in row.organizations if namespace in own.place.namespaces), row.organizations[-1])
-        if isinstance(row, OrganizationRow):
-            self.app.push_screen(OrganizationScreen(self.source, row.place))
-
-    def on_data_table_row_selected(self) -> None:
-        """Open the details of the selected row. For an unhealthy node, open the finding that explains the problem."""
-        target, subject, _ = self._read_selection()
-        if isinstance(target, Finding):
-            self.app.push_screen(FindingScreen(self.source, target))
-        elif subject is not None and subject.kind not in OBJECTS:
-            self._open_place(index_places(self.source.overview).get(DrawingPart(subject.cluster)), subject.namespace)
-        elif subject is not None:
-            self.action_inspect("events")
-        else:  # a change of the network's state
-            self.action_tab("findings")
-
-    def on_incident_story_link_opened(self) -> None:
-        """Open the selected link's finding or object. A link that has neither leads to its cause."""
-        row = self.query_one(IncidentTab).selected
-        if row is None:
+    @on(BoardView.Opened)
+    def action_open(self) -> None:
+        """Open what is behind the selected topic: a cause's evidence, a node's workload, the checks or the releases."""
+        topic = self.cursor.selected
+        place = self._find_place()
+        if topic is None:
             return
-        if row.link.finding is None and row.subject is not None:
+        if topic.finding is not None and topic.holds_cause:
+            self.app.push_screen(FindingScreen(self.source, topic.finding))
+        elif topic.subject is not None:
             self.action_inspect("events")
-        elif row.chain.roots:
-            self.app.push_screen(FindingScreen(self.source, row.link.finding or row.chain.roots[0]))
+        elif topic.column in (DNS, LINKS):
+            self.action_go_to("checks")
+        elif topic.column == CLIENTS and self.check_action("connect", ()):
+            self.action_connect()
+        elif place is not None:
+            self.app.push_screen(OrganizationScreen(self.source, place))
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Enable the row actions only while a row is selected, and hide the log keys for ledgers and clusters."""
-        if action == "back" and self.is_mounted and self._tabs.is_showing_place:
-            return True
+        """Enable the keys that apply to the selected topic."""
+        if action == "go_to" and parameters == ("causes",):
+            return bool(self.cursor.causes)
         if action not in ("act", "inspect", "copy"):
             return super().check_action(action, parameters)
         if not self.is_mounted:
             return False
-        if action == "act" and self._find_own_run() is not None:
-            return True
-        if self._tabs.is_showing_place:
-            return action == "act" and self.check_action("menu", ())
-        target, subject, _ = self._read_selection()
         if action == "inspect":
+            subject = self.selected_subject()
             return subject is not None and subject.kind in OBJECTS
-        return target is not None and super().check_action(action, parameters)
+        topic = self.cursor.selected
+        if action == "act" and (topic is None or topic.target is None or self._find_own_run() is not None):
+            return self._find_own_run() is not None or self.check_action("menu", ())
+        return topic is not None and topic.target is not None and super().check_action(action, parameters)
 
     def action_act(self) -> None:
-        """Choose an action for the selected row. For a cluster or an organization, show the network's actions."""
-        target = self._read_selection().target
-        row = self.query_one(IncidentTab).selected
-        group = row.chain.roots if row and target and self._tabs.current == "findings" else ()
+        """Choose an action for the selected cause or node. For any other cell, show the network's actions."""
+        topic = self.cursor.selected
+        target = topic.target if topic else None
+        group = topic.chain.roots if topic and topic.chain else ()
         fixes = list_common_fixes(self.source, group) if group and not find_managed_verb(group[0]) else []
         run = self._find_own_run()
         if run is not None and run.view.held:
             offer_ending_run(self, run)
         elif run is not None:
             get_host(self.app).show_run(run)
+        elif not group and self.source.clock() < self._late_repair_until:
+            self._late_repair_until = 0.0
+            self.notify("That problem has just gone. Press the key again for other actions.")
         elif isinstance(target, Finding) and self.source.is_repair_running:
             self.notify("Wait until the repair or run that is under way has finished.")
         elif len(fixes) > 1:
@@ -430,22 +357,34 @@ class DashboardScreen(NetworkScreen):
         elif self.check_action("menu", ()):
             self.action_menu()
         else:
-            self.notify("No actions are available for this row.")
+            self.notify("No actions are available for this cell.")
 
     def action_copy(self) -> None:
-        """Copy the selected row's names and addresses, or the command from its finding."""
-        texts = self._read_selection().texts
+        """Copy the selected node's names and addresses, or the command that fixes the selected cause."""
+        topic = self.cursor.selected
+        texts = []
+        if topic and topic.chain and topic.finding:
+            command = choose_fix(self.source, topic, topic.chain).command
+            texts = [command] if command not in ("", topic.finding.command) else []
+        elif topic and topic.node:
+            texts = [*topic.node.addresses, topic.node.pod or topic.node.name]
         if texts:
             self.app.push_screen(CopyDialog(*((text, text) for text in texts)))
         else:
             super().action_copy()
 
     def places(self) -> Iterable[PaletteCommand]:
-        """Yield "Go to" entries for the tabs and pages, then for clusters, organizations, findings and objects."""
-        for tab, title in TABS.items():
-            yield PaletteCommand(title, "tab", partial(self.action_tab, tab))
-        yield PaletteCommand("Map", "clusters and organizations", partial(self.action_tab, "places"))
+        """Yield "Go to" entries for the pages, the networks, clusters and nodes, and then for findings and objects."""
+        for page, title in _PAGES.items():
+            yield PaletteCommand(
+                title, "page changes" if page == "history" else "page", partial(self.action_go_to, page)
+            )
         for action, title in {"ledger": "Ledger", "connect": "Connection data", "adopt": "Adopt a network"}.items():
             if self.check_action(action, ()):
                 yield PaletteCommand(title, "page", getattr(self, f"action_{action}"))
+        for name in self.cursor.boards:
+            yield PaletteCommand(clean(f"Network {name}"), "board", partial(self._show_network, name))
+        named = (topic for topic in self.cursor.topics if topic.node or topic.column == CLUSTER)
+        for topic in {(topic.network, topic.title): topic for topic in named}.values():
+            yield PaletteCommand(clean(topic.title), clean(f"board {topic.network}"), partial(self._select, topic))
         yield from super().places()

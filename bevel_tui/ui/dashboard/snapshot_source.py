@@ -37,8 +37,10 @@ from bevel_tui.tasks import gather_all
 from bevel_tui.text.shell import quoted
 from bevel_tui.ui.dashboard.pulse_feed import PulseFeed
 from bevel_tui.ui.palette import PaletteCommand
+from bevel_tui.views.board.fixes import Fix, list_fixes
 from bevel_tui.views.dashboard.changes import ChangeEntry, ChangeHistory
 from bevel_tui.views.dashboard.link_tests import LinkTests
+from bevel_tui.views.dashboard.pulse_chart import ChainPulse
 from bevel_tui.views.dashboard.recorded_backups import list_backed_up
 from bevel_tui.views.dashboard.repair_outcome import AppliedRepair, RepairOutcome, evaluate_repair, find_targets
 from bevel_tui.views.local_findings import adapt_findings, use_own_preset
@@ -48,7 +50,7 @@ from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.situation.model import CausalChain, Situation
 from bevel_tui.views.snapshots import objects
 from bevel_tui.views.snapshots.one_network import find_network_name, select_network
-from bevel_tui.views.snapshots.overview import Overview, overview
+from bevel_tui.views.snapshots.overview import OrganizationRow, Overview, overview
 
 if TYPE_CHECKING:
     from bevel_tui.operations.watch.watch import Watching
@@ -139,6 +141,7 @@ class SnapshotSource:
         self.diagnosis = Diagnosis()
         self.overview = Overview()
         self.situations: dict[str, Situation] = {}
+        self._fixes: dict[str, list[Fix]] = {}
         self._history = ChangeHistory()
         #: The cluster and namespace of the repair that is running, or whose outcome is still open
         self._repairing: tuple[str, str | None] | None = None
@@ -213,6 +216,7 @@ class SnapshotSource:
         self.diagnosis = diagnosis
         self.pulse.add_snapshot(snapshot)
         self.situations = evaluate_situations(snapshot, diagnosis, self.situations, is_asking=self._is_probing)
+        self._fixes = {}
         self.overview = overview(snapshot, diagnosis, unfinished=list_unfinished(self.states))
         self._history.record(snapshot, self.situations, self._repairing)
         self._update_repair_outcome()
@@ -245,8 +249,35 @@ class SnapshotSource:
             return [(None, chain) for chain in list_cluster_chains(self.snapshot, self.diagnosis)]
         situations = sorted(self.situations.values(), key=lambda one: one.state.name != "down")
         causes = [(one, chain) for one in situations for chain in one.causes]
-        warnings = {chain.key: (one, chain) for one in situations for chain in one.chains if chain.is_warning}
-        return [*causes, *warnings.values()]
+        return causes + [(one, chain) for one in situations for chain in one.chains if chain.is_warning]
+
+    def list_fixes(self, network: str) -> list[Fix]:
+        """Return the fixes for a network's causes. They are only worked out when a cause is shown."""
+        if network not in self._fixes and self.snapshot is not None:
+            explanation = self.situations[network].explanation
+            snapshot, _ = select_network(self.snapshot, explanation.diagnosis, network)
+            self._fixes[network] = list_fixes(snapshot, explanation)
+        return self._fixes.get(network, [])
+
+    def list_pulses(self, network: str) -> list[ChainPulse]:
+        """Return the pulse of each of a network's chains, with the most urgent first."""
+        situation = self.situations.get(network)
+        if situation is None or not situation.state.has_nodes:
+            return []
+        chains = {key: facts for key, facts in self.pulse.chains.items() if key.network == network}
+        pulses = []
+        for key, facts in chains.items():
+            label = key.channel if len(chains) > 1 else ""
+            history = self.pulse.get_history(key)
+            pulses.append(ChainPulse(key, facts, history, situation.outages, situation.state.name, label))
+        return sorted(pulses, key=lambda pulse: pulse.rank)
+
+    def find_organization(self, network: str, cluster: str, name: str | None) -> OrganizationRow | None:
+        """Return an organization's row in the overview, or that of the cluster's shared parts if `name` is None."""
+        rows = (row for one in self.overview.clusters if one.cluster == cluster for row in one.organizations)
+        return next(
+            (row for row in rows if row.place.organization == name and network in ("", row.place.network)), None
+        )
 
     @property
     def is_repair_running(self) -> bool:

@@ -12,13 +12,11 @@ from bevel_tui.api.repairs import is_fix
 from bevel_tui.diagnosis.catalogue import list_codes
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.problem import Problem
-from bevel_tui.text.display.state_labels import Line
-from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.action_dialog import find_managed_verb, format_action_label, list_common_fixes
 from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
-from bevel_tui.views.findings.finding_groups import describe_cause
-from bevel_tui.views.findings.problems import draw_problem
+from bevel_tui.views.dashboard.topics import Topic
+from bevel_tui.views.situation.model import CausalChain
 
 
 def get_key(widget: Widget, action: str) -> str:
@@ -26,43 +24,42 @@ def get_key(widget: Widget, action: str) -> str:
     return cast("BaseScreen", widget.screen).get_key_label(action)
 
 
-def draw_cause(widget: Widget, source: SnapshotSource, group: Sequence[Finding], canvas: Canvas) -> list[Line]:
-    """Render a summary of findings that share a cause.
-
-    If the user can apply the fix by pressing a key, that key is shown instead of the command.
-    """
-    problem = replace(describe_cause(source.diagnosis, group, is_brief=True), code="")
-    for _, chain in source.list_chains():
-        if chain.roots == tuple(group):
-            problem = replace(problem, command=chain.fix.command, effect=chain.fix.effect)
-    problem, keys = suggest_key(widget, source, group, problem)
-    lines = draw_problem(problem, canvas, evidence=False)
-    for key, label in keys:
-        lines += wrap(canvas, ("  Press    ", "dim"), (f" {key} ", "reverse cyan"), (f" {label}", "bold"), hang=15)
-    return lines
+def choose_fix(source: SnapshotSource, topic: Topic, chain: CausalChain) -> Problem:
+    """Return the fix that `status` prints for a cause. Where another tool owns the object, that tool's command stays."""
+    finding = topic.finding
+    if finding is None or not topic.number or finding.facts.owner_command:
+        return chain.fix
+    fix = next((fix for fix in source.list_fixes(topic.network) if topic.number in fix.causes), None)
+    return replace(chain.fix, remedy=fix.advice, command=fix.command, effect=fix.effect) if fix else chain.fix
 
 
 def suggest_key(
     widget: Widget, source: SnapshotSource, group: Sequence[Finding], fix: Problem
-) -> tuple[Problem, list[tuple[str, str]]]:
-    """Return the fix to show, and the key and label that apply it, if there is such a key.
+) -> tuple[Problem, str, str]:
+    """Return the fix to show, and the name and label of the action that applies it. Both are empty without a key.
 
     The key replaces the command, which the confirmation dialog shows along with its effect.
     """
     if source.is_repair_running or any(map(source.is_being_repaired, group)):
-        return replace(fix, remedy="A repair or another bevel-tui run is under way.", command="", effect=""), []
+        return replace(fix, remedy="A repair or another bevel-tui run is under way.", command="", effect=""), "", ""
     resumed = {("Ledger", network) for network, _ in source.list_resumed_chains()}
     if any((finding.kind, finding.name) in resumed for finding in group):
-        return replace(
-            fix, remedy="New blocks are arriving. Wait for the nodes to confirm the recovery.", command="", effect=""
-        ), []
+        return (
+            replace(
+                fix,
+                remedy="New blocks are arriving. Wait for the nodes to confirm the recovery.",
+                command="",
+                effect="",
+            ),
+            "",
+            "",
+        )
     action, label = _suggest_action(source, group) if group else ("", "")
-    key = get_key(widget, action) if label else ""
-    if not key:
-        return fix, []
+    if not label or not get_key(widget, action):
+        return fix, "", ""
     if action == "act" and fix.code in list_codes("manual-change") and not fix.details:
         fix = replace(fix, remedy="")
-    return fix if fix.effect == "reads" else replace(fix, command="", effect=""), [(key, label)]
+    return fix if fix.effect == "reads" else replace(fix, command="", effect=""), action, label
 
 
 def _suggest_action(source: SnapshotSource, group: Sequence[Finding]) -> tuple[str, str]:

@@ -2,17 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import replace
-from functools import reduce
 from typing import ClassVar
 
 from textual import on
 from textual.binding import Binding, BindingType
 
 from bevel_tui.diagnosis.explanation.explained_check import get_cause
-from bevel_tui.diagnosis.explanation.failed_checks import explain_checks
-from bevel_tui.diagnosis.explanation.model import CauseList
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import Line
@@ -21,36 +17,27 @@ from bevel_tui.ui.base import close_screens_above
 from bevel_tui.ui.dashboard.action_dialog import offer_actions
 from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
-from bevel_tui.ui.dashboard.network_screen import NETWORK_KEYS, NetworkScreen
-from bevel_tui.ui.dashboard.overview_tabs import PLACE_KEYS, TABS, describe_check_ages, get_place_key, list_tab_titles
+from bevel_tui.ui.dashboard.network_screen import NETWORK_KEYS, PAGE_KEYS, NetworkScreen
+from bevel_tui.ui.dashboard.topic_panel import describe_check_ages
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
 from bevel_tui.ui.deployment.reachability_screen import ReachabilityScreen
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.ui.widgets.tabs import TabChosen
+from bevel_tui.views.board.layout import draw_verdict
+from bevel_tui.views.board.model import Verdict
+from bevel_tui.views.board.running_network import build_board
 from bevel_tui.views.dashboard.node_rows import list_node_rows
-from bevel_tui.views.dashboard.state_lines import draw_states
+from bevel_tui.views.dashboard.place_lines import build_grid
+from bevel_tui.views.dashboard.state_lines import date_verdict
 from bevel_tui.views.hosts.host_rows import HostRow
-from bevel_tui.views.hosts.link_grid import LinkGrid, add_link_causes, build_link_grid
 from bevel_tui.views.snapshots.objects import ScreenSubject
-
-
-def _build_grid(snapshot: Snapshot, explanations: Sequence[CauseList]) -> LinkGrid:
-    """Build the grid for all clusters of the watched networks, including those that cannot be read."""
-    clusters = list(dict.fromkeys(name for network in snapshot.networks for name in network.clusters))
-    unreadable = {one.cluster for one in snapshot.clusters if one.access.state not in ("ok", "connecting")}
-    away = [name for name in clusters if name in {*unreadable, *snapshot.unseen, *snapshot.external}]
-    checks = list(snapshot.checks)
-    for explanation in explanations:
-        checks = explain_checks(checks, snapshot, explanation)
-    return reduce(add_link_causes, explanations, build_link_grid(checks, clusters, away=away))
 
 
 class WatchedReachability(ReachabilityScreen, NetworkScreen):
     """The reachability screen on top of `dashboard`."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
-        *PLACE_KEYS,
+        *(replace(binding, show=False) for binding in PAGE_KEYS),
         *(replace(binding, show=binding.id == "dashboard.test") for binding in NETWORK_KEYS),
         *(replace(binding, show=binding.id in ("dashboard.act", "dashboard.logs")) for binding in INSPECT),
         Binding("u", "problems", "Problems", id="dashboard.filter", tooltip="List all problems, or return to the grid"),
@@ -62,9 +49,10 @@ class WatchedReachability(ReachabilityScreen, NetworkScreen):
         super().__init__(dashboard.source, tools)
         self._dashboard = dashboard
         self._workloads_by_host: dict[str, ScreenSubject | None] = {}
+        self._verdicts: dict[str, Verdict] = {}
 
     def on_mount(self) -> None:
-        self.set_interval(1, self._redraw_answer)  # the headline counts the seconds of an outage
+        self.set_interval(1, self._redraw_answer)  # the verdict counts the seconds of an outage
 
     def redraw(self) -> None:
         super().redraw()
@@ -76,15 +64,15 @@ class WatchedReachability(ReachabilityScreen, NetworkScreen):
     def draw(self, snapshot: Snapshot) -> None:
         nodes = list_node_rows(snapshot, self.source.overview, self.source.situations)
         self._workloads_by_host = {each.host: node.workload for node in nodes for each in node.endpoints if each.host}
-        self.show_grid(_build_grid(snapshot, [one.explanation for one in self.source.situations.values()]))
-        titles = list(list_tab_titles(self.source, snapshot).values())
-        keys = [get_place_key(self, tab) for tab in TABS]
-        self.query_one(ReachabilityPanel).show_tabs(titles, list(TABS).index("checks"), keys)
+        self._verdicts = {name: build_board(snapshot, one).verdict for name, one in self.source.situations.items()}
+        self.show_grid(build_grid(snapshot, [one.explanation for one in self.source.situations.values()]))
 
     def draw_answer(self, canvas: Canvas, state: str, sentence: str) -> list[Line]:
-        """Keep the dashboard's headline above the summary, because the ledger's last check may be older than it."""
-        headlines = draw_states(self.source.situations, self.source.now, Canvas(canvas.width, 2), menu_key="")
-        return headlines[: self.app.size.height // 4] + wrap(canvas, canvas.sign(state), sentence)
+        """Keep the dashboard's verdicts above the summary, because the ledger's last check may be older than it."""
+        situations = [one for one in self.source.situations.values() if one.network in self._verdicts]
+        verdicts = (date_verdict(self._verdicts[one.network], one, self.source.now) for one in situations)
+        lines = [line for verdict in verdicts for line in draw_verdict(verdict, canvas)]
+        return lines[: self.app.size.height // 4] + wrap(canvas, canvas.sign(state), sentence)
 
     @on(Lines.Resized)
     def _redraw_answer(self) -> None:
@@ -131,13 +119,10 @@ class WatchedReachability(ReachabilityScreen, NetworkScreen):
             texts = [text for text in (row.host, command) if text] or [row.answer]
             self.app.push_screen(CopyDialog(*((text, text) for text in texts)))
 
-    def on_tab_chosen(self, event: TabChosen) -> None:
-        self.action_tab(list(TABS)[event.index])
-
-    def action_tab(self, name: str) -> None:
+    def action_go_to(self, name: str) -> None:
         if name != "checks":
             close_screens_above(self.app, self._dashboard)
-            self._dashboard.action_tab(name)
+            self._dashboard.action_go_to(name)
 
     def action_test_paths(self) -> None:
         """Let the dashboard run the test, so that it continues when the user goes back."""

@@ -7,6 +7,7 @@ from typing import ClassVar
 from textual import events
 from textual.binding import Binding, BindingType
 from textual.message import Message
+from textual.strip import Strip
 
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.text.display.text_filter import is_match
@@ -36,6 +37,12 @@ class BoardView(Lines):
 
     class Selected(Message):
         """Posted when a different cell is selected."""
+
+    @dataclass
+    class EdgeReached(Message):
+        """Posted when the user tries to move above the first row (-1) or below the last one (1)."""
+
+        by: int
 
     @dataclass
     class Opened(Message):
@@ -84,6 +91,10 @@ class BoardView(Lines):
             self.styles.height = min(len(self._drawn.lines), self._most_lines)
             self.show(self._drawn.lines)
 
+    def render_line(self, y: int) -> Strip:
+        """Keep the titles in the first line while the rows scroll."""
+        return self.strip(self._drawn.lines[0]) if y == 0 and self._drawn.lines else super().render_line(y)
+
     def on_resize(self) -> None:
         self._draw()
 
@@ -101,6 +112,8 @@ class BoardView(Lines):
         organizations = [row.organization for row in self.board.rows]
         titles = [column.title for column in self.board.columns]
         organization = _step(organizations, self.selected.organization, down)
+        if down and organization == self.selected.organization:
+            self.post_message(self.EdgeReached(down))
         self.select(CellAddress(organization, _step(titles, self.selected.column, right)))
 
     def action_open(self) -> None:
@@ -109,7 +122,7 @@ class BoardView(Lines):
 
     def on_click(self, event: events.Click) -> None:
         offset = event.get_content_offset(self)
-        address = self._drawn.find_address(offset.x, offset.y + self.scroll_offset.y) if offset is not None else None
+        address = self._drawn.find_address(offset.x, offset.y + self.scroll_offset.y) if offset and offset.y else None
         if address is not None and address == self._chosen:
             self.action_open()
         elif address is not None:

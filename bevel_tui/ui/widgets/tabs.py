@@ -33,13 +33,9 @@ class _Tabs(Widget):
 
     _titles: tuple[str, ...] = ()
 
-    def show_tabs(self, names: Sequence[str], active: int | None, keys: Sequence[str] = ()) -> None:
-        """Draw the tab titles in the border, highlighting the tab at index `active`.
-
-        Each title starts with the tab's entry in `keys`, or with its position by default.
-        """
-        keys = keys or [str(index + 1) for index in range(len(names))]
-        self._titles = tuple(f" {key} {name} " if key else f" {name} " for key, name in zip(keys, names, strict=True))
+    def show_tabs(self, names: Sequence[str], active: int | None) -> None:
+        """Draw the tab titles in the border, highlighting the tab at index `active`."""
+        self._titles = tuple(f" {number} {name} " for number, name in enumerate(names, start=1))
         parts = [
             Content.styled(title, "bold reverse" if index == active else "$error" if "✗" in title else "$text-muted")
             for index, title in enumerate(self._titles)

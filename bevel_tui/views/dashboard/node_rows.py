@@ -32,7 +32,7 @@ class NodeRow:
     name: str
     organization: OrganizationRow
     condition: NodeCondition
-    #: the state whose symbol is drawn, as on the map
+    #: the state whose symbol is drawn
     mark: str
     version: str
     height: int | None

@@ -1,4 +1,4 @@
-"""Lay out the dashboard's node table, and describe the selected node.
+"""Lay out the table of all nodes, and list the facts about one.
 
 Restarts, CPU, memory and certificate expiry fit in 80 columns, unless the names are long. A wider terminal adds the other columns.
 """
@@ -11,8 +11,8 @@ from typing import NamedTuple
 from bevel_tui.diagnosis.certificate_list import SOON, Certificate, format_day
 from bevel_tui.diagnosis.node_certificates import find_node_certificate
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.text.display.state_labels import Line, Span, glyph, strip_styles, style
-from bevel_tui.text.display.text_width import Canvas, measure, wrap
+from bevel_tui.text.display.state_labels import Line, Span, glyph, plural, strip_styles, style
+from bevel_tui.text.display.text_width import measure
 from bevel_tui.text.display.time_formats import format_time_left
 from bevel_tui.views.dashboard.node_rows import NodeRow
 from bevel_tui.views.dashboard.pod_usage import Usage, UsageHistory, draw_cpu_trend, format_cpu, format_memory
@@ -154,27 +154,34 @@ def _draw_time_left(seconds: float) -> Span:
     return f"{seconds // 86400:.0f}d", "yellow" if seconds < SOON else ""
 
 
-def describe_node(node: NodeVitals, canvas: Canvas) -> list[Line]:
-    """Draw the details that do not fit in the table."""
-    row, usage, certificate, _ = node
-    state, words, reason = row.condition
-    lines = wrap(canvas, (words.capitalize(), style(state)), f": {reason}", hang=0) if reason else []
-    facts = {
+def list_node_facts(node: NodeVitals) -> dict[str, str]:
+    """Return a node's figures by label. An unknown one is empty."""
+    row, usage, certificate, is_in_sync = node
+    _, words, reason = row.condition
+    ledger = [
+        "" if row.height is None else "in sync" if is_in_sync else f"block {row.height:,} at the last query",
+        "" if row.peers is None else plural(row.peers, "peer"),
+    ]
+    load = "unknown: the metrics API has no sample, or cannot be read"
+    if usage is not None:
+        cpu = f"{format_cpu(usage.millicores[-1])} {draw_cpu_trend(usage.millicores).rstrip()}"
+        load = f"CPU {cpu}, memory {format_memory(usage.memory)}"
+    pod = [row.pod, row.age and f"{row.age} old", plural(row.restarts, "restart"), row.machine and f"on {row.machine}"]
+    return {
+        "State": ", ".join(filter(None, (f"{words}: {reason}" if reason else words, *ledger))),
         "Address": row.addresses[0] if row.addresses else "",
-        "Block": "" if row.height is None else f"{row.height:,} at the last health query",
+        "Workload": f"{row.workload.namespace}/{row.workload.name}" if row.workload else "",
         "Certificate": _describe_certificate(certificate),
-        "Usage": "unknown: the metrics API has no sample, or cannot be read" if row.pod and usage is None else "",
-        "Pod": f"{row.workload.namespace}/{row.pod}" if row.workload and row.pod else "",
-        "Runs on": f"Kubernetes node {row.machine} of cluster {row.organization.place.cluster}" if row.machine else "",
+        "Usage": load if row.pod else "",
+        "Pod": ", ".join(filter(None, pod)) if row.pod else "",
         "Version": row.version,
     }
-    return [*lines, *(canvas.fit((f"{label:<13}", "dim"), text) for label, text in facts.items() if text)]
 
 
 def _describe_certificate(certificate: Certificate | None) -> str:
     if certificate is None:
         return ""
     day = format_day(certificate.not_after)
-    if certificate.left <= 0:
-        return f"expired on {day} ({certificate.place})"
-    return f"expires on {day}, in {format_time_left(certificate.left)} ({certificate.place})"
+    return (
+        f"expired on {day}" if certificate.left <= 0 else f"expires on {day}, in {format_time_left(certificate.left)}"
+    )

@@ -19,7 +19,7 @@ from bevel_tui.views.situation.model import MarkedNode, Onset, Outage, Situation
 LONGEST_GAP = 60.0
 #: a smaller difference between clocks, in seconds, is noise that would make the times jump
 _SKEW_ERROR = 2.0
-#: more than the pulse can draw; the Changes tab remembers earlier outages
+#: more than the pulse can draw; the history remembers earlier outages
 _KEPT_OUTAGES = 50
 
 

@@ -1,4 +1,4 @@
-"""Opens the dashboard on recorded snapshots, waits until it is drawn, and reads the text of its tabs."""
+"""Opens the dashboard on recorded snapshots, waits until it is drawn, and reads the text of its parts."""
 
 from __future__ import annotations
 
@@ -12,10 +12,13 @@ from textual.screen import Screen
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
+from bevel_tui.ui.widgets.board_view import BoardView
 from bevel_tui.ui.widgets.lines import Lines
+from bevel_tui.views.board.model import CellAddress
+from bevel_tui.views.dashboard.topics import Topic
 from tests.sample_events import T0
 from tests.ui.dashboard.sample_snapshots import FakeWatch
-from tests.ui.snapshot import run_app, settle
+from tests.ui.snapshot import read_screen, run_app, settle
 
 
 @asynccontextmanager
@@ -47,3 +50,25 @@ async def wait_until_drawn(pilot: Pilot[Any], source: SnapshotSource, revision: 
 def read_tab_text(screen: Screen[Any], tab: str) -> str:
     """What a tab of an object says."""
     return "\n".join("".join(span for span, _ in line) for line in screen.query_one(f"#{tab}", Lines)._shown)
+
+
+def get_topic(pilot: Pilot[Any]) -> Topic:
+    """What the lower half of the dashboard describes."""
+    dashboard = next(screen for screen in pilot.app.screen_stack if isinstance(screen, DashboardScreen))
+    return dashboard.cursor.selected
+
+
+async def click_cell(pilot: Pilot[Any], organization: str, column: str) -> None:
+    """Click a cell of the board. If it was selected already, that opens it."""
+    view = pilot.app.screen.query_one(BoardView)
+    line, columns = view._drawn.places[CellAddress(organization, column)]
+    await pilot.click(view, offset=(columns.start + 2, line - view.scroll_offset.y))
+    await settle(pilot)
+
+
+async def click_text(pilot: Pilot[Any], text: str) -> None:
+    """Click the last place that shows a text."""
+    lines = read_screen(pilot.app).splitlines()
+    row = max(number for number, line in enumerate(lines) if text in line)
+    await pilot.click(offset=(lines[row].index(text), row))
+    await settle(pilot)

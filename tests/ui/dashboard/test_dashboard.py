@@ -24,10 +24,10 @@ from bevel_tui.ui.dashboard.action_dialog import offer_actions
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.finding_tree import finding_label
-from bevel_tui.ui.dashboard.incident_tab import IncidentTab
+from bevel_tui.ui.dashboard.history_screen import HistoryScreen
 from bevel_tui.ui.dashboard.log_box import mark_level
 from bevel_tui.ui.dashboard.log_pane import LogPane
-from bevel_tui.ui.dashboard.nodes_tab import NodesTab
+from bevel_tui.ui.dashboard.nodes_screen import NodesScreen
 from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen, ScreenSubject
 from bevel_tui.ui.dashboard.organization_screen import OrganizationScreen
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
@@ -35,12 +35,17 @@ from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.dashboard.watched_reachability import WatchedReachability
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.widgets.dialog import Dialog
-from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.views.findings.problems import draw_problem, from_finding
 from tests.sample_events import T0
 from tests.ui.contrast import assert_legible
-from tests.ui.dashboard.dashboard_driver import open_dashboard, read_tab_text, wait_until_drawn
+from tests.ui.dashboard.dashboard_driver import (
+    click_cell,
+    get_topic,
+    open_dashboard,
+    read_tab_text,
+    wait_until_drawn,
+)
 from tests.ui.dashboard.sample_snapshots import (
     POD,
     FakeWatch,
@@ -86,7 +91,7 @@ async def test_the_first_screen(name: str, size: tuple[int, int], snapshot: Comp
 @pytest.mark.parametrize("size", SIZES_WITH_WIDE_REPEATED, ids=lambda size: f"{size[0]}x{size[1]}")
 async def test_from_a_finding_to_its_object_and_its_logs(size: tuple[int, int], snapshot: Compare) -> None:
     async with open_dashboard(FakeWatch(with_missing_image()), size) as (pilot, _):
-        await pilot.press("1", "enter")
+        await pilot.press("enter")
         await settle(pilot)
         assert isinstance(pilot.app.screen, FindingScreen)
         snapshot(pilot, "dashboard-finding")
@@ -113,7 +118,7 @@ async def test_from_a_finding_to_its_object_and_its_logs(size: tuple[int, int], 
 @pytest.mark.parametrize("size", SIZES_WITH_WIDE_REPEATED, ids=lambda size: f"{size[0]}x{size[1]}")
 async def test_inside_of_an_organization(size: tuple[int, int], snapshot: Compare) -> None:
     async with open_dashboard(FakeWatch(with_missing_image()), size) as (pilot, _):
-        await pilot.press("shift+tab", "down", "enter")
+        await pilot.press("5", "right", "enter")
         await settle(pilot)
         assert isinstance(pilot.app.screen, OrganizationScreen)
         snapshot(pilot, "dashboard-organization")
@@ -121,7 +126,7 @@ async def test_inside_of_an_organization(size: tuple[int, int], snapshot: Compar
 
 async def test_a_partition_shows_its_cause_and_both_clusters(snapshot: Compare) -> None:
     async with open_dashboard(FakeWatch(partitioned())) as (pilot, _):
-        assert pilot.app.screen.query_one(IncidentTab).selected.link.finding.code == "NET-PARTITION"
+        assert get_topic(pilot).finding.code == "NET-PARTITION"
         await wait_for_log(pilot)
         snapshot(pilot, "dashboard-partition")
 
@@ -134,7 +139,7 @@ async def test_enter_opens_a_check(snapshot: Compare) -> None:
         snapshot(pilot, "dashboard-check")
 
 
-async def test_the_tab_of_checks_selects_the_first_failure() -> None:
+async def test_the_page_of_checks_selects_the_first_failure() -> None:
     async with open_dashboard(FakeWatch(with_failed_checks())) as (pilot, _):
         await pilot.press("2")
         await settle(pilot)
@@ -143,15 +148,6 @@ async def test_the_tab_of_checks_selects_the_first_failure() -> None:
         await pilot.press("u")
         await settle(pilot)
         assert {host.row.state for host in panel.hosts} == {"failed"}
-
-
-async def test_a_click_on_a_tab_shows_it() -> None:
-    async with open_dashboard(FakeWatch(with_failed_checks())) as (pilot, _):
-        panel = pilot.app.screen.query_one("#below")
-        title = read_screen(pilot.app).splitlines()[panel.region.y]
-        await pilot.click(panel, offset=(title.index("Changes"), 0))
-        await settle(pilot)
-        assert pilot.app.screen.query_one(ContentSwitcher).current == "timeline"
 
 
 @pytest.mark.repeated
@@ -165,9 +161,9 @@ async def test_every_screen_can_be_read_in_every_theme() -> None:
             ("1", DashboardScreen),
             ("2", WatchedReachability),
             ("enter enter", CheckScreen),
-            ("escape escape escape 3", DashboardScreen),
-            ("4", DashboardScreen),
-            ("1 enter", FindingScreen),
+            ("escape escape escape 3", NodesScreen),
+            ("escape 4", HistoryScreen),
+            ("escape 1 enter", FindingScreen),
             ("a", Dialog),
             ("1", Dialog),
             ("n Y", ObjectScreen),
@@ -181,32 +177,30 @@ async def test_every_screen_can_be_read_in_every_theme() -> None:
             await assert_legible(pilot)
         await pilot.press("escape", "escape")
         await settle(pilot)
-        await pilot.press("5", "down", "enter")
+        await pilot.press("5", "right", "enter")
         await settle(pilot)
         assert isinstance(pilot.app.screen, OrganizationScreen)
         await assert_legible(pilot)
 
 
-async def test_changes_update_the_timeline_and_keep_the_cursor(snapshot: Compare) -> None:
+async def test_changes_update_the_history_and_keep_a_busy_users_cursor() -> None:
     fake_watch = FakeWatch(healthy())
     async with open_dashboard(fake_watch) as (pilot, source):
-        pilot.app.screen.query_one(NetworkMap).focus()
-        await pilot.press("down", "down", "down", "down")
+        await click_cell(pilot, "carrier", "ORG")
         fake_watch.queue.put_nowait(with_missing_image())
         await wait_until_drawn(pilot, source, 2)
-        assert pilot.app.screen.query_one(NetworkMap).selected[:2] == ("west", "carrier")
-        tab = pilot.app.screen.query_one(IncidentTab)
-        assert tab.selected.link.finding.code == "POD-IMG-NOTFOUND"
+        assert get_topic(pilot).address == ("carrier", "ORG")
+        assert [topic.finding.code for topic in pilot.app.screen.cursor.causes] == ["POD-IMG-NOTFOUND"]
         fake_watch.queue.put_nowait(healthy())
         await wait_until_drawn(pilot, source, 3)
-        assert tab.selected is None
+        assert pilot.app.screen.cursor.causes == []
         assert source.list_history()[0].text == "The incident is resolved: the network is healthy."
 
 
 async def test_a_finding_that_is_over_says_so() -> None:
     fake_watch = FakeWatch(with_missing_image())
     async with open_dashboard(fake_watch) as (pilot, source):
-        await pilot.press("1", "enter")
+        await pilot.press("enter")
         await settle(pilot)
         fake_watch.queue.put_nowait(healthy())
         await wait_until_drawn(pilot, source, 2)
@@ -223,7 +217,7 @@ async def test_an_action_is_asked_with_its_command_before_it_happens(monkeypatch
 
     monkeypatch.setattr(api, "act", act)
     async with open_dashboard(FakeWatch(with_missing_image())) as (pilot, source):
-        await pilot.press("1", "enter")
+        await pilot.press("enter")
         await settle(pilot)
         await pilot.press("a", "1")
         await settle(pilot)
@@ -263,7 +257,7 @@ async def test_one_confirmation_repairs_all_nodes_of_a_row(size, monkeypatch, sn
 async def test_a_release_is_retried_on_a_screen_of_its_own() -> None:
     retried: list[str] = []
     async with open_dashboard(FakeWatch(with_missing_image()), retried=retried) as (pilot, source):
-        await pilot.press("1", "enter")
+        await pilot.press("enter")
         await settle(pilot)
         assert source.snapshot is not None
         kinds = [a.kind for a in api.actions(source.snapshot, ScreenSubject("east", "Pod", "supplychain-bes", POD))]
@@ -316,13 +310,13 @@ async def test_more_time_works_only_for_runs_of_this_process(readonly: bool) -> 
 
 async def test_a_restart_is_not_advertised_for_a_missing_image() -> None:
     async with open_dashboard(FakeWatch(with_missing_image()), (80, 24)) as (pilot, _):
-        assert "Restart" not in read_tab_text(pilot.app.screen, "story")
-        assert "Fix" in read_tab_text(pilot.app.screen, "story")
+        assert "Restart" not in read_tab_text(pilot.app.screen, "topic")
+        assert "Fix" in read_tab_text(pilot.app.screen, "topic")
 
 
 async def test_read_only_offers_nothing() -> None:
     async with open_dashboard(FakeWatch(with_missing_image()), readonly=True) as (pilot, source):
-        await pilot.press("1", "enter")
+        await pilot.press("enter")
         await settle(pilot)
         await pilot.press("a")
         await settle(pilot)
@@ -361,7 +355,7 @@ async def test_what_keeps_it_from_beginning_is_said(snapshot: Compare) -> None:
     error = BevelError(Code.CONTEXT_UNKNOWN, "There is no context 'nowhere' in the kubeconfig.")
     async with open_dashboard(FakeWatch(refuse=error), (80, 24)) as (pilot, _):
         snapshot(pilot, "dashboard-refused")
-        assert error.remedy in " ".join(read_tab_text(pilot.app.screen, "story").split())
+        assert error.remedy in " ".join(read_tab_text(pilot.app.screen, "topic").split())
 
 
 async def test_an_object_that_cannot_be_read() -> None:
@@ -378,7 +372,7 @@ async def test_a_wide_terminal_follows_the_selected_nodes_log() -> None:
     fake_watch = FakeWatch(healthy())
     async with open_dashboard(fake_watch, (140, 40)) as (pilot, _):
         fake_watch.lines = ("2026-11-27 05:00:01.442+00:00 | main | INFO  | Besu | Imported a block",)
-        await pilot.press("j")
+        await pilot.press("space")
         while "Imported a block" not in read_screen(pilot.app) or "validator-2" not in fake_watch.followed[-1][0]:
             await pilot.pause(0.05)
         assert fake_watch.followed[-1] == ("besu-node-validator-2-0", "validator-2-besu")
@@ -389,9 +383,9 @@ async def test_the_log_pane_hides_stack_frames_so_that_their_error_stays_visible
     frames = [f"\tat org.hyperledger.besu.Runner.start(Runner.java:{number})" for number in range(40)]
     fake_watch.lines = ("ERROR Disk is full", *frames, "Stopping")
     async with open_dashboard(fake_watch) as (pilot, _):
-        while "Stopping" not in read_tab_text(pilot.app.screen, "node-log"):
+        while "Stopping" not in read_tab_text(pilot.app.screen, "topic-log"):
             await pilot.pause(0.05)
-        _title, *lines = read_tab_text(pilot.app.screen, "node-log").splitlines()
+        _title, *lines = read_tab_text(pilot.app.screen, "topic-log").splitlines()
         assert [line.partition(" ")[2] for line in lines] == ["✗ ERROR Disk is full", "Stopping"]
 
 
@@ -411,7 +405,7 @@ async def test_the_badge_and_the_menu_follow_the_state() -> None:
     tools = CliCallbacks(find=unused, watch=unused, test_paths=unused, connect=unused, setup=Setup())
     async with run_app(BevelApp(DashboardScreen(source, tools=tools), clock=lambda: T0), (80, 24)) as pilot:
         await wait_until_drawn(pilot, source, 1)
-        assert "ASKING" in read_screen(pilot.app)
+        assert "Asking" in read_screen(pilot.app)
         fake_watch.queue.put_nowait(unfinished())
         await wait_until_drawn(pilot, source, 2)
         await pilot.press("m")
@@ -421,7 +415,7 @@ async def test_the_badge_and_the_menu_follow_the_state() -> None:
         fake_watch.queue.put_nowait(emptied("east", "west"))
         await wait_until_drawn(pilot, source, 3)
         shown = read_screen(pilot.app)
-        assert "NOT DEPLOYED" in shown and "validator" not in shown and "Manage" not in shown
+        assert "Not deployed" in shown and "validator" not in shown and "Manage" not in shown
 
 
 @pytest.mark.parametrize(
@@ -455,7 +449,7 @@ async def test_missing_release_is_repaired_by_a_deployment() -> None:
 
 
 @pytest.mark.parametrize(
-    ("state", "keys"), [(healthy, ("j", "j", "k", "l")), (with_missing_image, ("3", "down", "down", "enter"))]
+    ("state", "keys"), [(healthy, ("space", "l")), (with_missing_image, ("left", "space", "enter"))]
 )
 async def test_cursor_on_a_node_opens_its_workload(state, keys) -> None:
     async with open_dashboard(FakeWatch(state())) as (pilot, _):
@@ -467,31 +461,13 @@ async def test_cursor_on_a_node_opens_its_workload(state, keys) -> None:
         )
 
 
-async def test_cursor_returns_to_the_nodes_after_a_recovery() -> None:
-    fake_watch = FakeWatch(healthy())
-    async with open_dashboard(fake_watch) as (pilot, source):
-        for revision, (state, focused) in enumerate(
-            [(with_missing_image, "#story"), (healthy, "#node-table")], start=2
-        ):
-            fake_watch.queue.put_nowait(state())
-            await wait_until_drawn(pilot, source, revision)
-            assert pilot.app.focused is pilot.app.screen.query_one(focused)
-
-
 async def test_cursor_stays_on_its_node_when_columns_appear() -> None:
     fake_watch = FakeWatch(before_first_query())
     async with open_dashboard(fake_watch, (80, 24)) as (pilot, source):
-        await pilot.press("j", "j")
+        await pilot.press("space", "space")
         fake_watch.queue.put_nowait(healthy())
         await wait_until_drawn(pilot, source, 2)
-        assert pilot.app.screen.query_one(NodesTab).selected.name == "validator-3"
-
-
-async def test_all_tabs_stay_visible_after_a_resize() -> None:
-    async with open_dashboard(FakeWatch(with_failed_checks())) as (pilot, _):
-        await pilot.resize_terminal(80, 24)
-        await settle(pilot)
-        assert "4 Changes" in read_screen(pilot.app)
+        assert get_topic(pilot).node.name == "validator-3"
 
 
 def test_lost_organization_is_not_headed_by_a_release() -> None:
@@ -504,9 +480,7 @@ def test_lost_organization_is_not_headed_by_a_release() -> None:
 
 async def test_a_failed_node_comes_first_with_its_cause() -> None:
     async with open_dashboard(FakeWatch(with_missing_image()), (80, 24)) as (pilot, _):
-        await pilot.press("3")
-        await settle(pilot)
-        node = pilot.app.screen.query_one(NodesTab).selected
+        node = get_topic(pilot).node
         assert (node.pod, node.condition.words, node.cause.code) == (POD, "ImagePullBackOff", "POD-IMG-NOTFOUND")
 
 

@@ -1,4 +1,4 @@
-"""The incident page: when it opens, what fits on a small terminal, and what its keys may do."""
+"""An incident on the dashboard: when the cursor moves, what fits on a small terminal, and what its keys may do."""
 
 import asyncio
 import re
@@ -14,14 +14,18 @@ from bevel_tui.clusters.stop_pause_retry import RunControl
 from bevel_tui.diagnosis.snapshot_file import load
 from bevel_tui.records.actions import ActionDone
 from bevel_tui.records.chain_reading import ChainKey, ChainReading
+from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.ui.base import BaseScreen
-from bevel_tui.ui.dashboard.incident_tab import IncidentTab
-from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen
-from bevel_tui.ui.dashboard.overview_tabs import OverviewTabs
 from bevel_tui.views.state import RunView
 from tests.diagnosis.ledger_snapshots import besu_pages, describe_network, per_cluster, take_snapshot
 from tests.sample_events import T0
-from tests.ui.dashboard.dashboard_driver import open_dashboard, read_tab_text, wait_until_drawn
+from tests.ui.dashboard.dashboard_driver import (
+    click_text,
+    get_topic,
+    open_dashboard,
+    read_tab_text,
+    wait_until_drawn,
+)
 from tests.ui.dashboard.sample_snapshots import (
     FakeWatch,
     add_difference,
@@ -37,45 +41,47 @@ from tests.ui.snapshot import read_screen, settle, wait_for_text
 REAL = Path(__file__).parents[2] / "diagnosis" / "real"
 
 
-async def test_a_new_incident_opens_the_page_once_the_user_is_idle():
+async def test_a_fault_moves_the_cursor_once_when_the_user_is_idle_and_nothing_else():
     fake_watch = FakeWatch(healthy())
     async with open_dashboard(fake_watch, (80, 24)) as (pilot, source):
-        tabs = pilot.app.screen.query_one(OverviewTabs)
-        await pilot.press("4")
+        screen = pilot.app.screen
+        places = [screen.query_one(part).region.y for part in ("#board", "#pulse", "#topic")]
+        await pilot.press("5")
         fake_watch.queue.put_nowait(with_missing_image())
         await wait_until_drawn(pilot, source, 2)
-        assert tabs.current == "timeline"
+        assert get_topic(pilot).title == "Cluster east"
         source.clock = lambda: T0 + 11
-        await wait_until_drawn(pilot, source, 2)
-        assert tabs.current == "findings" and "DEGRADED for 11 s" in read_screen(pilot.app)
-        await pilot.press("3")
+        await wait_for_text(pilot, "Degraded for 11 s", "[✗ 1]")
+        assert [screen.query_one(part).region.y for part in ("#board", "#pulse", "#topic")] == places
+        await pilot.press("5")
         source.clock = lambda: T0 + 60
-        await wait_until_drawn(pilot, source, 2)
-        assert tabs.current == "nodes"
-        fake_watch.queue.put_nowait(with_unreachable_cluster(with_missing_image()))
+        fake_watch.queue.put_nowait(with_missing_image())
         await wait_until_drawn(pilot, source, 3)
-        assert tabs.current == "findings"
+        assert get_topic(pilot).title == "Cluster east"
+        fake_watch.queue.put_nowait(with_unreachable_cluster(with_missing_image()))
+        await wait_until_drawn(pilot, source, 4)
+        assert get_topic(pilot).finding.code == "API-DOWN"
 
 
 @pytest.mark.parametrize("size", [(80, 24), (140, 40)], ids=["80x24", "140x40"])
 async def test_two_faults_are_both_named_with_their_places(size):
     async with open_dashboard(FakeWatch(two_faults()), size) as (pilot, _):
-        shown = read_screen(pilot.app)
-        assert "2 causes. The ledger still works" in shown
-        assert re.search(r"✗ 1 .*gateway in west", shown)
-        assert "The gateway's Service in west selects no ready pod." in shown
-        assert re.search(r"✗ 2 .*manufacturer/orderer-.* No Kubernetes node", shown)
-        assert re.search(r"1 Incident.* 2 Reachability.* 3 Nodes +4 Changes", shown)
+        assert get_topic(pilot).title == "Gateway in west"
+        await wait_for_text(pilot, "✗ 1  The gateway's Service in west selects no ready pod.")
+        await pilot.press("1")
+        await wait_for_text(pilot, "[✗ 2]", "✗ 2  ", "CPU")
+        assert get_topic(pilot).title == "manufacturer/orderer-manufacturer-1"
 
 
 async def test_a_small_terminal_has_a_row_for_each_organization_and_each_cause():
     async with open_dashboard(FakeWatch(two_lost_endorsers()), (80, 24)) as (pilot, _):
         shown = " ".join(read_screen(pilot.app).split())
-        assert "DOWN 1 of 3 endorsers is left, and orders needs 2" in shown
-        assert "north bank ✓ ✓ ✓ ✗ 1 ✗ cannot write west carrier ✓ ✓ ✓ ✗ 2 ✗ cannot write" in shown
-        assert re.search(r"✗ 1 .*bank/peer0 Scaled to 0 .* ✗ 2 .*carrier/peer0 A Service does not select", shown)
-        await pilot.press("down")
-        await settle(pilot)
+        assert re.search(
+            r"west carrier .* ✗ 2 cannot write north bank .*\[✗ 1\] cannot write 3, needs 2 1, needs 2", shown
+        )
+        assert "✗ 1 bank/peer0 was scaled to 0." in shown
+        await pilot.press("up")
+        await wait_for_text(pilot, "✗ 2  In west: Service peer0 does not select any pods (app=typo).")
         assert "bevel-tui dashboard" not in read_screen(pilot.app)
         await pilot.press("2")
         await wait_for_text(pilot, "bank/peer0 in north was scaled to 0.")
@@ -83,40 +89,55 @@ async def test_a_small_terminal_has_a_row_for_each_organization_and_each_cause()
         await wait_for_text(pilot, "(app=typo)")
 
 
-async def test_the_incident_and_reachability_tabs_show_how_a_node_differs(monkeypatch):
+async def test_the_cause_and_the_reachability_page_show_how_a_node_differs(monkeypatch):
     snapshot = two_lost_endorsers()
     diagnosis = add_difference(api.diagnose(snapshot))
     monkeypatch.setattr(api, "diagnose", lambda *_, **__: diagnosis)
     async with open_dashboard(FakeWatch(snapshot), (80, 24)) as (pilot, _):
-        for key in "12":
+        for key in ("tab", "2"):
             await pilot.press(key)
             await settle(pilot)
             assert re.search(r"bank/peer0 +d98c.*\n.*maker/peer0 +6dce", read_screen(pilot.app)), key
 
 
-async def test_every_cause_is_visible_on_a_small_terminal_even_after_a_long_fix():
-    async with open_dashboard(FakeWatch(with_missing_image()), (80, 24)) as (pilot, source):
-        ((situation, chain),) = source.list_chains()
-        chains = []
-        for number in range(8):
-            cause = replace(chain.links[0], key=str(number), sentence=f"Fault number {number}.")
-            chains.append(replace(chain, cause=None, links=(cause, *chain.links[1:])))
-        source.situations[situation.network] = replace(situation, chains=tuple(chains))
-        pilot.app.screen.query_one(IncidentTab).draw()
-        await settle(pilot)
-        assert re.findall(r"✗ \d .*Fault number (\d)", read_screen(pilot.app)) == list("01234567")
+async def test_every_cause_without_a_cell_can_be_selected(monkeypatch):
+    findings = [
+        Finding(
+            code="TLS-EXPIRING",
+            severity="warning",
+            kind="Clock",
+            cluster="",
+            name=str(n),
+            cause=f"Fault {n}.",
+            remedy="",
+        )
+        for n in range(8)
+    ]
+    monkeypatch.setattr(api, "diagnose", lambda *_, **__: Diagnosis(findings=tuple(findings)))
+    async with open_dashboard(FakeWatch(healthy()), (80, 24)) as (pilot, _):
+        await wait_for_text(pilot, "and 7 more")
+        await click_text(pilot, "Fault 0.")
+        for finding in findings:
+            assert (get_topic(pilot).address, get_topic(pilot).finding.cause) == (None, finding.cause)
+            await pilot.press("1")
+        await pilot.press("right")
+        assert get_topic(pilot).address == ("supplychain", "MEMBER")
 
 
-async def test_an_outage_takes_the_cursor_and_a_recovery_leaves_a_busy_user_on_the_page():
+async def test_an_outage_takes_the_cursor_and_a_late_repair_key_spares_the_healthy_node():
     fake_watch = FakeWatch(with_missing_image())
     async with open_dashboard(fake_watch, (80, 24)) as (pilot, source):
-        await pilot.press("down")
         fake_watch.queue.put_nowait(with_missing_image(scaled_to_zero("validator-1", "validator-2")))
         await wait_until_drawn(pilot, source, 2)
-        assert pilot.app.screen.query_one(IncidentTab).selected.chain.fix.code == "WL-ZERO"
+        assert get_topic(pilot).finding.code == "WL-ZERO"
         fake_watch.queue.put_nowait(healthy())
         await wait_until_drawn(pilot, source, 3)
-        assert "Last incident" in read_screen(pilot.app)
+        await pilot.press("a")
+        await wait_for_text(pilot, "That problem has just gone.")
+        assert len(pilot.app.screen_stack) == 1
+        pilot.app.clear_notifications()
+        await pilot.press("H")
+        await wait_for_text(pilot, "The last incident of besu-two-clusters ended at")
 
 
 async def test_a_command_for_kubernetes_nodes_is_copied_and_not_run():
@@ -125,8 +146,8 @@ async def test_a_command_for_kubernetes_nodes_is_copied_and_not_run():
     nodes = tuple({**node, "spec": {"unschedulable": True}} for node in east.objects["Node"])
     snapshot = replace(snapshot, clusters=(replace(east, objects={**east.objects, "Node": nodes}), west))
     async with open_dashboard(FakeWatch(snapshot), (80, 24)) as (pilot, source):
-        assert "Incident (1 warning)" in read_screen(pilot.app)
-        assert pilot.app.screen.query_one(OverviewTabs).current == "nodes"
+        assert "! 1 east" in read_screen(pilot.app)
+        assert get_topic(pilot).finding is None
         await pilot.press("1", "y", "enter")
         await settle(pilot)
         names = " ".join(node["metadata"]["name"] for node in nodes)
@@ -134,24 +155,21 @@ async def test_a_command_for_kubernetes_nodes_is_copied_and_not_run():
         assert source.actions(source.diagnosis.roots[0]) == ()
 
 
-async def test_the_cursor_walks_through_independent_causes_and_opens_a_links_object():
-    async with open_dashboard(FakeWatch(with_unreachable_cluster(with_missing_image())), (80, 24)) as (pilot, _):
-        tab = pilot.app.screen.query_one(IncidentTab)
-        first = tab.selected.chain
-        await pilot.press("down")
-        await settle(pilot)
-        assert {first.fix.code, tab.selected.chain.fix.code} == {"POD-IMG-NOTFOUND", "API-DOWN"}
-        await pilot.press("right", "enter")
-        await settle(pilot)
-        assert isinstance(pilot.app.screen, ObjectScreen)
+async def test_the_cursor_walks_through_independent_causes_and_opens_their_effects():
+    async with open_dashboard(FakeWatch(with_unreachable_cluster(with_missing_image())), (80, 40)) as (pilot, _):
+        first = get_topic(pilot).finding
+        await pilot.press("1")
+        assert {first.code, get_topic(pilot).finding.code} == {"POD-IMG-NOTFOUND", "API-DOWN"}
+        await pilot.press("enter")
+        await wait_for_text(pilot, "Effect on the ledger", "Clients of")
 
 
 @pytest.mark.repeated
 @pytest.mark.parametrize("readonly", [False, True])
 async def test_read_only_shows_the_command_instead_of_the_repair(readonly):
     async with open_dashboard(FakeWatch(scaled_to_zero("validator-1")), (80, 24), readonly=readonly) as (pilot, _):
-        story = read_tab_text(pilot.app.screen, "story")
-        assert ("Copy" in story, "Undo manual changes" in story) == (readonly, not readonly)
+        story = read_tab_text(pilot.app.screen, "topic")
+        assert ("kubectl" in story or "helm" in story, "Undo manual changes" in story) == (readonly, not readonly)
 
 
 @pytest.mark.repeated
@@ -164,18 +182,20 @@ async def test_a_wide_page_follows_the_log_of_the_failing_container():
 
 
 @pytest.mark.repeated
-async def test_the_story_and_fix_of_every_real_fault_fit_a_small_terminal():
+async def test_the_cause_and_fix_of_every_real_fault_fit_a_small_terminal():
     fake_watch = FakeWatch(healthy())
     hidden, without_cause = [], []
     async with open_dashboard(fake_watch, (80, 24)) as (pilot, source):
         for revision, path in enumerate(sorted(REAL.glob("*.json.gz")), start=2):
             fake_watch.queue.put_nowait(load(path))
             await wait_until_drawn(pilot, source, revision)
-            story = pilot.app.screen.query_one("#story")
-            folded = len(source.list_chains()) - 1
             if not source.list_chains():
                 without_cause.append(path.name)
-            elif story.line_count - folded > story.size.height:
+                continue
+            pilot.app.screen._select(pilot.app.screen.cursor.causes[0])
+            await settle(pilot)
+            box = pilot.app.screen.query_one("#topic")
+            if max(number for number, entry in enumerate(box._entries) if entry.on_click) >= box.size.height:
                 hidden.append(f"{path.name}\n{read_screen(pilot.app)}")
     assert not hidden, "\n".join(hidden)
     assert without_cause == ["fabric-harmless-changes.json.gz"]
@@ -261,9 +281,9 @@ async def test_quitting_asks_only_while_a_repair_runs(monkeypatch):
     assert pilot.app.return_value == 0
 
 
-async def test_a_crowded_map_keeps_its_labels_on_a_taller_terminal():
+async def test_six_organizations_of_one_cluster_keep_their_rows():
     network = describe_network("besu", *((f"org{number}", "east", 1, 0) for number in range(6)))
     snapshot = take_snapshot(network, besu_pages(per_cluster(4), per_cluster(1)), hung=["org0/validator-1"])
     async with open_dashboard(FakeWatch(snapshot), (80, 30)) as (pilot, _):
-        await wait_for_text(pilot, "Organization")
+        await wait_for_text(pilot, "ORG")
         assert re.findall(r"east +(org\d)", read_screen(pilot.app)) == [f"org{number}" for number in range(6)]

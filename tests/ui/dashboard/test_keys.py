@@ -17,6 +17,8 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.dashboard import network_screen
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
+from bevel_tui.ui.dashboard.history_screen import HistoryScreen
+from bevel_tui.ui.dashboard.nodes_screen import NodesScreen
 from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen
 from bevel_tui.ui.dashboard.organization_screen import OrganizationScreen
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
@@ -81,12 +83,12 @@ async def test_slash_filters_tables():
         assert shown.has_focus
         await press(pilot, "escape")
         assert shown.row_count == before
-        assert isinstance(pilot.app.screen, DashboardScreen)
+        assert isinstance(pilot.app.screen, NodesScreen)
 
 
 async def test_slash_filters_trees_and_opens_rows_with_matches():
     async with open_dashboard(FakeWatch(with_missing_image())) as (pilot, _):
-        await press(pilot, "shift+tab", "down", "enter", "slash", *"validator-3-0", "enter")
+        await press(pilot, "5", "right", "enter", "slash", *"validator-3-0", "enter")
         tree = pilot.app.screen.query_one("#releases", Tree)
         assert [str(node.data.name) for node in tree.root.children] == ["validator-3"]
         assert "besu-node-validator-3-0" in read_screen(pilot.app)
@@ -136,8 +138,8 @@ async def test_colon_lists_the_objects_of_a_kind(query, snapshot):
 
 async def test_colon_goes_to_pages_and_quits():
     async with open_dashboard(FakeWatch(with_failed_checks())) as (pilot, _):
-        await go_to(pilot, "changes")
-        assert pilot.app.screen.query_one(ContentSwitcher).current == "timeline"
+        await go_to(pilot, "history")
+        assert isinstance(pilot.app.screen, HistoryScreen)
         await go_to(pilot, f"pod {POD}")
         await go_to(pilot, "dashboard")
         assert isinstance(pilot.app.screen, DashboardScreen)
@@ -156,7 +158,7 @@ async def test_row_key_opens_the_yaml_events_or_log_tab(key, tab):
 async def test_row_keys_on_a_release_open_its_workload():
     async with open_dashboard(FakeWatch(with_missing_image())) as (pilot, _):
         await press(pilot, "colon", "escape")  # the keys must still work after the command palette was closed
-        await press(pilot, "5", "down", "enter")  # the first row is a release
+        await press(pilot, "5", "right", "enter")  # the first row is a release
         for key in "Ydl":
             await press(pilot, key)
             assert isinstance(pilot.app.screen, ObjectScreen), key
@@ -190,7 +192,7 @@ async def test_each_change_opens_its_subject_and_has_actions(snapshot):
             assert isinstance(pilot.app.screen, Dialog)
             await press(pilot, "escape")
         await press(pilot, "home", "enter")
-        assert pilot.app.focused.id == "story"
+        assert pilot.app.focused.id == "board"
 
 
 async def test_logs_are_filtered_and_show_full_lines_on_demand():

@@ -43,7 +43,7 @@ async def test_a_link_test_shows_the_clusters_results_with_their_age() -> None:
         await settle(pilot)
         assert pilot.app.focused.grid.links["east", "west"].state == "ok"
         now += 40
-        for key in ("2", "escape"):
-            await pilot.press(key)
+        for keys in ("2", "escape 5 right right"):
+            await pilot.press(*keys.split())
             await wait_until_drawn(pilot, source, 2)
             assert "checked 40 s ago, links tested 40 s ago" in read_screen(pilot.app)

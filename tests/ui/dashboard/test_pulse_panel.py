@@ -29,8 +29,10 @@ async def test_traffic_and_usage_are_shown_on_a_small_terminal() -> None:
     usages = [{"usage": {"cpu": "150000000n", "memory": "524288Ki"}}, {"usage": {"cpu": "25m", "memory": "1Gi"}}]
     fake_watch.pod_metrics = [{"metadata": {"name": POD}, "containers": usages}]
     async with open_dashboard(fake_watch, (80, 24)) as (pilot, _):
-        for text in ("3.5 tx/s", "block 121, just now", "Memory"):
-            await wait_for_text(pilot, text)
+        await pilot.press("right")
+        await wait_for_text(pilot, "3.5 tx/s · block 121", "CPU 175m", "memory 1536Mi")
+        await pilot.press("3")
+        await wait_for_text(pilot, "Memory")
         (line,) = [line for line in read_screen(pilot.app).splitlines() if "✓ supplychain/member-supplychain-1" in line]
         assert {"0", "175m", "1536Mi"} <= set(line.split())
 

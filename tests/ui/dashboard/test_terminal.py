@@ -40,7 +40,7 @@ async def test_a_broken_network_is_mended_from_the_dashboard(tmp_path: Path) -> 
         def mend() -> None:
             with run_in_tmux(tmp_path, "dashboard", "--kubeconfig", kubeconfig, size=(100, 30)) as person:
                 person.wait("Job besu-genesis-init failed", "simulated", "tiny")
-                person.keys("1", "Enter")
+                person.keys("Enter")
                 person.wait("About JOB-BACKOFF", "BackoffLimitExceeded")  # not the preview: the screen
                 person.keys("a")
                 person.wait("Choose an action", "Rerun the Job")
@@ -79,19 +79,21 @@ async def test_a_repair_that_deploys_does_not_wait_for_another_fault(tmp_path):
 
         def repair():
             with run_in_tmux(tmp_path, "dashboard", "--kubeconfig", kubeconfig, size=(120, 40)) as person:
-                person.wait("2 causes", "typo", "The ledger still accepts")
+                person.wait("accepts transactions", "✗ 1", "✗ 2", "Fix")
                 if "Repair the release" not in person.screen():
-                    person.keys("Down", "Down")
+                    person.keys("1")
                 person.wait("Repair the release")
                 person.keys("a")
                 person.wait("There are other faults")
                 person.keys("d")  # y is ignored for a moment after a dialog has opened by itself
                 person.wait("is deployed")
                 person.keys("Escape")
-                person.wait("a Undo manual changes")
+                person.wait("Dashboard", "Causes")
+                person.keys("1")
+                person.wait("Undo manual changes")
                 person.keys("a")
                 person.wait("This undoes a change")
                 person.keys("y")
-                person.wait("HEALTHY")
+                person.wait("Healthy")
 
         await asyncio.to_thread(repair)

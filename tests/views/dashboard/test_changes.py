@@ -18,9 +18,9 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Facts, Finding
 from bevel_tui.records.release_revision import read_modified_time
 from bevel_tui.records.snapshot import ChangedObject
-from bevel_tui.text.display.text_width import Canvas
+from bevel_tui.views.board.model import Verdict
 from bevel_tui.views.dashboard.changes import ChangeHistory
-from bevel_tui.views.dashboard.state_lines import draw_states
+from bevel_tui.views.dashboard.state_lines import date_verdict
 from bevel_tui.views.network_state import NetworkState
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.situation.model import Outage, Situation
@@ -67,8 +67,9 @@ class WatchedHistory:
         return [(entry.state, entry.text) for entry in list(self.history.entries)[known:]]
 
 
-def read_badge(situations, now):
-    return draw_states(situations, now, Canvas(200), menu_key="")[0][0][0].strip()
+def read_duration(situations, now):
+    (situation,) = situations.values()
+    return date_verdict(Verdict("", ""), situation, now).facts[0]
 
 
 @cache
@@ -98,7 +99,7 @@ def test_a_healthy_network_has_no_history():
 
 def test_an_observed_outage_has_a_start_and_an_end():
     watch = WatchedHistory(healthy(), lose_quorum(), lose_quorum())
-    assert read_badge(watch.situations, watch.now) == "✗ DOWN for 10 s"
+    assert read_duration(watch.situations, watch.now) == "Down for 10 s"
     assert watch.play(healthy())[-2:] == [
         ("ok", "The ledger works again. It was down for 20 s."),
         ("ok", "The incident is resolved: the network is healthy."),
@@ -109,7 +110,7 @@ def test_an_observed_outage_has_a_start_and_an_end():
 
 def test_an_outage_that_began_unobserved_has_a_minimum_length():
     watch = WatchedHistory(before_first_query(), lose_quorum(), lose_quorum())
-    assert read_badge(watch.situations, watch.now) == "✗ DOWN for at least 10 s"
+    assert read_duration(watch.situations, watch.now) == "Down for at least 10 s"
     watch = WatchedHistory(healthy())
     watch.now += 3600  # the laptop was asleep
     watch.play(lose_quorum())
@@ -154,7 +155,7 @@ def test_unobserved_hours_do_not_count_as_down():
     watch.now += 7200
     assert watch.play(lose_quorum()) == []
     watch.play(lose_quorum())
-    assert read_badge(watch.situations, watch.now) == "✗ DOWN for at least 10 s"
+    assert read_duration(watch.situations, watch.now) == "Down for at least 10 s"
     watch.now += 7200
     assert ("ok", "The ledger works again. It was down for at least 10 s.") in watch.play(healthy())
 

@@ -39,9 +39,9 @@ def record(readings: list[ChainReading]) -> PulseHistory:
     return reduce(PulseHistory.add, readings, PulseHistory())
 
 
-def draw_chain(readings: list[ChainReading], now: float, **fields: object) -> list[str]:
+def draw_chain(readings: list[ChainReading], now: float, **fields: object) -> str:
     chain = ChainPulse(ORDERS, WORKING, record(readings))._replace(**fields)
-    return [strip_styles(line).rstrip() for line in draw_pulse([chain], now, Canvas(80, 3))]
+    return strip_styles(draw_pulse(chain, now, Canvas(74)))
 
 
 @pytest.mark.parametrize(
@@ -76,41 +76,39 @@ def test_the_history_is_bounded_and_survives_a_clock_that_is_set_back() -> None:
     assert history.add(ChainReading(ORDERS, 1500, "peer0", 2002, 6006)).intervals[-1].end == 1500
 
 
-def test_an_outage_is_a_labelled_gap_and_a_missing_sample_is_not() -> None:
+def test_an_outage_is_a_gap_and_a_missing_sample_is_not() -> None:
     readings = read_busy(0, 10) + read_busy(30, 40)
-    assert draw_chain(readings, 40, outages=[Outage(10, 30, 30)]) == [
-        "Transactions  ▆▆▆▆▆▆▆▆▆▆╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌▆▆▆▆▆▆▆▆▆▆  3.0 tx/s",
-        "Blocks        ▆▆▆▆▆▆▆▆▆▆╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌╌▆▆▆▆▆▆▆▆▆▆  block 40, just now",
-        "              40 s ago  ╰─── down 20 s ────╯       now  channel orders",
-    ]
-    assert "╰ down at least 8 s ╯" in draw_chain(readings, 40, outages=[Outage(10, 18, 30)])[2]
-    assert draw_chain(readings, 40)[0] == "Transactions  ▆▆▆▆▆▆▆▆▆▆····················▆▆▆▆▆▆▆▆▆▆  3.0 tx/s"
+    bars = "▆" * 10
+    assert draw_chain(readings, 40, outages=[Outage(10, 30, 30)]) == f"{bars}{'╌' * 20}{bars}  3.0 tx/s · block 40"
+    assert draw_chain(readings, 40) == f"{bars}{'·' * 20}{bars}  3.0 tx/s · block 40"
 
 
 @pytest.mark.parametrize(
     ("state", "ending"), [("down", "╌" * 30 + "  down"), ("unknown", "╌" * 10 + "·" * 20 + "  unknown")]
 )
 def test_an_open_outage_grows_only_while_it_is_confirmed(state: str, ending: str) -> None:
-    assert draw_chain(read_busy(0, 10), 40, outages=[Outage(10, 20)], state=state)[0].endswith(ending)
+    assert draw_chain(read_busy(0, 10), 40, outages=[Outage(10, 20)], state=state).endswith(ending)
 
 
 def test_a_channel_without_blocks_is_idle_only_while_it_works_and_is_sampled() -> None:
     readings = read_still(0, 40)
-    assert draw_chain(readings, 40) == [f"Transactions  {'▁' * 40}  idle, block 0"]
-    assert draw_chain(readings, 40, state="down")[0].endswith("  down, block 0")
-    assert draw_chain(readings, 40, facts=PulseChainFacts(is_working=False))[0].endswith("  0 tx/s, block 0")
-    assert "·  unknown" in draw_chain(readings, 60)[0]
+    assert draw_chain(readings, 40) == f"{'▁' * 40}  idle · block 0"
+    assert draw_chain(readings, 40, state="down").endswith("  down · block 0")
+    assert draw_chain(readings, 40, facts=PulseChainFacts(is_working=False)).endswith("  0 tx/s · block 0")
+    assert "·  unknown" in draw_chain(readings, 60)
 
 
 def test_a_backlog_after_a_repair_does_not_flatten_the_chart() -> None:
     later = [replace(one, transactions=one.transactions + 900) for one in read_busy(22, 40)]
-    chain = ChainPulse(ORDERS, WORKING, record(read_busy(0, 20) + later))
-    second_row = strip_styles(draw_pulse([chain], 40, Canvas(80, 7))[2])
-    assert second_row.split() == ["▆" * 20 + "██" + "▆" * 18, "peak", "453"]
+    assert draw_chain(read_busy(0, 20) + later, 40).split()[0] == "▃" * 20 + "▆▆" + "▃" * 18
+
+
+def test_an_old_block_has_its_age() -> None:
+    assert draw_chain(read_busy(0, 10) + read_still(10, 40)[1:], 40).endswith("  idle · block 10, 30 s ago")
 
 
 def test_nodes_without_a_transaction_counter_show_only_blocks() -> None:
-    assert draw_chain(read_busy(0, 40, transactions=None), 40) == [f"Blocks        {'▆' * 40}  block 40, just now"]
+    assert draw_chain(read_busy(0, 40, transactions=None), 40) == f"{'▆' * 40}  60 blocks/min · block 40"
 
 
 def test_an_outage_of_one_channel_leaves_the_other_idle() -> None:
@@ -122,10 +120,10 @@ def test_an_outage_of_one_channel_leaves_the_other_idle() -> None:
     for channel in ("audit", "allchannel"):
         facts = PulseChainFacts(is_working=is_channel_working(health, channel))
         chains.append(ChainPulse(ChainKey("trade", channel), facts, record(read_still(0, 40)), outages, "down"))
-    idle, down, _ = map(strip_styles, draw_pulse(chains, 40, Canvas(80, 3)))
-    assert idle.endswith("▁  idle, block 0")
-    assert down.endswith("╌  down, block 0")
-    assert list(map(strip_styles, draw_pulse(chains, 40, Canvas(80, 1)))) == [down]
+    idle, down = (strip_styles(draw_pulse(chain, 40, Canvas(80))) for chain in chains)
+    assert idle.endswith("▁  idle · block 0")
+    assert down.endswith("╌  down · block 0")
+    assert chains[1].rank < chains[0].rank
 
 
 def test_an_unreachable_peer_spares_the_channels_that_do_not_need_it() -> None:
@@ -139,23 +137,15 @@ def test_an_unreachable_peer_spares_the_channels_that_do_not_need_it() -> None:
     assert list_spared_channels(health) == {"audit"}
 
 
-def test_busy_chains_are_preferred_if_not_all_fit() -> None:
-    chains = [ChainPulse(ChainKey("trade", name), WORKING, record(read_still(0, 40))) for name in "abc"]
-    chains.append(ChainPulse(ChainKey("coins"), WORKING, record(read_busy(0, 40))))
-    busy, idle, axis = (strip_styles(line).split("  ") for line in draw_pulse(chains, 40, Canvas(80, 3)))
-    assert (busy[0], busy[-1]) == ("coins", "3.0 tx/s, block 40")
-    assert (idle[0], idle[-1]) == ("trade/a", "idle, block 0")
-    assert axis[-1] == "2 more not shown"
+def test_a_busy_chain_comes_before_an_idle_one() -> None:
+    idle, busy = (ChainPulse(ORDERS, WORKING, record(read(0, 40))) for read in (read_still, read_busy))
+    assert busy.rank < idle.rank
 
 
-@pytest.mark.parametrize("count", [1, 2, 12])
-def test_the_pulse_fits_every_canvas(count: int) -> None:
-    history = record(read_busy(0, 60))
-    chains = [ChainPulse(ChainKey("n", "c" * 9 * i), WORKING, history, [Outage(59, 60)]) for i in range(count)]
-    for canvas in (Canvas(width, height) for width in (20, 78, 300) for height in range(1, 11)):
-        lines = draw_pulse(chains, 60, canvas)
-        assert 1 <= len(lines) <= canvas.height
-        assert max(len(strip_styles(line)) for line in lines) <= canvas.width
+@pytest.mark.parametrize("width", [20, 78, 300])
+def test_the_pulse_fits_every_canvas(width: int) -> None:
+    chain = ChainPulse(ORDERS, WORKING, record(read_busy(0, 60)), [Outage(59, 60)], label="c" * 99)
+    assert len(strip_styles(draw_pulse(chain, 60, Canvas(width)))) <= width
 
 
 def test_a_peer_counts_the_valid_transactions_of_each_channel() -> None:

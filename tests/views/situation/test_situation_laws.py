@@ -15,13 +15,12 @@ from bevel_tui.network.save import dump
 from bevel_tui.plan.network_facts import build_network_facts
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.ledger_configuration import BlockingSetting, LedgerChange, LedgerConfiguration, SettingChange
-from bevel_tui.text.display.state_labels import CAUSE, strip_styles, style
+from bevel_tui.text.display.state_labels import CAUSE, style
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.dashboard.changes import ChangeHistory
-from bevel_tui.views.dashboard.incident_lines import draw_meters
 from bevel_tui.views.dashboard.node_rows import list_node_rows
+from bevel_tui.views.dashboard.place_lines import describe_quorum
 from bevel_tui.views.dashboard.repair_outcome import AppliedRepair, evaluate_repair
-from bevel_tui.views.dashboard.state_lines import draw_states
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.situation.chains import list_cluster_chains
@@ -63,7 +62,7 @@ def check_agreement(snapshot):
     rows = overview(snapshot, diagnosis)
     drawing = describe_snapshot(snapshot, rows, situations)
     table = list_node_rows(snapshot, rows, situations)
-    headline = strip_styles(draw_states(situations, snapshot.taken, Canvas(2000), menu_key="")[0])
+    headline = f"{situation.state.word.upper()} {situation.state.text}"
     on_map = [(box.name, node.state) for one in drawing.clusters for box in one.organizations for node in box.nodes]
     assert sorted(on_map) == sorted((row.organization.place.organization, row.mark) for row in table)
     for row in table:
@@ -166,9 +165,13 @@ def test_an_endorser_that_no_request_reaches_does_not_count():
         (
             "WL-ZERO",
             ("StatefulSet", "supplychain-bes", "besu-node-validator-2"),
-            "● ! ● ●  4 of 4, needs 3 (1 at risk)",
+            "supplychain/validator-2",
         ),
-        ("DNS-RECORD", ("Domain", None, "east.example.test"), "! ! ! !  4 of 4, needs 3 (4 at risk)"),
+        (
+            "DNS-RECORD",
+            ("Domain", None, "east.example.test"),
+            "supplychain/validator-1, supplychain/validator-2, supplychain/validator-3 and supplychain/validator-4",
+        ),
     ],
 )
 def test_a_voter_that_still_works_despite_a_fault_is_at_risk(code, place, at_risk):
@@ -177,7 +180,7 @@ def test_a_voter_that_still_works_despite_a_fault_is_at_risk(code, place, at_ris
         code=code, severity="error", cause="", remedy="", cluster="east", kind=kind, namespace=namespace, name=name
     )
     (situation,) = evaluate_situations(healthy(), Diagnosis(findings=(fault,))).values()
-    assert strip_styles(draw_meters(situation, Canvas(76), is_roomy=False)[0]) == f"Consensus  {at_risk}"
+    assert describe_quorum(situation.quorums[0]) == f"4 of 4, needs 3. At risk: {at_risk}"
 
 
 def test_a_deleted_key_is_one_cause_and_fails_no_other_repair():

@@ -1,0 +1,189 @@
+"""The dashboard's lower half, which describes the selected topic. A wide terminal has its log beside it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
+
+from textual.app import ComposeResult
+from textual.containers import Horizontal
+
+from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.text_width import Canvas, wrap
+from bevel_tui.text.display.time_formats import duration, format_moment
+from bevel_tui.ui.dashboard.clickable_lines import ClickableLine, ClickableLines
+from bevel_tui.ui.dashboard.log_pane import FollowedLog, LogPane
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
+from bevel_tui.ui.dashboard.suggested_fix import choose_fix, get_key, suggest_key
+from bevel_tui.ui.help import with_help
+from bevel_tui.views.board.model import CLIENTS, CLUSTER, DNS, GATEWAY, LINKS, ORGANIZATION
+from bevel_tui.views.dashboard import place_lines
+from bevel_tui.views.dashboard.cause_lines import draw_cause, draw_differences, draw_effects, draw_fix
+from bevel_tui.views.dashboard.node_rows import find_main_container
+from bevel_tui.views.dashboard.node_table import collect_vitals, list_node_facts
+from bevel_tui.views.dashboard.pulse_chart import draw_pulse
+from bevel_tui.views.dashboard.state_lines import draw_rule
+from bevel_tui.views.dashboard.topics import Topic
+from bevel_tui.views.findings.problems import draw_problem, from_error
+from bevel_tui.views.situation.model import CausalChain
+from bevel_tui.views.snapshots.objects import find_pods
+from bevel_tui.views.snapshots.one_network import select_network
+
+_MIN_WIDTH_FOR_LOG = 120
+_HELP = (
+    "Describes the selected cell. Scroll with the arrow keys, and press Tab to return to the board.\n\n"
+    "bevel-tui only runs repairs of this network's own objects, and asks first. You can copy any other command."
+)
+
+
+class TopicPanel(Horizontal):
+    """Shows the topic that was last passed to `show_topic`."""
+
+    DEFAULT_CSS = """
+    TopicPanel { height: 1fr; }
+    TopicPanel Lines { height: 1fr; padding: 0 0 0 1; background: $background; }
+    TopicPanel #topic { width: 4fr; }
+    TopicPanel #topic-log { display: none; width: 3fr; overflow-y: hidden; }
+    """
+
+    def __init__(self, source: SnapshotSource) -> None:
+        super().__init__()
+        self._source = source
+
+    def compose(self) -> ComposeResult:
+        yield with_help(ClickableLines(id="topic"), _HELP)
+        yield LogPane(self._source, id="topic-log")
+
+    def show_topic(self, topic: Topic | None, siblings: Sequence[Topic] = ()) -> None:
+        """Describe a topic, or explain why there is none. `siblings` are all topics of its cell."""
+        snapshot = self._source.snapshot
+        is_wide = self.app.size.width >= _MIN_WIDTH_FOR_LOG
+        log = _find_log(snapshot, topic) if snapshot and topic and is_wide else None
+        pane = self.query_one(LogPane)
+        pane.display = log is not None
+        pane.follow(log)
+        box = self.query_one(ClickableLines)
+        canvas = Canvas(box.room)
+        if topic is None or snapshot is None:
+            box.show_entries([ClickableLine(line) for line in self._explain_absence(canvas)])
+            return
+        note = describe_check_ages(self._source) if topic.column in (GATEWAY, DNS, LINKS) else ""
+        if topic.chain is not None and topic.chain.links[0].time:
+            note = f"since {format_moment(topic.chain.links[0].time, self._source.now)}"
+        if len(siblings) > 1:
+            position = f"{siblings.index(topic) + 1} of {len(siblings)}  {get_key(self, 'next_in_cell')} Next"
+            note = canvas.dot.join(filter(None, (note, position)))
+        entries = [ClickableLine(draw_rule(topic.title, canvas, note), partial(self._run_action, "next_in_cell"))]
+        gap = [ClickableLine(())]
+        entries += gap if self.screen.has_class("-tall") else ()
+        if topic.chain is not None:
+            entries += self._draw_cause(topic, topic.chain, canvas) + gap
+        entries += map(ClickableLine, self._draw_place(snapshot, topic, canvas))
+        box.show_entries(entries, topic.key)
+
+    def _run_action(self, action: str) -> None:
+        self.call_next(self.app.run_action, action, self.screen)
+
+    def _draw_cause(self, topic: Topic, chain: CausalChain, canvas: Canvas) -> list[ClickableLine]:
+        source = self._source
+        fix, action, label = suggest_key(self, source, chain.roots, choose_fix(source, topic, chain))
+        cause = draw_cause(chain, topic.number, source.situations.get(topic.network), canvas)
+        remedy = draw_fix(fix, [(get_key(self, action), label)] if action else [], canvas)
+        entries = [ClickableLine(line, partial(self._run_action, "open")) for line in cause]
+        if chain.cause is None:  # there is no finding whose screen could show the rest
+            entries += map(ClickableLine, draw_effects(chain, source.now, canvas))
+        entries += [ClickableLine(())]
+        entries += (ClickableLine(line, partial(self._run_action, action or "copy")) for line in remedy)
+        # The differences come last, so that they never push the fix off a small screen.
+        return entries + [ClickableLine(line) for line in draw_differences(chain.fix, canvas)]
+
+    def _draw_place(self, snapshot: Snapshot, topic: Topic, canvas: Canvas) -> list[Line]:
+        source = self._source
+        if topic.node is not None:
+            vitals = collect_vitals(topic.node, snapshot, source.pulse.usage)
+            return place_lines.draw_facts(list_node_facts(vitals), canvas)
+        cluster = next((row for row in source.overview.clusters if row.cluster == topic.cluster), None)
+        if topic.column == CLUSTER and cluster is not None:
+            return place_lines.draw_cluster(cluster, canvas)
+        if topic.address is None:
+            return []
+        situation = source.situations[topic.network]
+        if topic.column == CLIENTS:
+            chains = source.list_pulses(topic.network)
+            pulses = [draw_pulse(chain, source.pulse.clock(), canvas) for chain in chains if len(chains) > 1]
+            return [*place_lines.draw_clients(situation, topic.address.organization, canvas), (), *pulses]
+        if topic.column in (GATEWAY, DNS, LINKS):
+            return self._draw_connections(snapshot, topic, cluster.addresses if cluster else (), canvas)
+        row = source.find_organization(topic.network, topic.cluster, topic.address.organization)
+        if row is None or row.state == "external" or topic.cluster in snapshot.external:
+            return wrap(canvas, "Another operator runs it. The board shows what our own nodes and checks can see.")
+        absence = [] if topic.column == ORGANIZATION else [canvas.fit(f"It has no {topic.column.lower()} to show."), ()]
+        return absence + place_lines.draw_organization(row, canvas)
+
+    def _draw_connections(
+        self, snapshot: Snapshot, topic: Topic, addresses: Sequence[str], canvas: Canvas
+    ) -> list[Line]:
+        explanation = self._source.situations[topic.network].explanation
+        snapshot, _ = select_network(snapshot, explanation.diagnosis, topic.network)
+        network = snapshot.networks[0]
+        if topic.column == DNS:
+            facts = {"Domain": network.domains.get(topic.cluster) or "", "Gateway": ", ".join(addresses)}
+            return place_lines.draw_facts(facts, canvas) + place_lines.draw_records(snapshot, topic.cluster, canvas)
+        grid = place_lines.build_grid(snapshot, [explanation])
+        if topic.column == LINKS:
+            return place_lines.draw_links(grid, canvas)
+        routes = place_lines.draw_routes(network, topic.cluster, grid, canvas)
+        return place_lines.draw_facts({"Address": ", ".join(addresses)}, canvas) + routes
+
+    def _explain_absence(self, canvas: Canvas) -> list[Line]:
+        source = self._source
+        if source.snapshot is None and source.problem is not None:
+            return draw_problem(from_error(source.problem), canvas)
+        paragraphs = _explain_no_board(source, get_key(self, "menu"))
+        return [line for paragraph in paragraphs for line in (*wrap(canvas, paragraph, hang=0), ())]
+
+
+def describe_check_ages(source: SnapshotSource) -> str:
+    """Say how long ago the checks ran, and the probe pods if their results are still shown."""
+    ages = {"checked": source.age_of_checks, "links tested": source.link_tests.age} if source.has_nodes else {}
+    return ", ".join(f"{label} {_format_age(age)}" for label, age in ages.items() if age is not None)
+
+
+def _format_age(seconds: float) -> str:
+    """Round down to a multiple of 10 seconds, because each change to the text repaints the whole panel."""
+    return "just now" if seconds < 10 else f"{duration(seconds // 10 * 10)} ago"
+
+
+def _find_log(snapshot: Snapshot, topic: Topic) -> FollowedLog | None:
+    """Return the log of a topic's failing container, or else of its main one. A pending pod has none."""
+    subject = topic.subject
+    pods = find_pods(snapshot, subject) if subject else []
+    if subject is None or not pods:
+        return None
+    pod = pods[0]
+    started = [status for status in pod.all_statuses if status.restarts or not status.waiting]
+    if not started:
+        return None
+    platform = next((one.platform for one in snapshot.networks if one.name == topic.network), "")
+    main = topic.node.container if topic.node else find_main_container(pod, platform, "").name
+    status = max(started, key=lambda one: (not one.flag("ready") and topic.chain is not None, one.name == main))
+    title = topic.title if topic.node else pod.name
+    return FollowedLog(
+        title, subject.cluster, pod.namespace or "", pod.name, status.name, (pod.created_at, status.restarts)
+    )
+
+
+def _explain_no_board(source: SnapshotSource, menu_key: str) -> list[str]:
+    if source.snapshot is None:
+        return ["Reading the clusters..."]
+    if not source.states:
+        return [
+            "bevel-tui has not deployed a network to these clusters. To deploy one, run: bevel-tui deploy --preset FILE",
+            "To adopt a network deployed with Bevel's playbooks, Flux, Argo CD or Helm, choose Adopt in the command palette.",
+        ]
+    if any(state.name == "stopped" for state in source.states.values()):
+        return [
+            f"Press {menu_key} to resume the network or delete its data." if menu_key else "The network is stopped."
+        ]
+    return ["There is nothing left to monitor. To deploy a network, run: bevel-tui deploy --preset FILE"]
