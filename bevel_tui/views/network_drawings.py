@@ -1,4 +1,4 @@
-"""Build drawings of the network that is being planned in the wizard, and of the networks on the dashboard."""
+"""Build drawings of the network that is being planned in the wizard, and of the networks on the start screen."""
 
 from __future__ import annotations
 

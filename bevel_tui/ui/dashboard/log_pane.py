@@ -35,6 +35,8 @@ class FollowedLog(NamedTuple):
     pod: str
     container: str
     run: object
+    #: whether each line is worth wrapping
+    explains_fault: bool = False
 
 
 class LogPane(Lines):
@@ -95,7 +97,9 @@ class LogPane(Lines):
         for entry in reversed(self._entries):
             # A stack trace would push the error that it belongs to out of this small pane.
             if has_message(LogEntry.parse(entry).text):
-                lines[:0] = draw_message(entry, canvas, is_compact=True)
+                lines[:0] = draw_message(
+                    entry, canvas, is_compact=self._followed is None or not self._followed.explains_fault
+                )
             if len(lines) > room:
                 self._ticks_to_wait = _SCROLL_TICKS
                 break

@@ -214,8 +214,8 @@ class DashboardScreen(NetworkScreen):
         elif source.snapshot is not None and source.has_nodes and not source.has_incident:
             lines += draw_notes(source.snapshot, source.diagnosis, canvas)
             if self._has_untested_links():
-                key = self.get_key_label("test_paths")
-                hint = ((f"  {key}", "cyan"), (" Test links", "dim")) if key else ()
+                test_key = self.get_key_label("test_paths")
+                hint = ((f"  {test_key}", "cyan"), (" Test links", "dim")) if test_key else ()
                 lines.append(canvas.fit(("? The links have not been tested from inside the clusters.", "dim"), *hint))
         lines += draw_open_line(source.list_open_items(self.cursor.network), list_verb_keys(self), canvas)
         return self._draw_causes_without_cell(canvas) + [ClickableLine(line) for line in lines]

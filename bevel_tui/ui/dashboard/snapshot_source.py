@@ -249,7 +249,8 @@ class SnapshotSource:
             return [(None, chain) for chain in list_cluster_chains(self.snapshot, self.diagnosis)]
         situations = sorted(self.situations.values(), key=lambda one: one.state.name != "down")
         causes = [(one, chain) for one in situations for chain in one.causes]
-        return causes + [(one, chain) for one in situations for chain in one.chains if chain.is_warning]
+        warnings = [(one, chain) for one in situations for chain in one.chains if chain.is_warning]
+        return [*causes, *warnings]
 
     def list_fixes(self, network: str) -> list[Fix]:
         """Return the fixes for a network's causes. They are only worked out when a cause is shown."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from functools import partial
 
 from textual.app import ComposeResult
@@ -31,6 +32,9 @@ from bevel_tui.views.snapshots.objects import find_pods
 from bevel_tui.views.snapshots.one_network import select_network
 
 _MIN_WIDTH_FOR_LOG = 120
+#: The rule, and the blank lines around a cause
+_HEADING_LINES = 3
+_OPEN_STEPS = "Open the cause to see all steps."
 _HELP = (
     "Describes the selected cell. Scroll with the arrow keys, and press Tab to return to the board.\n\n"
     "bevel-tui only runs repairs of this network's own objects, and asks first. You can copy any other command."
@@ -89,14 +93,18 @@ class TopicPanel(Horizontal):
         source = self._source
         fix, action, label = suggest_key(self, source, chain.roots, choose_fix(source, topic, chain))
         cause = draw_cause(chain, topic.number, source.situations.get(topic.network), canvas)
-        remedy = draw_fix(fix, [(get_key(self, action), label)] if action else [], canvas)
-        entries = [ClickableLine(line, partial(self._run_action, "open")) for line in cause]
-        if chain.cause is None:  # there is no finding whose screen could show the rest
-            entries += map(ClickableLine, draw_effects(chain, source.now, canvas))
-        entries += [ClickableLine(())]
+        keys = [(get_key(self, action), label)] if action else []
+        remedy = draw_fix(fix, keys, canvas)
+        summary, *steps = fix.remedy.splitlines() or [""]
+        # Half of a procedure could do harm, so one that does not fit is left to the finding's screen.
+        if steps and topic.finding and len(cause) + len(remedy) + _HEADING_LINES > self.size.height:
+            remedy = draw_fix(replace(fix, remedy=f"{summary}\n{_OPEN_STEPS}", command="", effect=""), keys, canvas)
+            action = action or "open"
+        entries = [ClickableLine(line, partial(self._run_action, "open")) for line in (*cause, ())]
         entries += (ClickableLine(line, partial(self._run_action, action or "copy")) for line in remedy)
-        # The differences come last, so that they never push the fix off a small screen.
-        return entries + [ClickableLine(line) for line in draw_differences(chain.fix, canvas)]
+        # These come last, so that they never push the fix off a small screen. Only a known cause has its own screen.
+        rest = draw_differences(chain.fix, canvas) if chain.cause else draw_effects(chain, source.now, canvas)
+        return entries + [ClickableLine(line) for line in rest]
 
     def _draw_place(self, snapshot: Snapshot, topic: Topic, canvas: Canvas) -> list[Line]:
         source = self._source
@@ -169,9 +177,8 @@ def _find_log(snapshot: Snapshot, topic: Topic) -> FollowedLog | None:
     main = topic.node.container if topic.node else find_main_container(pod, platform, "").name
     status = max(started, key=lambda one: (not one.flag("ready") and topic.chain is not None, one.name == main))
     title = topic.title if topic.node else pod.name
-    return FollowedLog(
-        title, subject.cluster, pod.namespace or "", pod.name, status.name, (pod.created_at, status.restarts)
-    )
+    run = (pod.created_at, status.restarts)
+    return FollowedLog(title, subject.cluster, pod.namespace or "", pod.name, status.name, run, topic.holds_cause)
 
 
 def _explain_no_board(source: SnapshotSource, menu_key: str) -> list[str]:
