@@ -20,7 +20,11 @@ from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.operations.deploy.run.stall_diagnosis import StallDiagnosis
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.trace import PathTrace
+from bevel_tui.text.display.state_labels import strip_styles
+from bevel_tui.text.display.text_width import Canvas
+from bevel_tui.views.dashboard.organization_table import draw_organizations, list_organization_lines
 from bevel_tui.views.report.assistant_text import describe_findings
+from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.snapshots.overview import overview
 from tests.diagnosis.ledger_snapshots import describe_network
 from tests.laws.generated_ledgers import CLUSTERS, LedgerWorld, observe_ledger
@@ -106,6 +110,17 @@ def test_a_repair_is_called_enough_exactly_if_it_restores_every_quorum(ledger, c
             assert fault.is_enough == ("yes" if is_restored else "no"), (str(node), list(map(str, broken)))
             answers.add(fault.is_enough)
     assert answers == {"yes", "no"}
+
+
+def test_of_many_organizations_those_with_a_cause_keep_their_rows():
+    members = ((f"org{number}", "east", int(number < 3), 1) for number in range(7))
+    network = describe_network("fabric", *members, chaincodes=False)
+    snapshot = observe_hung_nodes(
+        network, [one for one in read_shape(network.document).nodes if str(one) == "org6/peer0"]
+    )
+    rows = list_organization_lines(evaluate_situations(snapshot, diagnose(snapshot)).values())
+    _, row, rest = map(strip_styles, draw_organizations(rows, Canvas(78, 3)).lines)
+    assert (row.split()[1], rest) == ("org6", "  and 6 more organizations")
 
 
 def make_stall_diagnosis(explanation):
