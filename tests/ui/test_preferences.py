@@ -92,10 +92,10 @@ async def test_without_colour_cursors_and_selections_are_visible_and_the_mouse_w
         assert read_style(app, "prose").reverse
 
 
-async def test_without_colour_no_tab_or_dialog_of_the_dashboard_is_painted(monkeypatch):
+async def test_without_colour_no_page_or_dialog_of_the_dashboard_is_painted(monkeypatch):
     monkeypatch.setenv("NO_COLOR", "1")
     async with open_dashboard(FakeWatch(with_missing_image())) as (pilot, _):
-        for key in ("1", "2", "3", "4", "5", "question_mark"):
+        for key in ("1", "2", "3", "escape", "4", "escape", "5", "question_mark"):
             await pilot.press(key)
             await settle(pilot)
             save_screenshot(pilot.app, f"no-color-{key}")
@@ -106,5 +106,5 @@ async def test_without_colour_no_tab_or_dialog_of_the_dashboard_is_painted(monke
 async def test_help_groups_the_keys_by_panel():
     async with open_dashboard(FakeWatch(with_missing_image())) as (pilot, _):
         groups = group_keys(pilot.app.screen)
-    assert [row.keys for row in groups["Tabs"]] == ["1", "2", "3", "4", "5"]
+    assert [row.keys for row in groups["Go to"]] == ["1", "2", "3", "H 4", "5"]
     assert (next(iter(groups)), list(groups)[-1]) == ("Selected row", "Everywhere")

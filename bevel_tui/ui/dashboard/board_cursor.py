@@ -11,7 +11,7 @@ from bevel_tui.views.board.model import Board, CellAddress
 from bevel_tui.views.board.running_network import build_board
 from bevel_tui.views.dashboard.node_rows import list_node_rows
 from bevel_tui.views.dashboard.node_table import sort_nodes
-from bevel_tui.views.dashboard.topics import Topic, list_cause_topics, list_topics
+from bevel_tui.views.dashboard.topics import BoardTopic, list_cause_topics, list_topics
 
 #: Seconds after a key or a click in which the cursor does not move by itself
 _BUSY_SECONDS = 10.0
@@ -26,9 +26,9 @@ class BoardCursor:
         self._source = source
         self._view = view
         self.boards: dict[str, Board] = {}
-        self.topics: list[Topic] = []
+        self.topics: list[BoardTopic] = []
         #: The first topic of each cause, with the most harmful one first
-        self.causes: list[Topic] = []
+        self.causes: list[BoardTopic] = []
         self.network = ""
         #: The topic that was chosen, which holds for as long as the board's cursor stays where it was then
         self._chosen: tuple[tuple[str, ...], CellAddress | None] | None = None
@@ -67,14 +67,14 @@ class BoardCursor:
         if board is not None:
             self._view.show_board(board, (self._view.app.size.height - _OTHER_LINES) // 2)
 
-    def select(self, topic: Topic) -> None:
+    def select(self, topic: BoardTopic) -> None:
         """Move to a topic. One without a cell leaves the board's cursor where it is."""
         self.show_network(topic.network or self.network)
         if topic.address is not None:
             self._view.select(topic.address)
         self._chosen = (topic.key, self._view.selected)
 
-    def select_next(self, topics: Sequence[Topic]) -> None:
+    def select_next(self, topics: Sequence[BoardTopic]) -> None:
         """Move to the topic after the selected one in `topics`, or else to their first."""
         keys = [topic.key for topic in topics]
         selected = self.selected
@@ -94,13 +94,13 @@ class BoardCursor:
                 self._view.select(self._view.selected._replace(organization=rows[0 if by > 0 else -1].organization))
 
     @property
-    def siblings(self) -> list[Topic]:
+    def siblings(self) -> list[BoardTopic]:
         """The topics of the selected cell."""
         address = self._view.selected
         return [topic for topic in self.topics if address and (topic.network, topic.address) == (self.network, address)]
 
     @property
-    def selected(self) -> Topic | None:
+    def selected(self) -> BoardTopic | None:
         """The chosen topic, or else the cell's most urgent one. Without a board, it is the first cause."""
         if self._chosen is not None and self._chosen[1] != self._view.selected:
             self._chosen = None
@@ -121,7 +121,7 @@ class BoardCursor:
         situations = self._source.situations
         ongoing = {name for name, one in situations.items() if one.has_incident}
         self._known_faults = {fault for fault in self._known_faults if fault[0] in ongoing}
-        faults: dict[tuple[str, str], Topic] = {}
+        faults: dict[tuple[str, str], BoardTopic] = {}
         for topic in self.causes:
             if topic.network in ongoing and topic.chain and topic.finding and not topic.chain.is_warning:
                 faults.setdefault((topic.network, topic.finding.code), topic)

@@ -55,7 +55,7 @@ from bevel_tui.views.board.model import BLANK, CLIENTS, CLUSTER, DNS, GATEWAY, L
 from bevel_tui.views.dashboard.cause_lines import draw_cause_label
 from bevel_tui.views.dashboard.repair_outcome import draw_outcome
 from bevel_tui.views.dashboard.state_lines import date_verdict, draw_notes
-from bevel_tui.views.dashboard.topics import Topic
+from bevel_tui.views.dashboard.topics import BoardTopic
 from bevel_tui.views.deployment.open_items import draw_open_line
 from bevel_tui.views.snapshots.objects import ScreenSubject
 from bevel_tui.views.snapshots.overview import OverviewPlace
@@ -238,7 +238,7 @@ class DashboardScreen(NetworkScreen):
 
     # ------------------------------------------------------------ moving
 
-    def _select(self, topic: Topic) -> None:
+    def _select(self, topic: BoardTopic) -> None:
         self.cursor.select(topic)
         self._draw_selection()
 

@@ -15,7 +15,7 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.action_dialog import find_managed_verb, format_action_label, list_common_fixes
 from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
-from bevel_tui.views.dashboard.topics import Topic
+from bevel_tui.views.dashboard.topics import BoardTopic
 from bevel_tui.views.situation.model import CausalChain
 
 
@@ -24,7 +24,7 @@ def get_key(widget: Widget, action: str) -> str:
     return cast("BaseScreen", widget.screen).get_key_label(action)
 
 
-def choose_fix(source: SnapshotSource, topic: Topic, chain: CausalChain) -> Problem:
+def choose_fix(source: SnapshotSource, topic: BoardTopic, chain: CausalChain) -> Problem:
     """Return the fix that `status` prints for a cause. Where another tool owns the object, that tool's command stays."""
     finding = topic.finding
     if finding is None or not topic.number or finding.facts.owner_command:

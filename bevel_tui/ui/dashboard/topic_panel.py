@@ -25,7 +25,7 @@ from bevel_tui.views.dashboard.node_rows import find_main_container
 from bevel_tui.views.dashboard.node_table import collect_vitals, list_node_facts
 from bevel_tui.views.dashboard.pulse_chart import draw_pulse
 from bevel_tui.views.dashboard.state_lines import draw_rule
-from bevel_tui.views.dashboard.topics import Topic
+from bevel_tui.views.dashboard.topics import BoardTopic
 from bevel_tui.views.findings.problems import draw_problem, from_error
 from bevel_tui.views.situation.model import CausalChain
 from bevel_tui.views.snapshots.objects import find_pods
@@ -59,7 +59,7 @@ class TopicPanel(Horizontal):
         yield with_help(ClickableLines(id="topic"), _HELP)
         yield LogPane(self._source, id="topic-log")
 
-    def show_topic(self, topic: Topic | None, siblings: Sequence[Topic] = ()) -> None:
+    def show_topic(self, topic: BoardTopic | None, siblings: Sequence[BoardTopic] = ()) -> None:
         """Describe a topic, or explain why there is none. `siblings` are all topics of its cell."""
         snapshot = self._source.snapshot
         is_wide = self.app.size.width >= _MIN_WIDTH_FOR_LOG
@@ -89,7 +89,7 @@ class TopicPanel(Horizontal):
     def _run_action(self, action: str) -> None:
         self.call_next(self.app.run_action, action, self.screen)
 
-    def _draw_cause(self, topic: Topic, chain: CausalChain, canvas: Canvas) -> list[ClickableLine]:
+    def _draw_cause(self, topic: BoardTopic, chain: CausalChain, canvas: Canvas) -> list[ClickableLine]:
         source = self._source
         fix, action, label = suggest_key(self, source, chain.roots, choose_fix(source, topic, chain))
         cause = draw_cause(chain, topic.number, source.situations.get(topic.network), canvas)
@@ -106,7 +106,7 @@ class TopicPanel(Horizontal):
         rest = draw_differences(chain.fix, canvas) if chain.cause else draw_effects(chain, source.now, canvas)
         return entries + [ClickableLine(line) for line in rest]
 
-    def _draw_place(self, snapshot: Snapshot, topic: Topic, canvas: Canvas) -> list[Line]:
+    def _draw_place(self, snapshot: Snapshot, topic: BoardTopic, canvas: Canvas) -> list[Line]:
         source = self._source
         if topic.node is not None:
             vitals = collect_vitals(topic.node, snapshot, source.pulse.usage)
@@ -130,7 +130,7 @@ class TopicPanel(Horizontal):
         return absence + place_lines.draw_organization(row, canvas)
 
     def _draw_connections(
-        self, snapshot: Snapshot, topic: Topic, addresses: Sequence[str], canvas: Canvas
+        self, snapshot: Snapshot, topic: BoardTopic, addresses: Sequence[str], canvas: Canvas
     ) -> list[Line]:
         explanation = self._source.situations[topic.network].explanation
         snapshot, _ = select_network(snapshot, explanation.diagnosis, topic.network)
@@ -163,7 +163,7 @@ def _format_age(seconds: float) -> str:
     return "just now" if seconds < 10 else f"{duration(seconds // 10 * 10)} ago"
 
 
-def _find_log(snapshot: Snapshot, topic: Topic) -> FollowedLog | None:
+def _find_log(snapshot: Snapshot, topic: BoardTopic) -> FollowedLog | None:
     """Return the log of a topic's failing container, or else of its main one. A pending pod has none."""
     subject = topic.subject
     pods = find_pods(snapshot, subject) if subject else []

@@ -36,7 +36,7 @@ _TITLES = {
 }
 
 
-class Topic(NamedTuple):
+class BoardTopic(NamedTuple):
     """A node, a place or a cause. `number` is that of the cause on the board, or 0 if it has none."""
 
     key: tuple[str, ...]
@@ -80,7 +80,7 @@ def list_topics(
     nodes: Sequence[NodeRow],
     chains: Sequence[tuple[Situation | None, CausalChain]],
     clusters: Sequence[str],
-) -> list[Topic]:
+) -> list[BoardTopic]:
     """Return the topics of all cells, followed by the `chains` and `clusters` that have no cell."""
     numbered = {(one.network, _number_cause(one, chain)): chain for one, chain in chains if one and chain.cause}
     topics = [topic for board in boards.values() for topic in _list_cell_topics(board, nodes, numbered)]
@@ -90,13 +90,17 @@ def list_topics(
         if (network, chain.key) not in placed:
             title = chain.cause.place if chain.cause else "State of the network"
             number = _number_cause(situation, chain)
-            topics.append(Topic((network, chain.key), title, network, chain=chain, number=number, holds_cause=True))
+            topics.append(
+                BoardTopic((network, chain.key), title, network, chain=chain, number=number, holds_cause=True)
+            )
     shown = {topic.cluster for topic in topics}
     others = (name for name in clusters if name not in shown)
-    return topics + [Topic((name,), f"Cluster {name}", column=CLUSTER, cluster=name) for name in others]
+    return topics + [BoardTopic((name,), f"Cluster {name}", column=CLUSTER, cluster=name) for name in others]
 
 
-def list_cause_topics(topics: Sequence[Topic], chains: Sequence[tuple[Situation | None, CausalChain]]) -> list[Topic]:
+def list_cause_topics(
+    topics: Sequence[BoardTopic], chains: Sequence[tuple[Situation | None, CausalChain]]
+) -> list[BoardTopic]:
     """Return the first topic of each cause, in the order of `chains`."""
     first = {(one.network, one.chain.key): one for one in reversed(topics) if one.chain and one.holds_cause}
     return [first[situation.network if situation else "", chain.key] for situation, chain in chains]
@@ -108,7 +112,7 @@ def _number_cause(situation: Situation | None, chain: CausalChain) -> int:
 
 def _list_cell_topics(
     board: Board, nodes: Sequence[NodeRow], chains: Mapping[tuple[str, int], CausalChain]
-) -> Iterator[Topic]:
+) -> Iterator[BoardTopic]:
     own_nodes = (node for node in nodes if node.organization.place.network == board.network)
     by_name = {(node.organization.place.organization, node.name): node for node in own_nodes}
     own_chains = {number: chain for (network, number), chain in chains.items() if network == board.network}
@@ -121,7 +125,7 @@ def _list_cell_topics(
                 key = (board.network, *address, mark.release or str(mark.cause))
                 title = _name_topic(row, column.title, mark)
                 place = (board.network, address, column.title, row.cluster)
-                yield Topic(key, title, *place, node, own_chains.get(number), number, bool(mark.cause))
+                yield BoardTopic(key, title, *place, node, own_chains.get(number), number, bool(mark.cause))
 
 
 def _find_effect_number(node: NodeRow | None, chains: Mapping[int, CausalChain]) -> int:

@@ -1,4 +1,4 @@
-"""Give each node the one condition that both the map and the node table show.
+"""Give each node the one condition that both the board and the node table show.
 
 The condition reports the failure that is closest to the ledger: first the pod, then the process, then the path to the
 node. A node that does not run is always marked as failed. One that runs, but suffers from a cause elsewhere, is dimmed.

@@ -1,4 +1,4 @@
-"""Mark the parts of the map that are not nodes: clusters, organizations, gateways, DNS names and links."""
+"""Mark the parts of a network that are not nodes: clusters, organizations, gateways, DNS names and links."""
 
 from __future__ import annotations
 

@@ -15,7 +15,7 @@ from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.board_view import BoardView
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.board.model import CellAddress
-from bevel_tui.views.dashboard.topics import Topic
+from bevel_tui.views.dashboard.topics import BoardTopic
 from tests.sample_events import T0
 from tests.ui.dashboard.sample_snapshots import FakeWatch
 from tests.ui.snapshot import read_screen, run_app, settle
@@ -52,7 +52,7 @@ def read_tab_text(screen: Screen[Any], tab: str) -> str:
     return "\n".join("".join(span for span, _ in line) for line in screen.query_one(f"#{tab}", Lines)._shown)
 
 
-def get_topic(pilot: Pilot[Any]) -> Topic:
+def get_topic(pilot: Pilot[Any]) -> BoardTopic:
     """What the lower half of the dashboard describes."""
     dashboard = next(screen for screen in pilot.app.screen_stack if isinstance(screen, DashboardScreen))
     return dashboard.cursor.selected

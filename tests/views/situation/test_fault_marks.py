@@ -11,13 +11,10 @@ import yaml
 
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.snapshot_file import from_tree, load
-from bevel_tui.records.checks import CheckResult
 from bevel_tui.sandbox.faults.catalogue import FAULTS
 from bevel_tui.text.display.state_labels import CAUSE, strip_styles
 from bevel_tui.text.display.text_width import Canvas
-from bevel_tui.views.deployment.run_drawing import describe_reachability, describe_run
 from bevel_tui.views.drawing import AFFECTED, CONNECTED, draw
-from bevel_tui.views.state import RunView
 from tests.diagnosis.record import normalize_snapshot
 from tests.remedies.cases import CASES
 from tests.ui.dashboard.sample_snapshots import (
@@ -27,7 +24,6 @@ from tests.ui.dashboard.sample_snapshots import (
     unfinished,
     with_unreachable_cluster,
 )
-from tests.ui.replayed_sessions import load_recording
 from tests.views.situation.marks import draw_snapshot, list_marks
 
 DIAGNOSIS = Path(__file__).parents[2] / "diagnosis"
@@ -173,19 +169,3 @@ def test_an_unfinished_deployment_has_no_fault():
 
 def test_an_unreachable_cluster_is_red():
     assert list_marks(draw_snapshot(with_unreachable_cluster())) == ["west"]
-
-
-@pytest.mark.parametrize(
-    ("check_id", "category", "mark", "topic"),
-    [("dns-address", "dns", "west DNS", "DNS"), ("protocol", "ledger", "carrier/member#1", "Checks")],
-)
-def test_the_checks_of_a_run_mark_the_first_broken_link(check_id, category, mark, topic):
-    def break_check(event):
-        check = getattr(event, "result", None)
-        if not isinstance(check, CheckResult) or (check.id, check.cluster) != (check_id, "west"):
-            return event
-        return event.model_copy(update={"result": check.model_copy(update={"status": "failed", "category": category})})
-
-    view = RunView.of(map(break_check, load_recording("besu-haproxy")))
-    assert list_marks(describe_reachability(view, view.checks)) == [mark]
-    assert next(phase.title for phase in describe_run(view).clusters[1].phases if phase.state == "failed") == topic

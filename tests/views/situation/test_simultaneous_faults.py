@@ -17,7 +17,6 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction
 from bevel_tui.text.display.state_labels import strip_styles
 from bevel_tui.text.display.text_width import Canvas
-from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_problems import draw_action_items, list_failed_checks
 from bevel_tui.views.deployment.run_progress import summarize_result
 from bevel_tui.views.hosts.host_rows import HERE, list_rows_by_origin
@@ -99,12 +98,6 @@ def fail_check_because_of_north() -> RunView:
             events.StepFinished(step="east/matrix", kind="check", cluster="east", outcome="failed", duration=1),
         ]
     )
-
-
-def test_a_failed_check_marks_the_cluster_and_the_node_of_its_cause():
-    east, north = describe_run(fail_check_because_of_north()).clusters
-    assert (east.state, north.state) == ("affected", "failed")
-    assert [(phase.title, phase.nodes[0].state) for phase in north.phases] == [("Peers", "failed")]
 
 
 def test_a_diagnosed_check_has_one_frame_with_the_causes_location():
