@@ -273,8 +273,8 @@ def _evaluate_deployed(snapshot: Snapshot, diagnosis: Diagnosis, health: Health,
     return _evaluate_ledger(line, reason, error=summarize_cause(group_by_cause(errors)[0]) if errors else "")
 
 
-def evaluate_run(view: RunView, *, purges: bool = False) -> NetworkState | None:
-    """Return the state of a run's network during or after the run. `purges` means that a removal also deletes the data.
+def evaluate_run(view: RunView) -> NetworkState | None:
+    """Return the state of a run's network during or after the run.
 
     Return None if the run does not determine the state, because it changed nothing, was rolled back, or was a removal
     that left something running.
@@ -290,7 +290,7 @@ def evaluate_run(view: RunView, *, purges: bool = False) -> NetworkState | None:
     if view.command == "destroy":
         if finished.outcome != "ok" or view.count_kept_releases():
             return None
-        return _REMOVED if purges else _STOPPED
+        return _STOPPED
     if finished.outcome in ("ok", "unreachable"):
         failures = sum(check.status == "failed" for check in view.checks)
         error = f"{plural(failures, 'check')} failed" if failures else "its checks did not pass"

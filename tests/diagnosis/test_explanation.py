@@ -22,9 +22,8 @@ from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.trace import PathTrace
 from bevel_tui.text.display.state_labels import strip_styles
 from bevel_tui.text.display.text_width import Canvas
-from bevel_tui.views.dashboard.organization_table import draw_organizations, list_organization_lines
+from bevel_tui.views.board.layout import draw_board
 from bevel_tui.views.report.assistant_text import describe_findings
-from bevel_tui.views.situation.evaluate import evaluate_situations
 from tests.diagnosis.ledger_snapshots import describe_network
 from tests.laws.generated_ledgers import CLUSTERS, LedgerWorld, observe_ledger
 from tests.ui.dashboard.sample_snapshots import (
@@ -33,6 +32,7 @@ from tests.ui.dashboard.sample_snapshots import (
     two_lost_endorsers,
     with_unreachable_cluster,
 )
+from tests.views.situation.marks import build_snapshot_board
 
 
 @pytest.fixture(scope="module")
@@ -112,14 +112,13 @@ def test_a_repair_is_called_enough_exactly_if_it_restores_every_quorum(ledger, c
 
 
 def test_of_many_organizations_those_with_a_cause_keep_their_rows():
-    members = ((f"org{number}", "east", int(number < 3), 1) for number in range(7))
+    members = ((f"org{number}", "east", int(number < 3), 1) for number in range(14))
     network = describe_network("fabric", *members, chaincodes=False)
     snapshot = observe_hung_nodes(
         network, [one for one in read_shape(network.document).nodes if str(one) == "org6/peer0"]
     )
-    rows = list_organization_lines(evaluate_situations(snapshot, diagnose(snapshot)).values())
-    _, row, rest = map(strip_styles, draw_organizations(rows, Canvas(78, 3)).lines)
-    assert (row.split()[1], rest) == ("org6", "  and 6 more organizations")
+    _, *lines = map(strip_styles, draw_board(build_snapshot_board(snapshot), Canvas(78), folds=True).lines)
+    assert [line.split()[1] for line in lines if "✗" in line] == ["org6"]
 
 
 def make_stall_diagnosis(explanation):

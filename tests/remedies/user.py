@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import io
 import os
 import shlex
 import subprocess
@@ -13,6 +14,8 @@ import yaml
 from bevel_tui import api
 from bevel_tui.api.backup import restore_backup, take_backup
 from bevel_tui.api.repairs import is_fix, list_repairs
+from bevel_tui.cli.output.status import print_status
+from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.network.load import parse
 from bevel_tui.network.save import dump
 from bevel_tui.records.findings import Finding
@@ -44,8 +47,15 @@ class User:
         return next(iter(self.diagnosis.findings), None)
 
     def list_fixes(self) -> list[Fix]:
-        """Return the fixes that `status` gives for what the user saw last."""
-        return list_fixes(self.snapshot, explain_networks(self.snapshot, self.diagnosis))
+        """Return the fixes that `status` prints for what the user saw last."""
+        fixes = list_fixes(self.snapshot, explain_networks(self.snapshot, self.diagnosis))
+        output = io.StringIO()
+        print_status(TextStream(output, False), self.snapshot, self.diagnosis)
+        printed = output.getvalue().partition("\nFix ")[2]
+        for fix in fixes:
+            assert fix.command in printed, output.getvalue()
+            assert " ".join(fix.advice.split()) in " ".join(printed.split()), output.getvalue()
+        return fixes
 
     async def expect_healthy(self) -> None:
         for pause in _RECOVERY_PAUSES:

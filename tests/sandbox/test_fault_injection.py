@@ -25,7 +25,7 @@ from tests.sandbox.fault_injection import (
     inject_cluster_faults,
     inject_object_faults,
 )
-from tests.views.situation.marks import draw_snapshot, list_marks
+from tests.views.situation.marks import build_snapshot_board, list_marks
 from tests.virtual_clock import in_virtual_time, run_in_virtual_time
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(250)]
@@ -90,7 +90,7 @@ async def test_faults_of_names(tmp_path: Path, fault: str, code: str) -> None:
         # a controller that is installed late is no fault yet
         later = tuple(replace(one, now=one.now + 120.0) for one in snapshot.clusters)
         snapshot = replace(snapshot, clusters=later)
-        assert list_marks(draw_snapshot(snapshot), [CAUSE]) == [f"{cluster.name} DNS"]
+        assert list_marks(build_snapshot_board(snapshot), [CAUSE]) == [f"{cluster.name} DNS"]
         diagnosis = api.diagnose(snapshot)
         errors = [f for f in diagnosis.roots if f.severity == "error"]
         if code == "DNS-NOEXT":

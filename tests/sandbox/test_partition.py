@@ -26,7 +26,7 @@ from bevel_tui.text.display.state_labels import CAUSE
 from bevel_tui.views.network_state import evaluate_networks
 from tests.deployed import with_deployed_copy
 from tests.sandbox.health_watch import find_line, wait_for_health, wait_for_roots, watch_healthy_network
-from tests.views.situation.marks import draw_snapshot, list_marks
+from tests.views.situation.marks import build_snapshot_board, list_marks
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
 
@@ -55,7 +55,7 @@ async def activate(sandbox, watching, fault):
 
 
 def list_red_marks(watching):
-    return list_marks(draw_snapshot(watching.now()), [CAUSE])
+    return list_marks(build_snapshot_board(watching.now()), [CAUSE])
 
 
 def list_besu_nodes_on(watching, machine):
@@ -129,11 +129,11 @@ async def test_each_fault_of_fabric_has_one_root_cause(deployed):
         async with activate(sandbox, watching, "one-way:*west") as (health, (root,)):
             assert health.sentence == "accepts transactions, but not from carrier: cluster west cannot reach east"
             assert root.code == "NET-PARTITION"
-            assert list_red_marks(watching) == ["west>east"]
+            assert list_red_marks(watching) == ["west links"]
 
         async with activate(sandbox, watching, "partition") as (health, (root,)):
             assert (health.answer, root.code) == ("no", "NET-PARTITION")
-            assert list_red_marks(watching) == ["east>west", "west>east"]
+            assert list_red_marks(watching) == ["east links", "west links"]
 
         east, west = [await KubeClient.connect(context, deployed.options.kubeconfig) for context in sandbox.clusters]
         async with east, west:
@@ -242,7 +242,7 @@ async def test_each_fault_of_besu_has_one_root_cause(deployed):
         # all validators of the preset are in one cluster
         async with activate(sandbox, watching, "partition") as (health, (root,)):
             assert (health.answer, health.blocked, root.code) == ("yes", ("carrier",), "NET-PARTITION")
-            assert list_red_marks(watching) == ["east>west", "west>east"]
+            assert list_red_marks(watching) == ["east links", "west links"]
             await assert_status_matches_dashboard(watching, options)
 
 
@@ -271,7 +271,7 @@ async def test_deploy_restarts_validators_only_if_their_round_timeouts_have_grow
         (root,) = api.diagnose(snapshot).roots
         assert root.code == "LEDGER-ROUNDS"
         # the timeouts of all validators have grown, not only of those that restarted
-        marks = list_marks(draw_snapshot(snapshot), [CAUSE])
+        marks = list_marks(build_snapshot_board(snapshot), [CAUSE])
         assert marks == [f"supplychain/validator#{number}" for number in range(1, 5)]
         (repair,) = offer_deployment(snapshot, root.cluster, root.namespace, None)
         assert "All validators are restarted together" in repair.effect

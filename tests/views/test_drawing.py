@@ -5,24 +5,22 @@ from __future__ import annotations
 import pytest
 from rich.cells import cell_len
 
-from bevel_tui import api
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import CheckDone, DnsWaiting
 from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas
+from bevel_tui.views.board.deployment import build_run_board
+from bevel_tui.views.board.role_columns import name_role
 from bevel_tui.views.board.run_attention import draw_action_items
 from bevel_tui.views.deployment.next_steps import after
 from bevel_tui.views.deployment.run_problems import write_sandbox_update
-from bevel_tui.views.drawing import ClusterBox, Drawing, DrawingPart, DrawnNode, OrganizationBox, draw, name_role
-from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.report import facts, page
-from bevel_tui.views.report.run_drawing import describe_run
-from bevel_tui.views.situation.evaluate import evaluate_situations
-from bevel_tui.views.snapshots.overview import overview
+from bevel_tui.views.review.drawing import ClusterBox, Drawing, DrawingPart, OrganizationBox, draw
 from bevel_tui.views.state import RunView
 from tests.sample_events import SampleRuns
 from tests.ui.dashboard.sample_snapshots import with_missing_image
 from tests.ui.replayed_sessions import load_recording, take_events_until
+from tests.views.situation.marks import build_snapshot_board, list_marks
 
 
 def plain(lines: list[Line]) -> list[str]:
@@ -30,22 +28,12 @@ def plain(lines: list[Line]) -> list[str]:
 
 
 def network_of(count: int) -> Drawing:
-    nodes = (*[DrawnNode("orderer", "ok")] * 3, DrawnNode("peer", "failed"))
-    clusters = tuple(
-        ClusterBox(
-            f"c{i}",
-            (OrganizationBox(f"org{i}", nodes), OrganizationBox("組織" * 9, nodes * 9)),
-            "ok",
-            "10.0.0.1",
-            "ok",
-            "a.example.org",
-        )
-        for i in range(count)
-    )
-    return Drawing(
-        clusters,
-        {("c0", "c1"): "failed", ("c1", "c0"): "ok"} if count > 1 else {},
-    )
+    nodes = (*["orderer"] * 3, "peer")
+    clusters = []
+    for number in range(count):
+        organizations = (OrganizationBox(f"org{number}", nodes, has_error=True), OrganizationBox("組織" * 9, nodes * 9))
+        clusters.append(ClusterBox(f"c{number}", organizations, gateway="HAProxy", domain="a.example.org"))
+    return Drawing(tuple(clusters))
 
 
 @pytest.mark.parametrize("count", [1, 2, 3, 8])
@@ -63,7 +51,6 @@ def test_every_cluster_is_named_and_nothing_overflows(count: int) -> None:
 def test_eight_clusters_are_boxes_on_a_small_terminal() -> None:
     lines = plain(draw(network_of(8), Canvas(78, 12)).lines)
     assert sum(line.count("╮") for line in lines) == 8
-    assert "c0 → c1" in lines[-1] and "c1 → c0" not in lines[-1]
 
 
 def test_a_cell_leads_to_the_organization_that_it_shows() -> None:
@@ -91,11 +78,9 @@ def test_a_release_is_named_by_its_role(release: str, role: str) -> None:
 
 def test_a_run_is_drawn_in_the_users_words() -> None:
     events = load_recording("besu-haproxy")
-    east, _ = describe_run(RunView.of(take_events_until(events, "address-known"))).clusters
-    assert [node.state for node in east.organizations[0].nodes] == ["planned"] * 5
-    finished = describe_run(RunView.of(events))
-    assert {cluster.state for cluster in finished.clusters} == {"ok"}
-    assert finished.links == {("east", "west"): "ok", ("west", "east"): "ok"}
+    assert len(list_marks(build_run_board(RunView.of(take_events_until(events, "address-known"))), ["planned"])) >= 6
+    finished = build_run_board(RunView.of(events))
+    assert {row.state for row in finished.rows} == {"ok"}
 
 
 def test_a_repair_draws_only_the_changed_node_as_starting() -> None:
@@ -105,12 +90,12 @@ def test_a_repair_draws_only_the_changed_node_as_starting() -> None:
     for event in load_recording("besu-haproxy"):
         if event.type == "step-started" or (event.type == "release-applied" and event.cluster == "west"):
             view.apply(event)
-    east, west = describe_run(view).clusters
-    assert [node.state for node in east.organizations[0].nodes] == ["ok"] * 5
-    assert [node.state for node in west.organizations[0].nodes] == ["running"]
+    east, west = build_run_board(view).rows
+    assert [east.cells[title].state for title in ("VALIDATOR", "MEMBER")] == ["ok", "ok"]
+    assert west.cells["MEMBER"].state == "running"
 
 
-def test_an_exposure_is_shown_and_leaves_the_drawing_green() -> None:
+def test_an_exposure_is_shown_and_leaves_the_board_green() -> None:
     events = load_recording("besu-haproxy")
     seen = {
         "cluster": "east",
@@ -121,24 +106,18 @@ def test_an_exposure_is_shown_and_leaves_the_drawing_green() -> None:
     view = RunView.of(
         [*events, CheckDone(result=CheckResult(id="exposure-route", category="exposure", status="warning", **seen))]
     )
-    assert describe_run(view) == describe_run(RunView.of(events))
+    assert build_run_board(view).rows == build_run_board(RunView.of(events)).rows
     assert "admin is open" in plain(draw_action_items(view, Canvas(100)))[0]
     assert after(view.finished, "a.yaml", checks=view.checks)[0].command == "bevel-tui close --preset a.yaml"
 
 
-def test_the_report_has_the_drawing_and_the_table() -> None:
+def test_the_report_has_the_board_and_the_table() -> None:
     html = page.render(facts.of(RunView.of(load_recording("besu-haproxy"))))
-    assert "validator" in html and "All 18 hostnames" in html
+    assert "VALIDATOR" in html and "All 18 hostnames" in html
 
 
 def test_only_the_node_with_the_fault_is_marked() -> None:
-    snapshot = with_missing_image()
-    diagnosis = api.diagnose(snapshot)
-    east, west = describe_snapshot(
-        snapshot, overview(snapshot, diagnosis), evaluate_situations(snapshot, diagnosis)
-    ).clusters
-    assert east.organizations[0].nodes == (*[DrawnNode("validator", "ok")] * 4, DrawnNode("member", "cause"))
-    assert (east.state, west.state) == ("failed", "ok")
+    assert list_marks(build_snapshot_board(with_missing_image())) == ["supplychain/member#1"]
 
 
 def test_records_that_the_sandbox_does_not_create_name_the_fault() -> None:

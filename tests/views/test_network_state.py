@@ -104,16 +104,10 @@ def test_state_is_waiting_while_manual_dns_records_are_missing():
     assert state.name == "waiting" and "west.example.test" in state.sentence and "east" not in state.sentence
 
 
-def test_nodes_that_were_never_installed_are_absent():
+def test_nodes_that_were_never_installed_are_planned():
     snapshot = sample_snapshots.unfinished()
     (summary,) = summarize_networks(snapshot, api.diagnose(snapshot))
-    assert {node.condition.state for node in summary.nodes} == {"absent"}
-
-
-def test_clusters_of_an_unfinished_network_are_drawn_as_planned():
-    snapshot = sample_snapshots.unfinished()
-    (summary,) = summarize_networks(snapshot, api.diagnose(snapshot))
-    assert {cluster.state for cluster in summary.drawing.clusters} == {"planned"}
+    assert {mark.state for row in summary.board.rows for mark in row.cells["MEMBER"].marks} == {"planned"}
 
 
 INTERRUPTED = RunFinished(time=0, outcome="interrupted", exit_code=130, duration=1, steps={"ok": 1})
@@ -134,10 +128,6 @@ def test_rolled_back_run_does_not_determine_the_state(run_view):
 
 def test_destroy_ends_in_the_state_of_a_stopped_network(run_view):
     assert evaluate_run(replace(run_view, command="destroy")) == evaluate(sample_snapshots.stopped())
-
-
-def test_purge_ends_in_the_removed_state(run_view):
-    assert evaluate_run(replace(run_view, command="destroy"), purges=True).name == "removed"
 
 
 def uninstall(snapshot, *names, keeps_volumes):

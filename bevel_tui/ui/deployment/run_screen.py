@@ -46,7 +46,7 @@ from bevel_tui.views.deployment import run_panels, run_problems
 from bevel_tui.views.deployment.endpoint_commands import call
 from bevel_tui.views.deployment.open_items import choose_verb, draw_open_items
 from bevel_tui.views.deployment.run_problems import is_sandbox_creating_records, list_open_domains, write_sandbox_update
-from bevel_tui.views.deployment.run_topics import qualify_step_name
+from bevel_tui.views.deployment.step_names import qualify_step_name
 from bevel_tui.views.findings.problems import format_problem
 from bevel_tui.views.run_parts import BAD, StepView
 

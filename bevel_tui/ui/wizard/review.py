@@ -46,11 +46,11 @@ from bevel_tui.ui.wizard.review_list import ReviewList
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step_screen import StepFactory, StepScreen
 from bevel_tui.ui.yaml_text import yaml_content
-from bevel_tui.views.drawing import Drawing
 from bevel_tui.views.findings.problems import format_error
 from bevel_tui.views.review import review_facts
 from bevel_tui.views.review.change_list import draw_effects, draw_review, is_blocked
 from bevel_tui.views.review.confirmation_text import targets
+from bevel_tui.views.review.drawing import Drawing
 from bevel_tui.views.review.effects import list_needed_names
 from bevel_tui.views.review.review_rows import MORE, ReviewTable
 

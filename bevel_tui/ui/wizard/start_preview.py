@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING
 
 from bevel_tui.text.display.state_labels import Line, clean
 from bevel_tui.text.display.text_width import Canvas, wrap, wrap_badge, wrap_fact
-from bevel_tui.views.drawing import ClusterBox, Drawing, DrawnNode, OrganizationBox, draw
+from bevel_tui.views.board.layout import draw_board
+from bevel_tui.views.review.drawing import ClusterBox, Drawing, OrganizationBox, draw
 
 if TYPE_CHECKING:
     from bevel_tui.ui.wizard.drafts import StoredDraft
@@ -19,7 +20,7 @@ _TEXT_HEIGHT = 7
 
 
 def _sketch_cluster(name: str, first: str, second: str) -> ClusterBox:
-    nodes = (DrawnNode("validator"), DrawnNode("validator"), DrawnNode("member"))
+    nodes = ("validator", "validator", "member")
     organizations = (OrganizationBox(first, nodes), OrganizationBox(second, nodes[1:]))
     return ClusterBox(name, organizations, gateway="gateway", domain=f"{name}.example.com")
 
@@ -53,13 +54,10 @@ def draw_draft(draft: StoredDraft, canvas: Canvas) -> list[Line]:
 
 
 def draw_network(network: NetworkSummary, enter_label: str, canvas: Canvas) -> list[Line]:
-    """Render a network's health, most urgent problem, map and nodes."""
-    from bevel_tui.views.dashboard.network_list import draw_nodes
-
+    """Render a network's health, most urgent problem and board."""
     state = network.state
     lines: list[Line] = [(), *wrap_badge(canvas, state.draw_badge(), state.text), ()]
     lines += _draw_fact(canvas, "Problem", network.attention)
     lines += _draw_fact(canvas, "Network", network.details)
     lines += [*_draw_fact(canvas, "Enter", enter_label, "cyan"), ()]
-    lines += [*draw(network.drawing, Canvas(canvas.width, max(1, canvas.height * 2 // 5))).lines, ()]
-    return [*lines, *draw_nodes(network.nodes, Canvas(canvas.width, canvas.height - len(lines)))]
+    return [*lines, *draw_board(network.board, canvas, folds=True).lines]

@@ -21,12 +21,11 @@ from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.form import Form, More
-from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.wizard.preview import MIN_WIDTH_FOR_SIDE_PREVIEW, NetworkPreview
 from bevel_tui.ui.wizard.saving import PresetSaver
 from bevel_tui.ui.wizard.session import Setup
-from bevel_tui.views.drawing import Drawing
-from bevel_tui.views.network_drawings import describe_draft
+from bevel_tui.views.review.draft_drawing import describe_draft
+from bevel_tui.views.review.drawing import Drawing
 
 #: Replaces Next on the pages that the review opens
 DONE = Binding("ctrl+n", "next", "Done", id="wizard.next", tooltip="Keep the changes and return to the review")
@@ -222,7 +221,7 @@ class StepScreen(BaseScreen):
         """Return the drawing for the preview."""
         return describe_draft(self.draft)
 
-    def on_network_map_opened(self, event: NetworkMap.Opened) -> None:
+    def on_network_preview_opened(self, event: NetworkPreview.Opened) -> None:
         """Go to the settings of the cluster or organization that was opened in the preview."""
         section_id: Literal["organizations", "clusters"] = "organizations" if event.part.organization else "clusters"
         names = self.draft.list_names(section_id)

@@ -13,7 +13,7 @@ from bevel_tui.text.display.time_formats import duration, format_period
 from bevel_tui.views.board.layout import draw_mark
 from bevel_tui.views.board.model import MarkState
 from bevel_tui.views.deployment.run_outline import name_problem
-from bevel_tui.views.deployment.run_topics import name_step, qualify_step_name
+from bevel_tui.views.deployment.step_names import name_step, qualify_step_name
 from bevel_tui.views.run_parts import BAD, DONE, ClusterProgress, StepView
 from bevel_tui.views.state import RunView
 

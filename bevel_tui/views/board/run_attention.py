@@ -12,7 +12,7 @@ from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment.run_problems import TALL, draw_open_records
 from bevel_tui.views.deployment.run_progress import draw_bar
 from bevel_tui.views.deployment.run_stalls import draw_unexplained_stalls
-from bevel_tui.views.deployment.run_topics import qualify_step_name
+from bevel_tui.views.deployment.step_names import qualify_step_name
 from bevel_tui.views.findings.problems import draw_problem
 from bevel_tui.views.run_parts import BAD
 from bevel_tui.views.state import RunView

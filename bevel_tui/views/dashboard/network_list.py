@@ -13,13 +13,12 @@ from bevel_tui.diagnosis.explanation.locations import add_node_names
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
-from bevel_tui.text.display.state_labels import Line, Span, few, glyph, plural, style
-from bevel_tui.text.display.text_width import Canvas
+from bevel_tui.text.display.state_labels import few, plural
 from bevel_tui.text.display.time_formats import format_time_left
+from bevel_tui.views.board.model import Board
+from bevel_tui.views.board.running_network import build_board
 from bevel_tui.views.checks import is_closable, list_exposures
-from bevel_tui.views.dashboard.node_rows import NodeRow, count_nodes, list_node_rows
-from bevel_tui.views.drawing import Drawing
-from bevel_tui.views.network_drawings import describe_snapshot
+from bevel_tui.views.dashboard.node_rows import count_nodes, list_node_rows
 from bevel_tui.views.network_state import RESUME, SHOW_CAUSE, NetworkState, list_unfinished
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.situation.model import Situation
@@ -39,10 +38,9 @@ class NetworkSummary:
     state: NetworkState
     attention: str
     details: str
-    drawing: Drawing
+    board: Board
     simulated: bool
     can_close: bool
-    nodes: tuple[NodeRow, ...]
 
     @property
     def remark(self) -> str:
@@ -64,7 +62,7 @@ class NetworkSummary:
 def reset_summary(summary: NetworkSummary) -> NetworkSummary:
     """Reset the summary of a network that has not been watched for a while, clearing its stale state."""
     state = NetworkState("asking", "Reading the clusters")
-    return replace(summary, state=state, attention="", details="", drawing=Drawing(()), nodes=())
+    return replace(summary, state=state, attention="", details="", board=replace(summary.board, rows=()))
 
 
 def summarize_networks(snapshot: Snapshot, diagnosis: Diagnosis) -> list[NetworkSummary]:
@@ -93,10 +91,9 @@ def _summarize(facts: NetworkFacts, situation: Situation, snapshot: Snapshot, di
         state,
         _describe_most_urgent(snapshot, rows, problems),
         " · ".join(filter(None, (title, few(list(facts.clusters)), count_nodes(nodes)))),
-        describe_snapshot(snapshot, rows, {facts.name: situation}),
+        build_board(snapshot, situation),
         rows.simulated,
         is_closable(snapshot.checks),
-        tuple(nodes),
     )
 
 
@@ -109,27 +106,3 @@ def _describe_most_urgent(snapshot: Snapshot, rows: Overview, problems: Sequence
         return f"Certificates: {format_time_left(certificates[0].left)}"
     others = len(problems) - 1
     return name_cause(problems[0]) + (f", and {plural(others, 'more problem')}" if others else "")
-
-
-def draw_nodes(nodes: Sequence[NodeRow], canvas: Canvas) -> list[Line]:
-    """Draw a table with as many nodes as fit on the canvas."""
-    table: list[list[Span]] = [[(title, "dim") for title in ("  Node", "Organization", "Cluster", "State", "Block")]]
-    shown = nodes if len(nodes) < canvas.height else nodes[: max(0, canvas.height - 2)]
-    for node in shown:
-        place = node.organization.place
-        (state, words, _) = node.condition
-        name = (f"{glyph(state)} {node.name}", "" if state == "ok" else style(state))
-        height = "" if node.height is None else str(node.height)
-        cells = [(place.organization or "", ""), (place.cluster, "dim"), (words, style(state)), (height, "")]
-        table.append([name, *cells])
-    more: list[Line] = [((f"  and {len(nodes) - len(shown)} more", "dim"),)] if len(shown) < len(nodes) else []
-    return [*_align(table, canvas), *more] if shown else []
-
-
-def _align(table: Sequence[Sequence[Span]], canvas: Canvas) -> list[Line]:
-    widths = [max(len(text) for text, _ in column) + 2 for column in zip(*table, strict=True)]
-    widths[-1] = 0
-    return [
-        canvas.fit(*((text.ljust(width), kind) for (text, kind), width in zip(row, widths, strict=True)))
-        for row in table
-    ]

@@ -16,7 +16,7 @@ from bevel_tui.text.display.text_filter import is_match
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.text.display.time_formats import clock
 from bevel_tui.views.deployment.run_progress import count_steps
-from bevel_tui.views.deployment.run_topics import name_step
+from bevel_tui.views.deployment.step_names import name_step
 from bevel_tui.views.run_parts import BAD, DONE, ClusterProgress, OrganizationView, ResourceView, StepView
 from bevel_tui.views.state import RunView
 

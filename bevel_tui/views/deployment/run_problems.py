@@ -17,7 +17,7 @@ from bevel_tui.text.display.state_labels import Line, glyph, plural, style
 from bevel_tui.text.display.text_width import Canvas, draw_frame, wrap
 from bevel_tui.text.display.time_formats import duration
 from bevel_tui.views.checks import ledger
-from bevel_tui.views.deployment.run_topics import qualify_step_name
+from bevel_tui.views.deployment.step_names import qualify_step_name
 from bevel_tui.views.findings.problems import from_check, from_finding, from_run, merge_equal
 from bevel_tui.views.hosts.host_table import list_check_problems
 from bevel_tui.views.run_parts import BAD, StepView, refused

@@ -1,29 +1,16 @@
-"""Show why a run is not moving: the grid of links if one is blocked, and what the stalled steps are waiting for."""
+"""Show why a run is not moving: what the stalled steps are waiting for."""
 
 from __future__ import annotations
 
-from bevel_tui.records.findings import LINK_FINDING
 from bevel_tui.text.display.state_labels import Line, glyph, plural, style
 from bevel_tui.text.display.text_width import Canvas, draw_frame, wrap
 from bevel_tui.text.display.time_formats import duration
-from bevel_tui.views.deployment.run_topics import qualify_step_name
-from bevel_tui.views.hosts.link_grid import build_run_grid, draw_link_grid
-from bevel_tui.views.run_parts import BAD
+from bevel_tui.views.deployment.step_names import qualify_step_name
 from bevel_tui.views.state import RunView
 
 HOLD_NOTE = "New nodes are installed once the link works."
 IGNORE_OPTION = "To install them anyway, deploy with --ignore-links."
-#: leaves room for the cause and the fix on a small terminal
-_MAX_GRID_LINES = 5
 _MAX_STEPS = 3
-
-
-def draw_blocked_links(view: RunView, canvas: Canvas) -> list[Line]:
-    """Draw the grid of links if one of them is a problem for a step, and otherwise nothing."""
-    findings = (finding for step in view.list_steps("running", *BAD) for finding in step.findings)
-    if all(finding.code != LINK_FINDING for finding in findings):
-        return []
-    return draw_link_grid(build_run_grid(view), Canvas(canvas.width, _MAX_GRID_LINES, canvas.unicode))
 
 
 def draw_unexplained_stalls(view: RunView, canvas: Canvas, now: float) -> list[Line]:

@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from bevel_tui.records.invocation import get_invocation
 from bevel_tui.records.problem import Problem
-from bevel_tui.text.display.state_labels import Line, Span, draw_sign, glyph, strip_styles, style, word
-from bevel_tui.text.display.text_width import Canvas, command, draw_frame, wrap
+from bevel_tui.text.display.state_labels import Line, Span, draw_sign, strip_styles
+from bevel_tui.text.display.text_width import Canvas, command, wrap
 from bevel_tui.text.enumerations import join_names
 
 if TYPE_CHECKING:
@@ -238,21 +238,6 @@ def draw_problem(problem: Problem, canvas: Canvas, *, evidence: bool = True) -> 
 def draw_difference_table(problem: Problem, canvas: Canvas) -> list[Line]:
     """Draw only how a problem's nodes differ from their siblings."""
     return _wrap_paragraphs(list_difference_paragraphs(problem.differences, is_brief=False), problem, canvas)
-
-
-def draw_problem_frame(problem: Problem, canvas: Canvas, *, evidence: bool = True, title: str = "") -> list[Line]:
-    """Draw a problem in a frame. If `title` is empty, use the title of the problem's code."""
-    from bevel_tui.diagnosis.catalogue import BY_CODE
-    from bevel_tui.diagnosis.explanation.finding_subject import TRACED_TITLE, is_traced_cause
-
-    if not title and is_traced_cause(problem):
-        title = TRACED_TITLE
-    if not title:
-        title = BY_CODE[problem.code].title if problem.code in BY_CODE else word(problem.severity).capitalize()
-    paragraphs = list_paragraphs(problem, unicode=canvas.unicode, evidence=evidence, heading=("", ""), indent=0)
-    lines = _wrap_paragraphs(paragraphs, problem, Canvas(canvas.width - 4))
-    heading = (f"{glyph(problem.severity, unicode=canvas.unicode)} {title}", style(problem.severity))
-    return draw_frame(lines, canvas, [heading], edge=style(problem.severity), note=problem.code)
 
 
 def _wrap_paragraphs(paragraphs: Iterable[Paragraph], problem: Problem, canvas: Canvas) -> list[Line]:

@@ -10,15 +10,15 @@ from bevel_tui.records.checks import CATEGORIES, CheckResult
 from bevel_tui.records.events import ReleaseApplied, RunFinished
 from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas, draw_headline
+from bevel_tui.views.board.deployment import build_run_board
+from bevel_tui.views.board.layout import draw_board
 from bevel_tui.views.checks import ledger
 from bevel_tui.views.deployment.run_changes import list_row_states
 from bevel_tui.views.deployment.run_problems import list_run_problems
-from bevel_tui.views.drawing import draw
 from bevel_tui.views.hosts.host_rows import HERE
 from bevel_tui.views.hosts.host_table import list_check_problems
 from bevel_tui.views.hosts.link_details import draw_hostnames, summarize_grid
 from bevel_tui.views.hosts.link_grid import build_run_grid, draw_link_grid
-from bevel_tui.views.report.run_drawing import describe_run
 from bevel_tui.views.report.stored_problems import dump_problem
 from bevel_tui.views.run_parts import BAD, ClusterProgress, StepView
 from bevel_tui.views.state import RunView
@@ -102,13 +102,13 @@ def _list_unresolved_problems(view: RunView) -> list[dict[str, object]]:
 
 
 def _draw_network(view: RunView) -> list[Line]:
-    """Return the drawing, the grid of links and the hostnames, as lines of (text, style) spans."""
+    """Return the board, the grid of links and the hostnames, as lines of (text, style) spans."""
     canvas = Canvas(_DRAWING_WIDTH)
     grid = build_run_grid(view)
     links = draw_link_grid(grid, canvas) if grid.has_evidence else []
     hostnames = [entry.line for _, entry in draw_hostnames(grid.list_row(HERE), canvas)]
     summary = draw_headline(canvas, *summarize_grid(grid)) if links or hostnames else []
-    lines = draw(describe_run(view), canvas).lines
+    lines = draw_board(build_run_board(view), canvas).lines
     for section in filter(None, (summary, links, hostnames)):
         lines += [(), *section]
     return lines

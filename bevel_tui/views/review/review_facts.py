@@ -25,10 +25,11 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.text.address_names import is_placeholder
 from bevel_tui.text.display.state_labels import Line, plural
 from bevel_tui.text.display.text_width import Canvas, wrap, wrap_fact
-from bevel_tui.views.drawing import Drawing, DrawnNode, name_role
+from bevel_tui.views.board.role_columns import name_role
 from bevel_tui.views.findings.problems import draw_problem, format_error, from_error
-from bevel_tui.views.network_drawings import describe_draft
 from bevel_tui.views.review.confirmation_text import targets
+from bevel_tui.views.review.draft_drawing import describe_draft
+from bevel_tui.views.review.drawing import Drawing
 from bevel_tui.views.review.plan_needs import describe_total, draw_needs, list_cluster_warnings
 
 
@@ -139,7 +140,7 @@ def describe_forecast(draft: Draft, forecast: Forecast) -> Drawing:
     for cluster in drawing.clusters:
         boxes = []
         for box in cluster.organizations:
-            boxes.append(replace(box, nodes=tuple(DrawnNode(role) for owner, role in nodes if owner == box.name)))
+            boxes.append(replace(box, nodes=tuple(role for owner, role in nodes if owner == box.name)))
         clusters.append(replace(cluster, organizations=tuple(boxes), domain=domains.get(cluster.name, "")))
     return replace(drawing, clusters=tuple(clusters))
 

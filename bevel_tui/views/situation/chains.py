@@ -25,16 +25,16 @@ from bevel_tui.records.remedy import advise
 from bevel_tui.records.snapshot import ChangedObject, Snapshot
 from bevel_tui.text.display.state_labels import plural
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.drawing import find_worst
 from bevel_tui.views.findings.finding_groups import describe_cause
 from bevel_tui.views.situation.model import CausalChain, ChainLink, MarkedNode, QuorumMeter, Situation
 from bevel_tui.views.situation.node_marks import is_about_node
 from bevel_tui.views.situation.periods import convert_time, find_failure_time
-from bevel_tui.views.situation.place_marks import list_closed_clusters
 from bevel_tui.views.snapshots.objects import ScreenSubject
 
 #: findings about these kinds only repeat that a node does not respond
 _SYMPTOM_KINDS = frozenset({"Ledger", "Host", "Service"})
+#: the states of `NodeCondition`
+_WORST_FIRST = ("failed", "unknown", "warning", "affected", "waiting", "absent", "ok", "stopped")
 #: nodes whose names take more characters are only counted
 _LONGEST_NAMES = 45
 _WAIT = "Wait for the start to finish. If it takes more than three minutes, this page shows what is wrong."
@@ -137,7 +137,7 @@ def _follow_cause(
     reaches_ledger = any(finding.kind in ("Ledger", "Setting") for finding in (root, *consequences))
     is_harmful = reaches_ledger or any(node.name in needed for node in nodes)
     is_harmless = health.answer == "yes" and not health.blocked
-    closed = list_closed_clusters(situation.places)
+    closed = situation.closed_clusters
     if is_harmless and closed and root.cluster not in closed:
         return  # the doubt about that cluster's clients belongs to its own cause
     if not (situation.state.is_about_ledger and (is_harmful or is_harmless)):
@@ -199,7 +199,7 @@ def _name_nodes(nodes: Sequence[MarkedNode]) -> str:
 
 
 def _describe_nodes(snapshot: Snapshot, nodes: Sequence[MarkedNode], symptoms: Sequence[Finding]) -> ChainLink:
-    state = find_worst(node.condition.state for node in nodes)
+    state = min((node.condition.state for node in nodes), key=_WORST_FIRST.index)
     nodes = [node for node in nodes if node.condition.state == state]
     nodes = [node for node in nodes if not node.has_ready_pod] or nodes
     names = _name_nodes(nodes)

@@ -15,10 +15,10 @@ from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.network_state import evaluate_networks
 from bevel_tui.views.situation.chains import list_chains
+from bevel_tui.views.situation.link_marks import find_closed_clusters, mark_links
 from bevel_tui.views.situation.model import (
     CausalChain,
     ChainLink,
-    MapPlace,
     MarkedNode,
     PastIncident,
     QuorumMeter,
@@ -26,7 +26,6 @@ from bevel_tui.views.situation.model import (
 )
 from bevel_tui.views.situation.node_marks import mark_nodes
 from bevel_tui.views.situation.periods import add_periods
-from bevel_tui.views.situation.place_marks import list_closed_clusters, mark_links, mark_places
 from bevel_tui.views.snapshots.one_network import select_network
 
 
@@ -57,7 +56,7 @@ def _evaluate(snapshot: Snapshot, diagnosis: Diagnosis, previous: Situation | No
     explanation = explain_diagnosis(snapshot, recovery.diagnosis, is_unfinished=state.is_unfinished)
     causes = explanation.list_places()
     nodes = tuple(mark_nodes(snapshot, explanation.diagnosis, network, causes))
-    places = mark_places(snapshot, causes, nodes)
+    closed = find_closed_clusters(causes, nodes)
     situation = Situation(
         network.name,
         state,
@@ -66,11 +65,11 @@ def _evaluate(snapshot: Snapshot, diagnosis: Diagnosis, previous: Situation | No
         is_changing=is_changing,
         recovery=recovery,
         clients={name: one.answer for name, one in health.organizations.items()},
-        quorums=list_meters(health, nodes, places),
+        quorums=list_meters(health, nodes, closed),
         explanation=explanation,
         nodes=nodes,
-        places=places,
-        links=mark_links(snapshot, health, causes, places),
+        closed_clusters=closed,
+        links=mark_links(snapshot, health, causes, closed),
     )
     situation = add_periods(situation, previous, snapshot, network)
     chains = list_chains(snapshot, health, situation)
@@ -112,10 +111,10 @@ def _date_links(chain: CausalChain, current: Situation, previous: Situation | No
     return replace(chain, links=tuple(links))
 
 
-def list_meters(health: Health, nodes: Sequence[MarkedNode], places: Mapping[MapPlace, str]) -> tuple[QuorumMeter, ...]:
+def list_meters(health: Health, nodes: Sequence[MarkedNode], closed: frozenset[str]) -> tuple[QuorumMeter, ...]:
     """Return a meter for each quorum. Channels and contracts with the same count share one."""
     scopes: dict[QuorumMeter, list[Service]] = {}
-    at_risk = _list_nodes_at_risk(health, nodes, places)
+    at_risk = _list_nodes_at_risk(health, nodes, closed)
     for count in health.quorums:
         service = count.service
         members = [_describe_member(part, count) for part in service.quorum.parts]
@@ -140,9 +139,8 @@ def name_scopes(services: Sequence[Service]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(names))
 
 
-def _list_nodes_at_risk(health: Health, nodes: Sequence[MarkedNode], places: Mapping[MapPlace, str]) -> set[LedgerNode]:
+def _list_nodes_at_risk(health: Health, nodes: Sequence[MarkedNode], closed: frozenset[str]) -> set[LedgerNode]:
     """Return the nodes with a fault of their own or on their path. They may work until their open connections close."""
-    closed = list_closed_clusters(places)
     faulty = {node.name for node in nodes if node.is_latent}
     at_risk = {state.node for state in health.nodes if state.cluster in closed or str(state.node) in faulty}
     return at_risk | {state.node for state in health.nodes if health.verdict.find(state.node).code == "unreachable"}

@@ -10,7 +10,7 @@ from dataclasses import field
 from typing import Literal, NamedTuple
 
 from bevel_tui.deferred_dataclass import dataclass
-from bevel_tui.diagnosis.explanation.model import CauseList, ExplainedCause, Part
+from bevel_tui.diagnosis.explanation.model import CauseList, ExplainedCause
 from bevel_tui.diagnosis.health.model import Answer, Direction
 from bevel_tui.diagnosis.recovery import Recovery
 from bevel_tui.records.findings import Finding
@@ -21,6 +21,11 @@ from bevel_tui.records.trace import PathTrace
 from bevel_tui.text.display.state_labels import CAUSE, SUSPECT
 from bevel_tui.views.network_state import NetworkState
 from bevel_tui.views.snapshots.objects import ScreenSubject
+
+#: the state of a node or link that suffers from a fault elsewhere
+AFFECTED = "affected"
+#: the state of a link that the nodes use, but that has not passed a recent test
+CONNECTED = "connected"
 
 
 class Outage(NamedTuple):
@@ -110,14 +115,6 @@ class MarkedNode:
     def name(self) -> str:
         """The organization and the release, such as ``carrier/peer0``."""
         return f"{self.step.organization}/{self.step.release}"
-
-
-class MapPlace(NamedTuple):
-    """A cluster, or its gateway, its DNS name or one of its organizations."""
-
-    part: Part
-    cluster: str
-    organization: str = ""
 
 
 class QuorumMeter(NamedTuple):
@@ -213,8 +210,9 @@ class Situation:
     explanation: CauseList = field(default_factory=CauseList, repr=False)
     chains: tuple[CausalChain, ...] = ()
     nodes: tuple[MarkedNode, ...] = ()
-    #: drawing states. A place or link without an entry is drawn plain.
-    places: Mapping[MapPlace, str] = field(default_factory=dict)
+    #: the clusters whose gateway or DNS name is a cause
+    closed_clusters: frozenset[str] = frozenset()
+    #: the state of each link about which something is known
     links: Mapping[Direction, str] = field(default_factory=dict)
     #: when the ledger was last seen to work, and the network to be healthy; 0 for never
     worked_at: float = 0.0

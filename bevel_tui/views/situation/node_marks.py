@@ -19,8 +19,8 @@ from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot, SnapshotStep
 from bevel_tui.text.display.state_labels import CAUSE, SUSPECT
-from bevel_tui.views.drawing import AFFECTED, name_role
-from bevel_tui.views.situation.model import MarkedNode, NodeCondition
+from bevel_tui.views.board.role_columns import name_role
+from bevel_tui.views.situation.model import AFFECTED, MarkedNode, NodeCondition
 from bevel_tui.views.snapshots.objects import ScreenSubject, find_pods
 
 #: the table's words for the judge's reasons why a running node has a problem

@@ -15,7 +15,7 @@ from bevel_tui.views.board.deployment import build_run_board
 from bevel_tui.views.deployment.preparation import Preparation
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.deployment.run_progress import count_steps, draw_bar
-from bevel_tui.views.deployment.run_topics import qualify_step_name
+from bevel_tui.views.deployment.step_names import qualify_step_name
 from bevel_tui.views.state import RunView
 from tests.sample_events import IMAGE
 

@@ -1,4 +1,4 @@
-"""The drawing marks the place of a fault, dims what suffers from it, and ticks only what has passed a test."""
+"""The board marks the place of a fault, dims what suffers from it, and ticks only what has passed a test."""
 
 import json
 import re
@@ -15,8 +15,8 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.sandbox.faults.catalogue import FAULTS
 from bevel_tui.text.display.state_labels import CAUSE, strip_styles
 from bevel_tui.text.display.text_width import Canvas
-from bevel_tui.views.drawing import AFFECTED, CONNECTED, draw
-from bevel_tui.views.report.run_drawing import describe_run
+from bevel_tui.views.board.deployment import build_run_board
+from bevel_tui.views.board.layout import draw_board
 from bevel_tui.views.state import RunView
 from tests.diagnosis.record import normalize_snapshot
 from tests.remedies.cases import CASES
@@ -28,7 +28,7 @@ from tests.ui.dashboard.sample_snapshots import (
     with_unreachable_cluster,
 )
 from tests.ui.replayed_sessions import load_recording
-from tests.views.situation.marks import draw_snapshot, list_marks
+from tests.views.situation.marks import build_snapshot_board, list_marks
 
 DIAGNOSIS = Path(__file__).parents[2] / "diagnosis"
 RECORDINGS = {path.stem.partition("sandbox-")[2]: path for path in DIAGNOSIS.glob("fixtures/*/must-sandbox-*.yaml")}
@@ -41,11 +41,11 @@ NAMESPACE, WORKLOAD = "carrier-bes", "besu-node-member-carrier-1"
         ("besu-body-limit", ["east gateway"]),
         ("besu-blocked-port", ["carrier/member#1"]),
         ("besu-lame-delegation", ["east DNS"]),
-        ("besu-removed-peers", ["east>west", "west>east"]),
+        ("besu-removed-peers", ["east links", "west links"]),
         ("besu-wrong-load-balancer", ["west gateway"]),
         ("certificate-expired", ["carrier/peer#1"]),
         ("couchdb-disk-full", ["carrier/peer#1"]),
-        ("fabric-cut-outward", ["west>east"]),
+        ("fabric-cut-outward", ["west links"]),
         ("fabric-dead-resolver-after-restart", ["west"]),
         ("fabric-hung-chaincode", ["carrier/chaincode#1"]),
         ("fabric-removed-orderers", ["supplychain/orderer#2", "supplychain/orderer#3"]),
@@ -53,7 +53,7 @@ NAMESPACE, WORKLOAD = "carrier-bes", "besu-node-member-carrier-1"
     ],
 )
 def test_real_faults_are_red_where_they_were_made(name, marks):
-    assert list_marks(draw_snapshot(load(DIAGNOSIS / "real" / f"{name}.json.gz")), [CAUSE]) == marks
+    assert list_marks(build_snapshot_board(load(DIAGNOSIS / "real" / f"{name}.json.gz")), [CAUSE]) == marks
 
 
 @cache
@@ -89,8 +89,8 @@ LATENT = {"cordoned", "no-storage-class", "service-selector"}
 )
 def test_faults_of_the_sandbox_are_marked_where_they_strike(fault):
     place = "west" if fault.scope == "cluster" else CASES[fault.name].get("marks", "carrier/member#1")
-    drawing = draw_snapshot(strike_west(fault))
-    assert (list_marks(drawing, [CAUSE]) or list_marks(drawing)) == [place]
+    board = build_snapshot_board(strike_west(fault))
+    assert (list_marks(board, [CAUSE]) or list_marks(board)) == [place]
 
 
 def read_recording(name, namespace):
@@ -121,7 +121,7 @@ def list_root_causes(snapshot):
     return [(finding.code, finding.cluster) for finding in diagnose(snapshot).findings if not finding.caused_by]
 
 
-def test_cordoned_machines_mark_their_cluster_as_the_cause_and_the_pending_pod_as_failed():
+def test_cordoned_machines_mark_their_cluster_as_the_cause_and_the_pending_pod_as_affected():
     recorded = read_recording("no-cpu", "no-cpu")
     (pod,) = recorded["Pod"]
     pod["status"]["conditions"][0]["message"] = "0/3 nodes are available: 3 node(s) were unschedulable."
@@ -130,8 +130,8 @@ def test_cordoned_machines_mark_their_cluster_as_the_cause_and_the_pending_pod_a
     cordoned = [{**own, "spec": other["spec"]} for own, other in zip(west.objects["Node"], machines, strict=True)]
     snapshot = replace_in_west(recorded, "Pod", "StatefulSet", "EndpointSlice", Node=cordoned)
     assert list_root_causes(snapshot) == [("NODE-CORDONED", "west")]
-    assert list_marks(draw_snapshot(snapshot), [CAUSE]) == ["west"]
-    assert list_marks(draw_snapshot(snapshot), ["failed"]) == ["carrier/member#1"]
+    assert list_marks(build_snapshot_board(snapshot), [CAUSE]) == ["west"]
+    assert list_marks(build_snapshot_board(snapshot), ["affected"]) == ["carrier/member#1"]
 
 
 def test_a_missing_storage_class_marks_the_organization_whose_claim_is_pending():
@@ -141,38 +141,41 @@ def test_a_missing_storage_class_marks_the_organization_whose_claim_is_pending()
     without_default = [one for one in west.objects["StorageClass"] if one["metadata"]["name"] != "standard"]
     snapshot = replace_in_west(recorded, *kinds, StorageClass=without_default)
     assert list_root_causes(snapshot) == [("PVC-NOSC", "west")]
-    assert list_marks(draw_snapshot(snapshot), [CAUSE]) == ["carrier"]  # as for every claim, see volume-lost
+    assert list_marks(build_snapshot_board(snapshot), [CAUSE]) == ["carrier"]  # as for every claim, see volume-lost
 
 
 def test_a_wrong_selector_marks_the_node_whose_service_has_no_backends():
     snapshot = replace_in_west(read_recording("service-selector", "service-selector"), "Service", "EndpointSlice")
     assert list_root_causes(snapshot) == [("SVC-SELECTOR", "west")]
-    assert list_marks(draw_snapshot(snapshot)) == ["carrier/member#1"]
+    assert list_marks(build_snapshot_board(snapshot)) == ["carrier/member#1"]
 
 
 def test_a_lost_quorum_is_red_at_the_stopped_nodes_only():
-    drawing = draw_snapshot(scaled_to_zero("validator-1", "validator-2"))
-    assert list_marks(drawing) == ["supplychain/validator#1", "supplychain/validator#2"]
-    assert drawing.clusters[1].state == AFFECTED
+    board = build_snapshot_board(scaled_to_zero("validator-1", "validator-2"))
+    assert list_marks(board) == ["supplychain/validator#1", "supplychain/validator#2"]
+    assert list_marks(board, ["affected"])[-1] == "carrier/member#1"
 
 
 def test_a_wrong_name_is_shown_on_a_small_terminal_and_removes_the_tick_of_its_link():
-    drawing = draw_snapshot(load(DIAGNOSIS / "real" / "besu-lame-delegation.json.gz"))
-    assert drawing.links == {("west", "east"): AFFECTED, ("east", "west"): CONNECTED}
-    assert "✗ DNS east.example.test" in strip_styles(draw(drawing, Canvas(78, 3)).lines[-1])
+    board = build_snapshot_board(load(DIAGNOSIS / "real" / "besu-lame-delegation.json.gz"))
+    assert "west links" not in list_marks(board, ["ok"])
+    assert "✗ 1" in strip_styles(draw_board(board, Canvas(78)).lines[1])
 
 
 def test_only_a_tested_gateway_has_a_tick():
-    assert [box.gateway_state for box in draw_snapshot(healthy()).clusters] == ["ok", "ok"]
-    assert [box.gateway_state for box in draw_snapshot(before_first_query()).clusters] == ["planned", "planned"]
+    assert [row.cells["GATEWAY"].state for row in build_snapshot_board(healthy()).rows] == ["ok", "ok"]
+    assert [row.cells["GATEWAY"].state for row in build_snapshot_board(before_first_query()).rows] == [
+        "unknown",
+        "unknown",
+    ]
 
 
 def test_an_unfinished_deployment_has_no_fault():
-    assert list_marks(draw_snapshot(unfinished())) == []
+    assert list_marks(build_snapshot_board(unfinished())) == []
 
 
 def test_an_unreachable_cluster_is_red():
-    assert list_marks(draw_snapshot(with_unreachable_cluster())) == ["west"]
+    assert list_marks(build_snapshot_board(with_unreachable_cluster())) == ["west"]
 
 
 @pytest.mark.parametrize(
@@ -187,4 +190,4 @@ def test_the_checks_of_a_run_mark_the_first_broken_link(check_id, category, mark
         return event.model_copy(update={"result": check.model_copy(update={"status": "failed", "category": category})})
 
     view = RunView.of(map(break_check, load_recording("besu-haproxy")))
-    assert list_marks(describe_run(view)) == [mark]
+    assert list_marks(build_run_board(view)) == [mark]

@@ -1,4 +1,4 @@
-"""Whatever has broken, the headline, the map, the node table, the incident page and the history tell one story."""
+"""Whatever has broken, the headline, the board, the node table, the incident page and the history tell one story."""
 
 import re
 from dataclasses import replace
@@ -15,14 +15,14 @@ from bevel_tui.network.save import dump
 from bevel_tui.plan.network_facts import build_network_facts
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.ledger_configuration import BlockingSetting, LedgerChange, LedgerConfiguration, SettingChange
-from bevel_tui.text.display.state_labels import CAUSE, style
+from bevel_tui.text.display.state_labels import CAUSE
 from bevel_tui.text.display.text_width import Canvas
+from bevel_tui.views.board.layout import draw_board
+from bevel_tui.views.board.running_network import build_board
 from bevel_tui.views.dashboard.changes import ChangeHistory
 from bevel_tui.views.dashboard.node_rows import list_node_rows
 from bevel_tui.views.dashboard.place_lines import describe_quorum
 from bevel_tui.views.dashboard.repair_outcome import AppliedRepair, evaluate_repair
-from bevel_tui.views.drawing import draw
-from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.situation.chains import list_cluster_chains
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.snapshots.overview import overview
@@ -37,8 +37,22 @@ from tests.diagnosis.ledger_snapshots import (
     take_snapshot,
 )
 from tests.ui.dashboard.sample_snapshots import healthy
+from tests.views.situation.marks import list_marks
 
 STORED = sorted(Path(__file__).parents[2].rglob("*.json.gz"))
+#: What the board may show for a node's mark in the table. It ticks no untested node, and puts a cause in one place.
+BOARD_STATES = {
+    CAUSE: {"cause"},
+    "failed": {"cause", "affected"},
+    "suspect": {"warning"},
+    "warning": {"warning"},
+    "affected": {"affected"},
+    "unknown": {"unknown"},
+    "waiting": {"running"},
+    "absent": {"planned"},
+    "stopped": {"stopped"},
+    "ok": {"ok", "unknown"},
+}
 
 
 def sample(paths, step):
@@ -60,30 +74,35 @@ def check_agreement(snapshot):
         return None
     (situation,) = situations.values()
     rows = overview(snapshot, diagnosis)
-    drawing = describe_snapshot(snapshot, rows, situations)
+    board = build_board(snapshot, situation, keeps_untested=True)
     table = list_node_rows(snapshot, rows, situations)
     headline = f"{situation.state.word.upper()} {situation.state.text}"
-    on_map = [(box.name, node.state) for one in drawing.clusters for box in one.organizations for node in box.nodes]
-    assert sorted(on_map) == sorted((row.organization.place.organization, row.mark) for row in table)
+    on_board = {
+        (row.organization, mark.release): mark.state
+        for row in board.rows
+        for cell in row.cells.values()
+        for mark in cell.marks
+    }
     for row in table:
+        if board.rows:
+            assert on_board[row.organization.place.organization, row.name] in BOARD_STATES[row.mark]
         name = re.escape(f"{row.organization.place.organization}/{row.name}")
         if "DOWN" in headline and re.search(rf"{name} (is|are) not (ready|responding)", headline):
             assert row.condition.state == "failed"
         assert row.condition.words not in ("healthy", "leader") or row.mark in ("ok", "warning")
-    check_map(snapshot, situation, drawing)
+    check_board(snapshot, situation, board)
     check_page(situation, headline)
     check_history(snapshot, diagnosis, situations, headline)
     return situation
 
 
-def check_map(snapshot, situation, drawing):
+def check_board(snapshot, situation, board):
     kinds = {chain.roots[0].kind for chain in situation.chains if chain.links[0].state == CAUSE}
-    for canvas in (Canvas(138, 12), Canvas(78, 4), Canvas(78, 3), Canvas(40, 2)) if situation.nodes else ():
-        spans = [span for line in draw(drawing, canvas).lines for span in line]
-        is_marked = any("✗" in text and kind == style(CAUSE) for text, kind in spans)
-        assert bool(kinds - {"Ledger", "Setting", "Clock"}) <= is_marked <= bool(kinds), canvas
+    for canvas in (Canvas(138), Canvas(78), Canvas(60)) if situation.nodes else ():
+        is_marked = any("✗" in text for line in draw_board(board, canvas).lines for text, _ in line)
+        assert is_marked or not kinds - {"Ledger", "Setting", "Clock"}, canvas
     passed = {(check.vantage, check.cluster) for check in snapshot.checks if check.status == "ok"}
-    assert {link for link, mark in drawing.links.items() if mark == "ok"} <= passed
+    assert {link for link, mark in situation.links.items() if mark == "ok"} <= passed
 
 
 def check_page(situation, headline):
@@ -149,7 +168,7 @@ def test_the_side_of_a_partition_that_has_the_quorum_keeps_working():
     situation = check_agreement(take_snapshot(network, besu_pages(per_cluster(3, 3, 1), per_cluster(2, 2, 200))))
     marks = {(node.step.cluster, node.mark) for node in situation.nodes}
     assert marks == {("east", "ok"), ("west", "ok"), ("north", "affected")}
-    assert situation.places == {("cluster", "north", ""): "failed"}
+    assert {link for link, state in situation.links.items() if state == CAUSE} >= {("north", "east"), ("north", "west")}
     assert situation.quorums[0].count_members("yes") == 4
 
 
@@ -209,8 +228,8 @@ def test_an_outage_does_not_mark_another_network_in_the_same_clusters():
     situations = evaluate_situations(snapshot, diagnosis)
     assert {name: one.state.name for name, one in situations.items()} == {"orders": "down", "coin": "running"}
     assert not situations["coin"].has_incident
-    drawing = describe_snapshot(snapshot, overview(snapshot, diagnosis), situations)
-    assert [box.name for one in drawing.clusters for box in one.organizations if box.state == "failed"] == ["carrier"]
+    marks = {name: list_marks(build_board(snapshot, one), ["cause"]) for name, one in situations.items()}
+    assert marks == {"orders": ["carrier/peer#1"], "coin": []}
 
 
 def test_a_channels_setting_is_the_cause_and_marks_no_node_as_failed():
