@@ -107,9 +107,9 @@ async def answer_wizard(user: Recorder) -> None:
 
 async def watch_deployment(user: Recorder) -> None:
     user.caption = "Deploy to three clusters (simulated, and sped up)"
-    await user.wait_for_text("steps done")
+    await user.wait_for_text("Deploying ")
     user.app.clear_notifications()
-    await user.film(2, until="HEALTHY")
+    await user.film(2, until="is deployed")
     await user.wait_for_text("can be reached")
 
 

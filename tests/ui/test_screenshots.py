@@ -70,7 +70,13 @@ def find_first_appearance(phrase: str) -> float:
 
 
 def test_the_recording_reaches_the_outage_and_its_repair_in_its_first_half() -> None:
-    story = ("keeps running without any one cluster", "steps done", "Client is writing", "DOWN", "The repair of")
+    story = (
+        "keeps running without any one cluster",
+        "Deploying ",
+        "Client is writing",
+        "is not accepting",
+        "The repair of",
+    )
     review, deployment, traffic, outage, repair = map(find_first_appearance, story)
     assert review < deployment < traffic < outage < repair < 0.5
     assert outage <= find_first_appearance("Client cannot write") < repair
