@@ -54,7 +54,7 @@ def command(
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.operations.deploy.remove.cleanup_cluster import clean_up, find_cleanup_target, preview_cleanup
-    from bevel_tui.views.board.model import Verdict
+    from bevel_tui.views.board.model import BoardVerdict
 
     async def run() -> int:
         run_options = api.RunOptions(
@@ -73,7 +73,7 @@ def command(
             write_summary(view, color)
         elif output == "text":
             sentence = f"Network {network} was removed from context {context}. No other cluster was changed."
-            summary.write(results(colour=color), view, verdict=Verdict("ok", sentence))
+            summary.write(results(colour=color), view, verdict=BoardVerdict("ok", sentence))
         return code
 
     return asyncio.run(run())

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
     from bevel_tui.records.objects import Pod
     from bevel_tui.records.snapshot import Snapshot
-    from bevel_tui.views.board.model import Board, Cell, Verdict
+    from bevel_tui.views.board.model import Board, BoardVerdict, Cell
 
 _PODS = "PODS"
 
@@ -79,14 +79,14 @@ def open_preview(colour: str) -> Iterator[StatusPreview | None]:
 def print_pods(printer: TextStream, network: Network, pods: Mapping[str, Sequence[Pod]]) -> None:
     """Print how many pods are ready. The board's other columns need the plan, which is slow to load."""
     from bevel_tui.cli.output.board import print_board
-    from bevel_tui.views.board.model import CLUSTER, ORGANIZATION, Board, Cell, Column, Mark, Row, name_row
+    from bevel_tui.views.board.model import CLUSTER, ORGANIZATION, Board, BoardColumn, Cell, Mark, Row, name_row
 
     rows = []
     for organization in network.organizations:
         count = f"{count_ready_pods(pods[organization.name])[0]} ready" if organization.name in pods else ""
         cells = {**name_row(organization.cluster, organization.name), _PODS: Cell((Mark("running"),), count)}
         rows.append(Row(organization.cluster, organization.name, cells))
-    columns = (Column(CLUSTER), Column(ORGANIZATION), Column(_PODS))
+    columns = (BoardColumn(CLUSTER), BoardColumn(ORGANIZATION), BoardColumn(_PODS))
     print_board(printer, Board(network.name, _withhold_verdict(network.name), columns, tuple(rows)))
     printer.start_section(("Waiting for the clusters ...", "dim"))
 
@@ -157,7 +157,7 @@ def _keep_proven(cell: Cell, *, has_outage: bool) -> Cell:
     return cell._replace(marks=tuple(mark if mark.state in ("ok", *faults) else Mark("running") for mark in cell.marks))
 
 
-def _withhold_verdict(network: str) -> Verdict:
-    from bevel_tui.views.board.model import Verdict
+def _withhold_verdict(network: str) -> BoardVerdict:
+    from bevel_tui.views.board.model import BoardVerdict
 
-    return Verdict("running", f"{network}: querying the nodes")
+    return BoardVerdict("running", f"{network}: querying the nodes")

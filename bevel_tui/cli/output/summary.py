@@ -24,7 +24,7 @@ from bevel_tui.text.display.state_labels import Line, plural
 from bevel_tui.text.display.text_width import Canvas, wrap_for_terminal
 from bevel_tui.views.board.deployment_result import build_result_board, judge_run
 from bevel_tui.views.board.layout import draw_board, draw_verdict
-from bevel_tui.views.board.model import Board, Verdict
+from bevel_tui.views.board.model import Board, BoardVerdict
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment.address_access import describe_access
 from bevel_tui.views.deployment.next_steps import NextStep
@@ -66,7 +66,7 @@ def write(
     has_shown_plan: bool = False,
     open_steps: OpenSteps | None = None,
     files: Sequence[str] = (),
-    verdict: Verdict | None = None,
+    verdict: BoardVerdict | None = None,
 ) -> None:
     """Print the summary of a finished run, which ends with the main one of the next `steps`.
 

@@ -24,7 +24,7 @@ from bevel_tui.ui.deployment.reachability_screen import ReachabilityScreen
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.board.layout import draw_verdict
-from bevel_tui.views.board.model import Verdict
+from bevel_tui.views.board.model import BoardVerdict
 from bevel_tui.views.board.running_network import build_board
 from bevel_tui.views.dashboard.node_rows import list_node_rows
 from bevel_tui.views.dashboard.place_lines import build_grid
@@ -49,7 +49,7 @@ class WatchedReachability(ReachabilityScreen, NetworkScreen):
         super().__init__(dashboard.source, tools)
         self._dashboard = dashboard
         self._workloads_by_host: dict[str, ScreenSubject | None] = {}
-        self._verdicts: dict[str, Verdict] = {}
+        self._verdicts: dict[str, BoardVerdict] = {}
 
     def on_mount(self) -> None:
         self.set_interval(1, self._redraw_answer)  # the verdict counts the seconds of an outage

@@ -39,7 +39,7 @@ from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.tabs import TabbedLines, TabChosen
 from bevel_tui.views.board.deployment import build_run_board, find_cell_step
 from bevel_tui.views.board.layout import draw_verdict
-from bevel_tui.views.board.model import CLUSTER, ORGANIZATION, Board, CellAddress, Verdict
+from bevel_tui.views.board.model import CLUSTER, ORGANIZATION, Board, BoardVerdict, CellAddress
 from bevel_tui.views.board.run_activity import draw_cluster_panels
 from bevel_tui.views.board.run_attention import draw_action_items, draw_progress
 from bevel_tui.views.deployment import run_panels, run_problems
@@ -269,12 +269,12 @@ class DeployScreen(BaseScreen):
         widget.show(lines)
         return len(lines)
 
-    def _date_verdict(self, verdict: Verdict) -> Verdict:
+    def _date_verdict(self, verdict: BoardVerdict) -> BoardVerdict:
         """Add the time to the result of an earlier run, because the network may have changed since then."""
         finished = self.session.view.finished
         if finished is None or not self.session.is_past:
             return verdict
-        return Verdict("info", f"Result of {time_of_day(finished.time, self._zone)}: {verdict.sentence}")
+        return BoardVerdict("info", f"Result of {time_of_day(finished.time, self._zone)}: {verdict.sentence}")
 
     def _update_hint(self, *, needs_records: bool) -> None:
         """Update the hint line to suggest the next key to press, if the run needs the user to act."""

@@ -16,9 +16,9 @@ from bevel_tui.views.board.model import (
     LINKS,
     ORGANIZATION,
     Board,
+    BoardColumn,
     Cell,
     CellAddress,
-    Column,
     Mark,
     MarkState,
     Row,
@@ -59,7 +59,7 @@ def build_run_board(view: RunView, network: Network | None = None, now: float | 
     if titles and titles[-1] not in (*_SHARED, ORGANIZATION):
         rows = [_label_external_row(row, titles[-1]) if row.is_external else row for row in rows]
     verdict = state_verdict(view, view.now if now is None else now)
-    return Board(view.network, verdict, tuple(map(Column, titles)), tuple(rows))
+    return Board(view.network, verdict, tuple(map(BoardColumn, titles)), tuple(rows))
 
 
 def find_cell_step(view: RunView, board: Board, address: CellAddress) -> StepView | None:

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from bevel_tui.text.display.state_labels import Line, Span, glyph, plural, style
 from bevel_tui.text.display.text_width import Canvas, measure, wrap
-from bevel_tui.views.board.model import BLANK, Board, Cell, CellAddress, Column, Mark, MarkState, Row, Verdict
+from bevel_tui.views.board.model import BLANK, Board, BoardColumn, BoardVerdict, Cell, CellAddress, Mark, MarkState, Row
 
 #: the symbol, the ASCII symbol and the style of each mark
 _SIGNS: Mapping[MarkState, tuple[str, str, str]] = {
@@ -68,7 +68,7 @@ def draw_mark(state: MarkState, *, unicode: bool = True) -> Span:
     return sign if unicode else ascii_sign, kind
 
 
-def draw_verdict(verdict: Verdict, canvas: Canvas) -> list[Line]:
+def draw_verdict(verdict: BoardVerdict, canvas: Canvas) -> list[Line]:
     """Draw the verdict with its facts at the right edge. The last facts give way to the sentence, except for the first."""
     kind = style(verdict.sign) if verdict.sign in ("failed", "warning", "unknown") else "bold"
     sign = (f"{glyph(verdict.sign, unicode=canvas.unicode)} ", style(verdict.sign))
@@ -119,7 +119,7 @@ def _shorten_title(title: str, form: _Form) -> str:
     return title if len(title) <= form.title_width else f"{title[: form.title_width - 1]}."
 
 
-def _draw_cells(columns: Sequence[Column], row: Row, canvas: Canvas, form: _Form) -> list[Line]:
+def _draw_cells(columns: Sequence[BoardColumn], row: Row, canvas: Canvas, form: _Form) -> list[Line]:
     cells = []
     for column in columns:
         cell = row.cells.get(column.title, BLANK)

@@ -47,7 +47,7 @@ class Cell(NamedTuple):
 BLANK = Cell()
 
 
-class Column(NamedTuple):
+class BoardColumn(NamedTuple):
     """A column. Its `footer` is a quorum, such as ``3, needs 2``."""
 
     title: str
@@ -77,7 +77,7 @@ class Row:
         return find_worst_state(filter(None, (cell.state for cell in self.cells.values())))
 
 
-class Verdict(NamedTuple):
+class BoardVerdict(NamedTuple):
     """The line above a board. `sign` is a state of `state_labels`, and the `facts` stand at the right edge."""
 
     sign: str
@@ -90,8 +90,8 @@ class Board:
     """One network. The rows are in the order of the preset, whatever happens."""
 
     network: str
-    verdict: Verdict
-    columns: tuple[Column, ...] = ()
+    verdict: BoardVerdict
+    columns: tuple[BoardColumn, ...] = ()
     rows: tuple[Row, ...] = ()
 
     def find_cell(self, address: CellAddress) -> Cell:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.text.display.time_formats import clock
-from bevel_tui.views.board.model import DNS, GATEWAY, LINKS, Verdict
+from bevel_tui.views.board.model import DNS, GATEWAY, LINKS, BoardVerdict
 from bevel_tui.views.board.step_columns import CHANNELS, assign_columns, find_role
 from bevel_tui.views.deployment.run_progress import summarize_result
 from bevel_tui.views.run_parts import BAD
@@ -23,14 +23,14 @@ _WORK_BY_COLUMN = {
 }
 
 
-def state_verdict(view: RunView, now: float) -> Verdict:
+def state_verdict(view: RunView, now: float) -> BoardVerdict:
     """Return what a run is doing and how long it has taken, or else its result."""
     if view.finished is not None:
-        return Verdict(*summarize_result(view, view.finished, names_network=False))
+        return BoardVerdict(*summarize_result(view, view.finished, names_network=False))
     sign, work = _describe_obstacle(view) or ("running", _describe_work(view))
     verb = "Stopping" if view.keeps_data else _VERBS.get(view.command, "Running")
     sentence = f"{verb} {view.network}: {work}" if view.network else work[:1].upper() + work[1:]
-    return Verdict(sign, sentence, _describe_time(view, now))
+    return BoardVerdict(sign, sentence, _describe_time(view, now))
 
 
 def _describe_obstacle(view: RunView) -> tuple[str, str] | None:

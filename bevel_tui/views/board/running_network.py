@@ -25,12 +25,12 @@ from bevel_tui.views.board.model import (
     LINKS,
     ORGANIZATION,
     Board,
+    BoardColumn,
+    BoardVerdict,
     Cell,
-    Column,
     Mark,
     MarkState,
     Row,
-    Verdict,
     find_worst_state,
     name_row,
 )
@@ -72,7 +72,8 @@ def build_board(snapshot: Snapshot, situation: Situation, *, keeps_untested: boo
     titles = title_roles([role for _, role, _ in nodes], {state.node.role for state in health.nodes})
     rows = []
     shape = read_shape(network.document)  # a saved snapshot has its mappings in alphabetical order
-    for organization in [one.name for one in shape.network.organizations] if shape else network.organizations:
+    order = {one.name: index for index, one in enumerate(shape.network.organizations if shape else ())}
+    for organization in sorted(network.organizations, key=lambda name: order.get(name, 0)):
         cluster = network.organizations[organization]
         cells = marker.mark_places(cluster, organization)
         for title in dict.fromkeys(titles.values()):
@@ -84,18 +85,18 @@ def build_board(snapshot: Snapshot, situation: Situation, *, keeps_untested: boo
         elif organization in situation.clients:
             cells[CLIENTS] = _CLIENT_CELLS[situation.clients[organization]]
         rows.append(Row(cluster, organization, cells, is_external))
-    columns = _list_columns(rows, titles, health, situation, keeps_untested=keeps_untested)
+    columns = _list_columns(rows, titles, situation, keeps_untested=keeps_untested)
     return Board(network.name, verdict, columns, tuple(_keep_columns(row, columns) for row in rows))
 
 
-def _keep_columns(row: Row, columns: Iterable[Column]) -> Row:
+def _keep_columns(row: Row, columns: Iterable[BoardColumn]) -> Row:
     """Drop the cells of omitted columns, which would otherwise make a healthy row's state unknown."""
     return replace(
         row, cells={column.title: row.cells[column.title] for column in columns if column.title in row.cells}
     )
 
 
-def _state_verdict(snapshot: Snapshot, health: Health, situation: Situation) -> Verdict:
+def _state_verdict(snapshot: Snapshot, health: Health, situation: Situation) -> BoardVerdict:
     network = snapshot.networks[0]
     state = situation.state
     height, _ = summarize_metrics(snapshot.ledgers)
@@ -107,7 +108,7 @@ def _state_verdict(snapshot: Snapshot, health: Health, situation: Situation) -> 
     sentence = f"{network.name}: {state.text[:1].lower()}{state.text[1:]}"
     if state.is_about_ledger:
         sentence = f"{network.name} {_describe_ledger(health)}"
-    return Verdict(state.sign, sentence, tuple(filter(None, facts)))
+    return BoardVerdict(state.sign, sentence, tuple(filter(None, facts)))
 
 
 def _describe_ledger(health: Health) -> str:
@@ -126,23 +127,23 @@ def _describe_ledger(health: Health) -> str:
 
 
 def _list_columns(
-    rows: Sequence[Row], titles: Mapping[str, str], health: Health, situation: Situation, *, keeps_untested: bool
-) -> tuple[Column, ...]:
-    columns = [Column(CLUSTER), Column(ORGANIZATION)]
+    rows: Sequence[Row], titles: Mapping[str, str], situation: Situation, *, keeps_untested: bool
+) -> tuple[BoardColumn, ...]:
+    columns = [BoardColumn(CLUSTER), BoardColumn(ORGANIZATION)]
     for title in (GATEWAY, DNS, LINKS):
         states = {row.cells[title].state for row in rows if title in row.cells}
         untested = {None, "unknown", "affected"} if title == LINKS else {None, "unknown"}
         if states - untested or (keeps_untested and states - {None}):
-            columns.append(Column(title))
+            columns.append(BoardColumn(title))
     footers = {}
     for meter in sorted(situation.quorums, key=lambda meter: meter.needed - meter.count_members("yes")):
         roles = VOTER_ROLES if meter.role != "endorser" else {"peer"}
-        title = next((titles[state.node.role] for state in health.nodes if state.node.role in roles), "")
+        title = next((title for role, title in titles.items() if role in roles), "")
         count = f"{meter.count_members('yes')}{'+' if meter.count_members('unknown') else ''}"
         footers[title] = f"{count}, needs {meter.needed}"  # the quorum with the least to spare comes last
-    columns += (Column(title, footers.get(title, "")) for title in dict.fromkeys(titles.values()))
+    columns += (BoardColumn(title, footers.get(title, "")) for title in dict.fromkeys(titles.values()))
     if any(CLIENTS in row.cells for row in rows):
-        columns.append(Column(CLIENTS))
+        columns.append(BoardColumn(CLIENTS))
     return tuple(columns)
 
 
@@ -196,7 +197,8 @@ class _Marker:
 
     def _is_placed_elsewhere(self, number: int, node: MarkedNode) -> bool:
         locations = self._situation.explanation.causes[number - 1].locations
-        return any(one.cluster and one.organization != node.step.organization for one in locations)
+        places = (one for one in locations if one.cluster)
+        return any(one.part == "organization" or one.organization != node.step.organization for one in places)
 
     def _has_passed(self, node: MarkedNode, state: NodeState | None) -> bool:
         # Without metrics, the judge counts a ready pod unless a check contradicts it. So checks must have run.

@@ -8,14 +8,14 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import Line, plural
 from bevel_tui.text.display.text_width import Canvas, measure
 from bevel_tui.text.display.time_formats import format_period
-from bevel_tui.views.board.model import Verdict
+from bevel_tui.views.board.model import BoardVerdict
 from bevel_tui.views.checks import list_exposures
 from bevel_tui.views.findings.finding_groups import describe_harmless_changes
 from bevel_tui.views.network_state import RESUME
 from bevel_tui.views.situation.model import Situation
 
 
-def date_verdict(verdict: Verdict, situation: Situation, now: float, *, menu_key: str = "") -> Verdict:
+def date_verdict(verdict: BoardVerdict, situation: Situation, now: float, *, menu_key: str = "") -> BoardVerdict:
     """Return a board's verdict with the state and its duration as the only fact, because the pulse has the block.
 
     `menu_key` is the key that opens the network's actions, or empty if there are none.

@@ -18,7 +18,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Facts, Finding
 from bevel_tui.records.release_revision import read_modified_time
 from bevel_tui.records.snapshot import ChangedObject
-from bevel_tui.views.board.model import Verdict
+from bevel_tui.views.board.model import BoardVerdict
 from bevel_tui.views.dashboard.changes import ChangeHistory
 from bevel_tui.views.dashboard.state_lines import date_verdict
 from bevel_tui.views.network_state import NetworkState
@@ -69,7 +69,7 @@ class WatchedHistory:
 
 def read_duration(situations, now):
     (situation,) = situations.values()
-    return date_verdict(Verdict("", ""), situation, now).facts[0]
+    return date_verdict(BoardVerdict("", ""), situation, now).facts[0]
 
 
 @cache

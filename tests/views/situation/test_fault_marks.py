@@ -141,7 +141,7 @@ def test_a_missing_storage_class_marks_the_organization_whose_claim_is_pending()
     without_default = [one for one in west.objects["StorageClass"] if one["metadata"]["name"] != "standard"]
     snapshot = replace_in_west(recorded, *kinds, StorageClass=without_default)
     assert list_root_causes(snapshot) == [("PVC-NOSC", "west")]
-    assert list_marks(build_snapshot_board(snapshot), [CAUSE]) == ["carrier"]  # as for every claim, see volume-lost
+    assert build_snapshot_board(snapshot).locate_cause(1) == ("carrier", "ORG")  # as for every claim, see volume-lost
 
 
 def test_a_wrong_selector_marks_the_node_whose_service_has_no_backends():
@@ -153,7 +153,7 @@ def test_a_wrong_selector_marks_the_node_whose_service_has_no_backends():
 def test_a_lost_quorum_is_red_at_the_stopped_nodes_only():
     board = build_snapshot_board(scaled_to_zero("validator-1", "validator-2"))
     assert list_marks(board) == ["supplychain/validator#1", "supplychain/validator#2"]
-    assert list_marks(board, ["affected"])[-1] == "carrier/member#1"
+    assert board.rows[1].cells["CLIENTS"].words == "cannot write"
 
 
 def test_a_wrong_name_is_shown_on_a_small_terminal_and_removes_the_tick_of_its_link():
