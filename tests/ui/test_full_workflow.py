@@ -211,7 +211,7 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
     app = BevelApp(build_screen(api.watch(kubeconfig=kubeconfig), kubeconfig=kubeconfig, probe=None))
     async with run_app(app, (80, 24)) as pilot:
         ann = Operator(app, pilot)
-        await ann.wait_for_text("UNKNOWN", "validator-1")  # without checks, no node is asked
+        await ann.wait_for_text("Unknown", "validator-1")  # without checks, no node is asked
         await ann.steps("m", "E")
         await ann.wait_for_text("You can change these")
         await ann.steps("slash", *"beta", "space", *"members", "enter", "enter", "2", "enter")
