@@ -11,7 +11,7 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.state_labels import Line, glyph, style
 from bevel_tui.text.display.text_width import Canvas, wrap_briefly, wrap_for_terminal
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.deployment.run_causes import list_run_causes
+from bevel_tui.views.board.run_causes import list_run_causes
 from bevel_tui.views.deployment.run_problems import list_failed_checks
 from bevel_tui.views.findings.problems import EFFECTS, draw_difference_table, has_separate_command
 from bevel_tui.views.state import RunView

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Container, Iterable
 
 #: With more roles than this, those that are no ledger nodes share one column.
@@ -15,16 +14,3 @@ def title_roles(roles: Iterable[str], ledger_roles: Container[str]) -> dict[str,
     distinct = sorted(dict.fromkeys(roles), key=lambda role: role in ledger_roles)
     is_crowded = len(distinct) > _MAX_ROLES
     return {role: _SHARED_TITLE if is_crowded and role not in ledger_roles else role.upper() for role in distinct}
-
-
-def name_role(release: str, organization: str) -> str:
-    """Derive a node's role from its release name, such as ``member`` from ``member-carrier-1`` or ``peer`` from
-    ``peer0``.
-    """
-    if release.endswith("-p2p"):
-        return "p2p"
-    if organization:
-        release = re.sub(rf"(^|-){re.escape(organization)}(?=-|$|console)", "", release)
-    words = [word for word in re.split(r"[-0-9]+", release) if word]
-    roles = [word for word in words if word != "node"] or words or ["service"]
-    return "CA" if roles[-1] == "ca" else roles[-1]

@@ -6,7 +6,8 @@ A step that has no column of its own, such as a namespace or a check, belongs to
 from __future__ import annotations
 
 from bevel_tui.views.board.model import CLUSTER, DNS, GATEWAY, LINKS, ORGANIZATION
-from bevel_tui.views.board.role_columns import name_role, title_roles
+from bevel_tui.views.board.role_columns import title_roles
+from bevel_tui.views.node_roles import name_role
 from bevel_tui.views.run_parts import StepView
 from bevel_tui.views.state import RunView
 

@@ -14,9 +14,9 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import Line, Span, glyph, plural, strip_styles, style
 from bevel_tui.text.display.text_width import measure
 from bevel_tui.text.display.time_formats import format_time_left
-from bevel_tui.views.board.role_columns import name_role
 from bevel_tui.views.dashboard.node_rows import NodeRow
 from bevel_tui.views.dashboard.pod_usage import Usage, UsageHistory, draw_cpu_trend, format_cpu, format_memory
+from bevel_tui.views.node_roles import name_role
 from bevel_tui.views.snapshots.overview import list_node_metrics
 
 #: the title of the CPU chart, which is read together with the column before it

@@ -25,8 +25,8 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.text.address_names import is_placeholder
 from bevel_tui.text.display.state_labels import Line, plural
 from bevel_tui.text.display.text_width import Canvas, wrap, wrap_fact
-from bevel_tui.views.board.role_columns import name_role
 from bevel_tui.views.findings.problems import draw_problem, format_error, from_error
+from bevel_tui.views.node_roles import name_role
 from bevel_tui.views.review.confirmation_text import targets
 from bevel_tui.views.review.draft_drawing import describe_draft
 from bevel_tui.views.review.drawing import Drawing

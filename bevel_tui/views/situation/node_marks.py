@@ -19,7 +19,7 @@ from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot, SnapshotStep
 from bevel_tui.text.display.state_labels import CAUSE, SUSPECT
-from bevel_tui.views.board.role_columns import name_role
+from bevel_tui.views.node_roles import name_role
 from bevel_tui.views.situation.model import AFFECTED, MarkedNode, NodeCondition
 from bevel_tui.views.snapshots.objects import ScreenSubject, find_pods
 
