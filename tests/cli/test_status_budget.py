@@ -17,8 +17,6 @@ pytestmark = pytest.mark.sandbox
 
 README = Path(__file__).parents[2] / "README.md"
 CLUSTERS = ("east", "west", "north")
-#: one deployment, and its effect
-FIX_LINES = 2
 FAULTS = (
     "--context west -n carrier-net scale statefulset fabric-peernode-peer0 --replicas=0",
     "--context north -n bank-net set image statefulset fabric-orderernode-orderer-bank-1 fabric-orderer=other:1",
@@ -51,5 +49,5 @@ def test_a_healthy_status_takes_9_lines_and_one_with_two_causes_16(tmp_path, mon
     healthy, broken = run_in_virtual_time(break_network())
     assert healthy.startswith("✓ trade accepts transactions") and count_lines(healthy) <= 9, healthy
     assert re.findall(r"^✗ (\d)", broken, re.MULTILINE) == ["1", "2"], broken
-    assert count_lines(broken[: broken.index("\nFix") + 1]) + FIX_LINES <= 16, broken
+    assert count_lines(broken) <= 16 and "\nFix  bevel-tui deploy trade\n" in broken, broken
     assert re.search(r"north +bank .* ✗ \d +● +can write", broken), broken
