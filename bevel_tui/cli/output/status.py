@@ -60,7 +60,7 @@ def print_status(
             from bevel_tui.cli.output.status_details import print_details
 
             print_details(printer, overview(own, explanation.diagnosis))
-        _print_brief_causes(printer, explanation, numbers, wide=wide)
+        _print_brief_causes(printer, own, explanation, numbers, wide=wide)
         _print_notes(printer, notes, is_section=not numbers)
         _print_fixes(printer, own, explanation, numbers)
         _print_next_steps(printer, own, situation, kubeconfig)
@@ -68,7 +68,7 @@ def print_status(
         printer.line(f"No network was found. To deploy one: {DEPLOY.spell()}")
         explanation = explain_networks(snapshot, diagnosis)
         numbers = list(range(1, len(explanation.causes) + 1))
-        _print_brief_causes(printer, explanation, numbers, wide=wide)
+        _print_brief_causes(printer, snapshot, explanation, numbers, wide=wide)
         _print_fixes(printer, snapshot, explanation, numbers)
 
 
@@ -114,7 +114,9 @@ def _print_boards(
         yield own, situation, board
 
 
-def _print_brief_causes(printer: TextStream, explanation: CauseList, numbers: Sequence[int], *, wide: bool) -> None:
+def _print_brief_causes(
+    printer: TextStream, snapshot: Snapshot, explanation: CauseList, numbers: Sequence[int], *, wide: bool
+) -> None:
     if not numbers:
         return
     from bevel_tui.views.findings.brief_cause import shorten_cause
@@ -124,7 +126,7 @@ def _print_brief_causes(printer: TextStream, explanation: CauseList, numbers: Se
     for number in numbers:
         cause = explanation.causes[number - 1]
         full_text = (f"{cause.sentence}  [{cause.finding.code}]", *cause.evidence)
-        headline, *details = full_text if wide else shorten_cause(cause, unicode=printer.unicode)
+        headline, *details = full_text if wide else shorten_cause(snapshot, cause, unicode=printer.unicode)
         printer.line(draw_number(printer, number, cause), headline, hang=_INDENT)
         for detail in details:
             printer.line(margin, detail, hang=_INDENT)

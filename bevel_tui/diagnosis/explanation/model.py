@@ -6,7 +6,6 @@ from dataclasses import field, replace
 from typing import Literal, NamedTuple
 
 from bevel_tui.deferred_dataclass import dataclass
-from bevel_tui.diagnosis.explanation.finding_subject import name_cause
 from bevel_tui.diagnosis.explanation.groups import (
     describe_locations,
     is_about_nodes,
@@ -94,11 +93,6 @@ class ExplainedCause:
         if {location.part for location in self.locations} == {"gateway"}:
             return f"gateway in {join_names(dict.fromkeys(root.cluster for root in self.roots), most=3)}"
         return describe_locations(self.roots)
-
-    @property
-    def title(self) -> str:
-        """What is wrong, in a few words that follow the place."""
-        return self.sentence if self.finding.trace else name_cause(self.finding)
 
     @property
     def sentence(self) -> str:

@@ -62,9 +62,9 @@ def list_configuration_suspects(
     return ids
 
 
-def summarize_differences(snapshot: Snapshot, network: NetworkFacts | None = None) -> str:
-    """Return a clause about what differs from the preset on one network's ledger, or on all. It includes the repair."""
-    for each in [network] if network else snapshot.networks:
+def summarize_differences(snapshot: Snapshot) -> str:
+    """Return a clause about what differs from the preset on a ledger. It includes the repair."""
+    for each in snapshot.networks:
         suspects = [one for one in list_suspect_settings(snapshot, each.name) if one.differences]
         if not suspects:
             continue

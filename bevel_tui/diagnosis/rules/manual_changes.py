@@ -32,7 +32,7 @@ from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.objects import Pod, matches_selector, parse_time
 from bevel_tui.records.remedy import Remedy
-from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot, NetworkFacts, Snapshot
+from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot, Snapshot
 from bevel_tui.text.quantities import number
 from bevel_tui.text.shell import quoted
 
@@ -137,25 +137,26 @@ def _build_patch_command(change: ChangedObject) -> ShellCommand:
 
 def describe_change(change: ChangedObject, now: float) -> str:
     """Describe a change, for example ``type: LoadBalancer -> ClusterIP, with kubectl-patch, 5 minutes ago``."""
-    parts = (describe_fields(change), f"with {change.by}" if change.by else "", _describe_age(now, change.when))
-    return ", ".join(filter(None, parts))
+    return ", ".join(filter(None, (describe_fields(change), describe_provenance(change, now))))
 
 
-def summarize_changes(snapshot: Snapshot, network: NetworkFacts | None = None) -> str:
-    """Return a one-line summary of the manual changes to the ledger and the objects of one network, or of all.
+def describe_provenance(change: ChangedObject, now: float) -> str:
+    """Say how and when a change was made, as far as Kubernetes has recorded that: ``with kubectl, 5 minutes ago``."""
+    return ", ".join(filter(None, (f"with {change.by}" if change.by else "", _describe_age(now, change.when))))
 
-    It is empty if nothing was changed.
+
+def summarize_changes(snapshot: Snapshot, reported: Sequence[ChangedObject | None] = ()) -> str:
+    """Summarize the manual changes to the ledger and to objects in one line, apart from the `reported` ones.
+
+    It is empty if nothing else was changed.
     """
-    return "; ".join(filter(None, (summarize_differences(snapshot, network), _summarize_objects(snapshot, network))))
+    return "; ".join(filter(None, (summarize_differences(snapshot), _summarize_objects(snapshot, reported))))
 
 
-def _summarize_objects(snapshot: Snapshot, network: NetworkFacts | None) -> str:
+def _summarize_objects(snapshot: Snapshot, reported: Sequence[ChangedObject | None]) -> str:
     """Describe the most recent change to an object, and count the others."""
     changes = [
-        (cluster, change)
-        for cluster in snapshot.clusters
-        for change in cluster.changed
-        if network is None or find_release_namespace(cluster, change) in network.namespaces.get(cluster.cluster, ())
+        (cluster, change) for cluster in snapshot.clusters for change in cluster.changed if change not in reported
     ]
     if not changes:
         return ""

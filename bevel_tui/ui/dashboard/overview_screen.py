@@ -17,7 +17,7 @@ from textual.widgets import Input
 
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.text.display.state_labels import clean
+from bevel_tui.text.display.state_labels import Line, clean
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.activity import start_activity
 from bevel_tui.ui.dashboard import jump_targets
@@ -50,6 +50,7 @@ from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.board_view import BoardView
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
+from bevel_tui.views.board.doubts import describe_doubt, explain_doubts
 from bevel_tui.views.board.layout import draw_verdict
 from bevel_tui.views.board.model import BLANK, CLIENTS, CLUSTER, DNS, GATEWAY, LINKS
 from bevel_tui.views.dashboard.cause_lines import draw_cause_label
@@ -58,6 +59,7 @@ from bevel_tui.views.dashboard.state_lines import date_verdict, draw_notes
 from bevel_tui.views.dashboard.topics import BoardTopic
 from bevel_tui.views.deployment.open_items import draw_open_line
 from bevel_tui.views.snapshots.objects import ScreenSubject
+from bevel_tui.views.snapshots.one_network import select_network
 from bevel_tui.views.snapshots.overview import OverviewPlace
 
 #: Seconds after a cause has gone by itself in which the repair key is taken to be meant for that cause
@@ -213,16 +215,24 @@ class DashboardScreen(NetworkScreen):
         # An incident has the manual changes in its causes, and the list lags behind a repair.
         elif source.snapshot is not None and source.has_nodes and not source.has_incident:
             lines += draw_notes(source.snapshot, source.diagnosis, canvas)
-            if self._has_untested_links():
-                test_key = self.get_key_label("test_paths")
-                hint = ((f"  {test_key}", "cyan"), (" Test links", "dim")) if test_key else ()
-                lines.append(canvas.fit(("? The links have not been tested from inside the clusters.", "dim"), *hint))
+        lines += self._draw_doubts(canvas)
         lines += draw_open_line(source.list_open_items(self.cursor.network), list_verb_keys(self), canvas)
         return self._draw_causes_without_cell(canvas) + [ClickableLine(line) for line in lines]
 
-    def _has_untested_links(self) -> bool:
+    def _draw_doubts(self, canvas: Canvas) -> list[Line]:
+        """Say in one line why the board has question marks. Each cell's description has its own reason."""
         board = self.cursor.boards.get(self.cursor.network)
-        return board is not None and any(row.cells.get(LINKS, BLANK).state == "unknown" for row in board.rows)
+        if board is None or self.source.snapshot is None or not board.rows:
+            return []
+        own, _ = select_network(self.source.snapshot, self.source.diagnosis, board.network)
+        columns = tuple(column for column in board.columns if column.title != LINKS)
+        for reason, subjects in explain_doubts(replace(board, columns=columns), own).items():
+            return [canvas.fit((f"? {describe_doubt(reason, subjects)}", "dim"))]
+        if all(row.cells.get(LINKS, BLANK).state != "unknown" for row in board.rows):
+            return []
+        test_key = self.get_key_label("test_paths")
+        hint = ((f"  {test_key}", "cyan"), (" Test links", "dim")) if test_key else ()
+        return [canvas.fit(("? The links have not been tested from inside the clusters.", "dim"), *hint)]
 
     def _draw_causes_without_cell(self, canvas: Canvas) -> list[ClickableLine]:
         shown = self.cursor.selected

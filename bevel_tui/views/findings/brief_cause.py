@@ -6,21 +6,28 @@ import math
 
 from bevel_tui.diagnosis.explanation.finding_subject import name_cause
 from bevel_tui.diagnosis.explanation.model import ExplainedCause
+from bevel_tui.diagnosis.rules.manual_changes import describe_provenance
+from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import strip_styles
 from bevel_tui.text.display.text_width import Canvas, measure, wrap_for_terminal
+from bevel_tui.views.findings.finding_groups import find_scaling
 
 _MAX_LINES = 3
 #: what 80 columns leave beside a cause's mark and number
 _WIDTH = 74
 
 
-def shorten_cause(cause: ExplainedCause, *, unicode: bool = True) -> list[str]:
+def shorten_cause(snapshot: Snapshot, cause: ExplainedCause, *, unicode: bool = True) -> list[str]:
     """Return what is wrong, and then the manual change behind it. Together, they fill at most three lines."""
     finding = cause.finding
     facts = finding.facts
     headline = cause.sentence
     if facts.quotation and facts.quotation in headline:
         headline = f"{name_cause(finding)}: {cause.place}"
+    scaling = find_scaling(snapshot, finding)
+    cluster = snapshot.cluster(finding.cluster)
+    if scaling and cluster:
+        headline = f"{headline.removesuffix('.')} {describe_provenance(scaling, cluster.now)}".rstrip() + "."
     if not facts.change:
         return [_cut(headline, _MAX_LINES, unicode=unicode)]
     named_change = f"{finding.kind} {finding.name} was changed: {facts.change}"

@@ -14,11 +14,12 @@ from bevel_tui.diagnosis.explanation.groups import (
     name_nodes,
     state_job_cause,
 )
+from bevel_tui.diagnosis.recovery import find_change
 from bevel_tui.diagnosis.rules.ledger_settings import LEDGER_CHANGED, LEDGER_SETTING
 from bevel_tui.diagnosis.rules.manual_changes import summarize_changes
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.problem import Problem
-from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.snapshot import ChangedObject, Snapshot
 from bevel_tui.text.display.state_labels import plural
 from bevel_tui.views.findings.problems import from_finding, merge_equal, spell_advice
 
@@ -67,4 +68,11 @@ def describe_harmless_changes(snapshot: Snapshot, diagnosis: Diagnosis) -> str:
     """Return a clause that summarizes the manual changes, or "" if one of them is already reported as a root cause."""
     is_reported = any(root.code in ("CHANGED", LEDGER_CHANGED, LEDGER_SETTING) for root in diagnosis.roots)
     is_in_table = any(row.source in ("release", "genesis") for root in diagnosis.roots for row in root.differences)
-    return "" if is_reported or is_in_table else summarize_changes(snapshot)
+    reported = [find_scaling(snapshot, root) for root in diagnosis.roots]
+    return "" if is_reported or is_in_table else summarize_changes(snapshot, reported)
+
+
+def find_scaling(snapshot: Snapshot, root: Finding) -> ChangedObject | None:
+    """Return the manual change behind a workload that was scaled to 0, if nothing else was changed in it."""
+    change = find_change(snapshot, root) if root.code == "WL-ZERO" else None
+    return change if change and len(change.fields) == 1 else None
