@@ -28,7 +28,7 @@ def test_healthy_status_has_a_row_for_each_organization(tmp_path: Path) -> None:
     result = run_status("--snapshot", save_snapshot(sample_snapshots.healthy(), tmp_path))
     assert result.exit_code == 0, result.output
     verdict, board, *_ = result.output.split("\n\n")
-    assert verdict == "✓ besu-two-clusters accepts transactions  Healthy · Besu · block 119 · simulated"
+    assert verdict == "✓ besu-two-clusters accepts transactions  Healthy · simulated · Besu · block 119"
     assert board.splitlines() == [
         "  CLUSTER  ORG          GATEWAY  DNS  VALIDATOR  MEMBER  CLIENTS",
         "  east     supplychain  ●        ●    ●●●●       ●       can write",

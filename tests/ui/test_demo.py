@@ -35,7 +35,7 @@ async def test_following_every_suggestion_ends_healthy():
             ("b", "✓ transfer(0x"),
             ("ctrl+n", "The ledger survives", "Degraded", "✓ Client is writing"),
             ("ctrl+n", "It has caught up", "Healthy", ", 0 failed"),
-            ("ctrl+n", "Demo 3/4", "Down", "3, needs 4", "✗ Client cannot write", "Undo manual changes"),
+            ("ctrl+n", "Demo 3/4", "Down", "3 of 6, needs 4", "✗ Client cannot write", "Undo manual changes"),
             ("a", "Helm reapplies", "Not now"),
             ("y", "set up your own network", "✓ The repair of", "Healthy", "6, needs 4", "✓ Client is writing"),
         )

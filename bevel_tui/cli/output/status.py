@@ -107,7 +107,8 @@ def _print_boards(
             printer.line("")
         own, _ = select_network(snapshot, diagnosis, situation.network)
         board = build_board(own, situation)
-        facts = (*board.verdict.facts, *(["simulated"] if any(one.simulated for one in own.clusters) else []))
+        word, *details = board.verdict.facts  # a narrow line drops the last facts
+        facts = (word, *(["simulated"] if any(one.simulated for one in own.clusters) else []), *details)
         print_board(printer, dataclasses.replace(board, verdict=board.verdict._replace(facts=facts)), folds=not wide)
         if not own.networks[0].platform and not own.networks[0].steps:
             printer.line("It was deployed with a newer version of bevel-tui: update your installation.")

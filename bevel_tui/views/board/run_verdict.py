@@ -88,4 +88,5 @@ def _describe_time(view: RunView, now: float) -> tuple[str, ...]:
         return (f"retrying for {clock(max(0.0, *(each.time + each.seconds_left - now for each in retries)))} more",)
     elapsed = clock(view.elapsed(now))
     seconds_left = view.estimate_time_left(now)
-    return (elapsed, f"about {clock(seconds_left)} left") if seconds_left else (elapsed,)
+    # A narrow line drops the last fact, and the time that is left matters more.
+    return (f"about {clock(seconds_left)} left", elapsed) if seconds_left else (elapsed,)

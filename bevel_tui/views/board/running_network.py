@@ -140,6 +140,8 @@ def _list_columns(
         roles = VOTER_ROLES if meter.role != "endorser" else {"peer"}
         title = next((title for role, title in titles.items() if role in roles), "")
         count = f"{meter.count_members('yes')}{'+' if meter.count_members('unknown') else ''}"
+        if meter.count_members("no"):
+            count += f" of {len(meter.members)}"
         footers[title] = f"{count}, needs {meter.needed}"  # the quorum with the least to spare comes last
     columns += (BoardColumn(title, footers.get(title, "")) for title in dict.fromkeys(titles.values()))
     if any(CLIENTS in row.cells for row in rows):

@@ -77,7 +77,7 @@ async def test_a_small_terminal_has_a_row_for_each_organization_and_each_cause()
     async with open_dashboard(FakeWatch(two_lost_endorsers()), (80, 24)) as (pilot, _):
         shown = " ".join(read_screen(pilot.app).split())
         assert re.search(
-            r"west carrier .* ✗ 2 cannot write north bank .*\[✗ 1\] cannot write 3, needs 2 1, needs 2", shown
+            r"west carrier .* ✗ 2 cannot write north bank .*\[✗ 1\] cannot write 3, needs 2 1 of 3, needs 2", shown
         )
         assert "✗ 1 bank/peer0 was scaled to 0." in shown
         await pilot.press("up")
