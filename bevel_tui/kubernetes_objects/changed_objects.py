@@ -131,7 +131,8 @@ def describe_fields(change: ChangedObject) -> str:
     """Describe the first changed field with its values, followed by the number of other changed fields."""
     others = len(change.fields) - 1
     more = f", and {others} more field{'s' if others > 1 else ''}" if others > 0 else ""
-    return "".join(describe_field(change, field) for field in change.fields[:1]) + more
+    fields = sorted(change.fields, key=lambda field: field == "replicas")  # a stopped workload is evident anyway
+    return "".join(describe_field(change, field) for field in fields[:1]) + more
 
 
 def name_object(change: ChangedObject | ObjectRef) -> str:

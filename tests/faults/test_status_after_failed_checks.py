@@ -4,6 +4,7 @@ import asyncio
 
 import pytest
 
+from bevel_tui import api
 from tests.faults.first_runs import set_pod_faults, start_clusters
 from tests.sequences.shell import Shell
 from tests.virtual_clock import run_in_virtual_time
@@ -15,7 +16,9 @@ def test_status_mentions_failed_checks_until_they_pass(tmp_path):
     async def deploy_twice():
         async with start_clusters(tmp_path, "gateway") as user:
             target = f"--preset {user.preset} --kubeconfig {user.sandbox.kubeconfig}"
-            advice = f"The last deployment's checks failed. To repeat them: bevel-tui deploy {target}"
+            name = api.load(user.preset).name
+            command = f"bevel-tui deploy {name} --kubeconfig {user.sandbox.kubeconfig}"
+            advice = f"The last deployment's checks failed. To repeat them: {command}"
             results = []
             for paths in ("*:80 refused", ""):
                 await set_pod_faults(user, "east", paths=paths)

@@ -253,7 +253,7 @@ def test_a_deployment_in_a_browser_ends_with_its_visitor(tmp_path: Path) -> None
     # At this speed, the deployment would take longer than the test's timeout, so it cannot end by itself.
     with Browser(tmp_path, "--preset", "besu-two-clusters", "--sandbox", "--speed", "0.1", "-o", "screen") as visitor:
         visitor.wait(b"besu-two-clusters")
-        visitor.wait(b"Validators")  # the plan is there
+        visitor.wait(b"VALIDATOR")  # the plan is there
         visitor.closed()
     assert not sandboxes(tmp_path)
     (journal,) = (tmp_path / "xdg_state_home").rglob("events.jsonl")

@@ -39,13 +39,14 @@ def frame(view: RunView, now: float, canvas: Canvas, network: Network | None = N
     """Return the lines of the view. On a short terminal, the board gives way to what the user has to do."""
     if canvas.height < 1 or canvas.width < 1:
         return []
-    inner = Canvas(min(canvas.width, _MAX_WIDTH), 0, canvas.unicode)  # a height of 0 omits the evidence
+    inner = Canvas(min(canvas.width, _MAX_WIDTH), 0, canvas.unicode)
     board = build_run_board(view, network, now)
     notes = ("simulated",) if view.simulated else ()
     lines = draw_verdict(board.verdict._replace(facts=(*notes, *board.verdict.facts)), inner)
     needs = draw_action_items(view, inner, now)
     if view.list_holding_steps() and view.finished is None:
-        needs += [(), *wrap(inner, "  Ctrl+C is safe. To go on anyway, deploy with --ignore-links.")]
+        way_out = wrap(inner, "  Ctrl+C is safe. To go on anyway, deploy with --ignore-links.")
+        needs = [*needs[: max(1, canvas.height - len(lines) - len(way_out) - 2)], (), *way_out]
     below = [line for part in (draw_progress(view, now, inner), needs) if part for line in ((), *part)]
     rows = _draw_urgent_rows(board, replace(canvas, height=canvas.height - len(lines) - len(below) - 1))
     lines += [(), *rows, *below] if rows else below

@@ -192,8 +192,10 @@ def _print_next_steps(printer: TextStream, snapshot: Snapshot, situation: Situat
     if state.name == "unfinished" and (invocation.is_name or not invocation.preset):
         # Resuming by name applies the stored preset, which may be what made the run fail.
         printer.line("To deploy a corrected preset: ", (DEPLOY.without("--preset").spell(), "cyan"))
-    for action in actions:  # each selects the network in the same way as the user did
-        command = bevel_tui_command("" if invocation.preset else situation.network, action.verb)
+    for action in actions:
+        # A file may have edits, which only the unfinished run that it started should apply.
+        uses_file = bool(invocation.preset) and (state.is_unfinished or action.verb != "deploy")
+        command = bevel_tui_command("" if uses_file else situation.network, action.verb)
         command = command.bind(CommandAccess("", shared_kubeconfig=kubeconfig))
         printer.line(f"{action.purpose}: ", (command.spell(), "cyan"))
 

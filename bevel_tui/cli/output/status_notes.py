@@ -84,5 +84,5 @@ def _describe_node_losses(losses: Sequence[FatalLoss], *, wide: bool) -> str:
         return describe_losses(losses)
     shared = [loss for loss in losses if any(service.kind != "access" for service in loss.services)]
     if len(shared) > 1:
-        return f"{len(shared)} Kubernetes nodes are single points of failure; -o wide lists them"
+        return f"Single points of failure: {len(shared)} Kubernetes nodes; -o wide lists them"
     return "A Kubernetes node is a single point of failure; -o wide shows it" if shared else ""

@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING
 
 from bevel_tui.cli.output.addresses import name_target
 from bevel_tui.cli.output.changes import make_canvas
-from bevel_tui.cli.output.summary_causes import draw_causes
 from bevel_tui.cli.output.summary_details import print_details
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.reachability.ledger_probes import PRIVATE_TRANSACTION, TRANSACTION
@@ -22,7 +21,8 @@ from bevel_tui.records.events import RunFinished
 from bevel_tui.records.open_items import OpenAction
 from bevel_tui.text.display.state_labels import Line, plural
 from bevel_tui.text.display.text_width import Canvas, wrap_for_terminal
-from bevel_tui.views.board.deployment_result import build_result_board, judge_run
+from bevel_tui.views.board.brief_run_causes import draw_causes
+from bevel_tui.views.board.deployment_result import NODES, build_result_board, judge_run
 from bevel_tui.views.board.layout import draw_board, draw_verdict
 from bevel_tui.views.board.model import Board, BoardVerdict
 from bevel_tui.views.checks import choose_ledger_state, ledger
@@ -94,7 +94,7 @@ def write(
         printer.line("")
         printer.problem(from_run(finished))
     else:
-        _print_block(printer, draw_causes(view, make_canvas(printer)))
+        _print_block(printer, draw_causes(view, make_canvas(printer), has_check_warnings=False))
     _print_missing_records(printer, view)
     facts = [*_list_facts(view, finished, is_wide=is_wide), *files]
     _print_block(printer, [line for fact in facts for line in _wrap(printer, "  ", fact)])
@@ -125,6 +125,8 @@ def _draw_rows(printer: TextStream, board: Board, *, is_wide: bool) -> list[Line
         row for number, row in enumerate(board.rows) if is_wide or number < _MAX_ROWS or row.state not in ("ok", None)
     ]
     lines = draw_board(replace(board, rows=tuple(rows)), Canvas(sys.maxsize, unicode=printer.unicode)).lines
+    if any(mark.state == "unknown" for row in rows for mark in row.cells[NODES].marks):
+        lines.append((("  ? Not tested by this run; bevel-tui status tests them", "dim"),))
     omitted = len(board.rows) - len(rows)
     return [*lines, ((f"  and {omitted} more: bevel-tui report", "dim"),)] if omitted else lines
 

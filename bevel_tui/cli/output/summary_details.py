@@ -7,11 +7,11 @@ from dataclasses import replace
 
 from bevel_tui.cli.output.checks import format_check_counts, print_grid
 from bevel_tui.cli.output.ledger_line import print_ledger_line
-from bevel_tui.cli.output.summary_causes import explain_timeout
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import EndpointSummary, RunFinished
 from bevel_tui.text.display.state_labels import few, plural, word
 from bevel_tui.text.display.time_formats import duration
+from bevel_tui.views.board.brief_run_causes import explain_timeout
 from bevel_tui.views.deployment.address_access import describe_access
 from bevel_tui.views.deployment.endpoint_commands import name_endpoint
 from bevel_tui.views.deployment.run_problems import list_step_problems

@@ -155,12 +155,14 @@ def describe_next_failure(health: Health) -> str:
     """Say what one more failure would stop, counting only the nodes that do their share. Otherwise return ""."""
     counts = [count for count in health.quorums if count.service.kind == "consensus"]
     at_limit = [count.service for count in counts if _has_no_spare_voter(health, count)]
+    endorsers = _describe_last_endorsers(health)
     if not at_limit:
-        return _describe_last_endorsers(health)
+        return endorsers
     quorum = at_limit[0].quorum
     amount = "any" if quorum.needed == len(quorum.parts) else "one more"
     stopped = "the ledger" if len(at_limit) == len(counts) else join_names((one.name for one in at_limit), most=3)
-    return f"losing {amount} {next(quorum.list_nodes()).role} would stop {stopped}"
+    voters = f"losing {amount} {next(quorum.list_nodes()).role} would stop {stopped}"
+    return f"{voters}, and {endorsers}" if endorsers else voters
 
 
 def _has_no_spare_voter(health: Health, count: QuorumCount) -> bool:

@@ -16,7 +16,7 @@ from bevel_tui.diagnosis.relations.network_presence import (
 )
 from bevel_tui.records.checks import LINK_CHECK, CheckResult
 from bevel_tui.records.commands import bevel_tui_command
-from bevel_tui.records.findings import LINK_FINDING, FindingDraft
+from bevel_tui.records.findings import LINK_FINDING, Finding, FindingDraft
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
 from bevel_tui.text.display.time_formats import format_period
 from bevel_tui.text.enumerations import join_names
@@ -26,9 +26,19 @@ from bevel_tui.text.enumerations import join_names
 def report_recorded_links(snapshot: Snapshot) -> Iterator[FindingDraft]:
     """Report NET-LINK with the age of its test, unless the deployment has been finished from another machine since."""
     for network in snapshot.networks:
-        links = [one for one in snapshot.checks if one.id == LINK_CHECK and one.facts.get("network") == network.name]
+        links = _list_links(snapshot, network)
         if links and any(_is_unfinished(network, cluster) for cluster in snapshot.clusters):
             yield from (_report_fault(snapshot, network, group) for group in _group_by_fault(links))
+
+
+def list_recorded_directions(snapshot: Snapshot, network: NetworkFacts, finding: Finding) -> frozenset[tuple[str, str]]:
+    """Return the origin and the target of each link that a NET-LINK finding stands for."""
+    groups = (group for group in _group_by_fault(_list_links(snapshot, network)) if group[0].target == finding.name)
+    return frozenset((link.vantage, link.cluster) for group in groups for link in group)
+
+
+def _list_links(snapshot: Snapshot, network: NetworkFacts) -> list[CheckResult]:
+    return [one for one in snapshot.checks if one.id == LINK_CHECK and one.facts.get("network") == network.name]
 
 
 def _group_by_fault(links: Sequence[CheckResult]) -> Iterable[list[CheckResult]]:

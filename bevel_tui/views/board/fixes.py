@@ -15,6 +15,9 @@ from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.invocation import get_invocation
 from bevel_tui.records.snapshot import DeploymentForecast, Snapshot
 from bevel_tui.views.findings.finding_groups import describe_cause
+from bevel_tui.views.network_state import evaluate_networks
+
+_ALSO_RESUMES = "That also resumes the unfinished run with all of its changes, so fix the other causes first."
 
 
 class Fix(NamedTuple):
@@ -34,6 +37,8 @@ def list_fixes(snapshot: Snapshot, explanation: CauseList) -> list[Fix]:
     for number, cause in enumerate(explanation.causes, start=1):
         problem = describe_cause(explanation.diagnosis, cause.roots, is_brief=True)
         fixes.append(Fix((number,), problem.remedy, problem.command, problem.effect))
+        if cause.is_fault and _resumes_run(snapshot, explanation, cause):
+            fixes[-1] = fixes[-1]._replace(advice=f"{problem.remedy} {_ALSO_RESUMES}")
     forecast = find_forecast(snapshot, snapshot.networks[0].name) if len(snapshot.networks) == 1 else None
     deploy = _spell_deployment(snapshot, explanation) if forecast else ""
     if forecast and deploy:
@@ -42,6 +47,14 @@ def list_fixes(snapshot: Snapshot, explanation: CauseList) -> list[Fix]:
         for index in _select_undone(forecast, explanation.causes, deployed):
             fixes[index] = Fix(fixes[index].causes, "", deploy, effect)
     return _merge_equal_commands(fixes)
+
+
+def _resumes_run(snapshot: Snapshot, explanation: CauseList, cause: ExplainedCause) -> bool:
+    """Return whether a cause's own remedy deploys a stored preset that has not been applied in full."""
+    command = cause.repair.command
+    if command is None or command.subcommand != "deploy" or len(explanation.faults) < 2:
+        return False
+    return any(state.is_unfinished for state in evaluate_networks(snapshot, explanation.diagnosis).values())
 
 
 def _spell_deployment(snapshot: Snapshot, explanation: CauseList) -> str:

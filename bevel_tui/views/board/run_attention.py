@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
-from bevel_tui.text.display.state_labels import Line, style
+from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas, wrap
+from bevel_tui.views.board.brief_run_causes import draw_causes
 from bevel_tui.views.board.run_activity import draw_slow_step
-from bevel_tui.views.board.run_causes import RunCause, list_run_causes
+from bevel_tui.views.board.run_causes import list_run_causes
 from bevel_tui.views.checks import choose_ledger_state, ledger
-from bevel_tui.views.deployment.run_problems import TALL, draw_open_records
+from bevel_tui.views.deployment.run_problems import draw_open_records
 from bevel_tui.views.deployment.run_progress import draw_bar
 from bevel_tui.views.deployment.run_stalls import draw_unexplained_stalls
 from bevel_tui.views.deployment.step_names import qualify_step_name
-from bevel_tui.views.findings.problems import draw_problem
 from bevel_tui.views.run_parts import BAD
 from bevel_tui.views.state import RunView
 
@@ -30,14 +28,11 @@ def draw_progress(view: RunView, now: float, canvas: Canvas) -> list[Line]:
 def draw_action_items(view: RunView, canvas: Canvas, now: float = 0.0) -> list[Line]:
     """Draw each cause, the DNS records to create, and a failed step's log. Return no lines if all is well."""
     causes = list_run_causes(view)
-    has_evidence = len(causes) == 1 and canvas.height > TALL
-    lines = _draw_impact(view, canvas)
-    for cause in causes:
-        lines += _draw_cause(cause, canvas, has_evidence=has_evidence)
+    lines = [*_draw_impact(view, canvas), *draw_causes(view, canvas)]
     lines += draw_open_records(view, canvas, now)
     if all(cause.problem.severity != "error" for cause in causes):
         return lines + draw_unexplained_stalls(view, canvas, now)
-    return lines + _draw_failed_log(view, canvas, "\n".join(causes[0].problem.evidence) if has_evidence else "")
+    return lines + _draw_failed_log(view, canvas)
 
 
 def _draw_impact(view: RunView, canvas: Canvas) -> list[Line]:
@@ -48,18 +43,10 @@ def _draw_impact(view: RunView, canvas: Canvas) -> list[Line]:
     return wrap(canvas, canvas.sign(choose_ledger_state(line)), f"Ledger {line.summary}")
 
 
-def _draw_cause(cause: RunCause, canvas: Canvas, *, has_evidence: bool) -> list[Line]:
-    """Draw a problem with its number after its symbol. Its code is left to the step's details."""
-    number = f"{cause.number}  " if cause.number else ""
-    inner = Canvas(canvas.width - len(number), unicode=canvas.unicode)
-    (sign, *first), *rest = draw_problem(replace(cause.problem, code=""), inner, evidence=has_evidence)
-    return [(sign, (number, style(cause.problem.severity)), *first), *(((" " * len(number), ""), *one) for one in rest)]
-
-
-def _draw_failed_log(view: RunView, canvas: Canvas, evidence: str) -> list[Line]:
-    """Draw the end of the first failed step's log, without the lines that the `evidence` has quoted."""
+def _draw_failed_log(view: RunView, canvas: Canvas) -> list[Line]:
+    """Draw the end of the first failed step's log."""
     for step in view.list_steps(*BAD):
-        texts = [line.text for line in step.logs if line.text.strip() not in evidence]
+        texts = [line.text for line in step.logs]
         if texts:
             title = canvas.fit((f"  Log of {qualify_step_name(step)}", "bold"))
             return [(), title, *(canvas.fit((f"  {text}", "dim")) for text in texts[-_MAX_LOG_LINES:])]

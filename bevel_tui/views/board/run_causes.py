@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import NamedTuple
 
 from bevel_tui.records.checks import CheckResult, split_target
@@ -37,6 +38,7 @@ def list_run_causes(view: RunView) -> list[RunCause]:
     for problem in list_run_problems(view):
         steps = [step for step, own in of_steps if (own.code, own.cause) == (problem.code, problem.cause)]
         placed.append((problem, {place for step in steps for place in _locate_problem(view, step, problem)}))
+    placed = _merge_blocked_links(placed)
     of_checks = [problem for _, problem in list_failed_checks(view)]
     failed = [check for check in view.checks if check.status == "failed" and check.id != "ledger-works"]
     failed += (attempt.result for attempt in view.list_failing_links())
@@ -45,6 +47,23 @@ def list_run_causes(view: RunView) -> list[RunCause]:
         placed.append((problem, {_locate_check(view, check) for own, check in explained if own is problem}))
     numbers = iter(range(1, len(placed) + 1))
     return [RunCause(next(numbers) if places else 0, problem, frozenset(places)) for problem, places in placed]
+
+
+def _merge_blocked_links(placed: Sequence[tuple[Problem, set[RunPlace]]]) -> list[tuple[Problem, set[RunPlace]]]:
+    """Make one cause of the links that stop at the same hop, as they do in both directions at one cluster's firewall."""
+    groups: dict[object, tuple[Problem, set[RunPlace]]] = {}
+    for index, (problem, places) in enumerate(placed):
+        key = (problem.severity, problem.trace.stops_at) if problem.code == LINK_FINDING and problem.trace else index
+        if key not in groups:
+            groups[key] = (problem, places)
+            continue
+        first, known = groups[key]
+        remedy = first.remedy if problem.remedy in first.remedy else f"{first.remedy}\n{problem.remedy}"
+        groups[key] = (
+            replace(first, cause=f"{first.cause} {problem.cause}", remedy=remedy, trace=None),
+            known | places,
+        )
+    return list(groups.values())
 
 
 def _locate_problem(view: RunView, step: StepView, problem: Problem) -> Iterator[RunPlace]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
 from bevel_tui.records.checks import CheckResult
@@ -80,10 +81,11 @@ def suggest_for_open_items(
         return {}
     back_up = options.for_running("backup")
     dashboard = options.for_running("dashboard")
+    file = preset if preset and Path(preset).is_file() else "your preset"  # a shipped one cannot be edited
     return {
         "back-up": NextStep("", f"{back_up} --new-key backup-key.txt"),
         "back-up-volumes": NextStep("Save its data: ", f"{back_up} --volumes copy --new-key volumes-key.txt"),
-        "restrict": NextStep(f"Set `exposure` in {preset or 'the preset'}", ""),
+        "restrict": NextStep(f"Set `exposure` in {file}", ""),
         "spread": NextStep("To add nodes elsewhere, press E in ", dashboard),
     }
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 
-from bevel_tui.diagnosis.explanation.finding_subject import name_cause
+from bevel_tui.diagnosis.explanation.finding_subject import locate_subject, name_cause, name_subject
 from bevel_tui.diagnosis.explanation.model import ExplainedCause
 from bevel_tui.diagnosis.rules.manual_changes import describe_provenance
 from bevel_tui.records.snapshot import Snapshot
@@ -30,7 +30,8 @@ def shorten_cause(snapshot: Snapshot, cause: ExplainedCause, *, unicode: bool = 
         headline = f"{headline.removesuffix('.')} {describe_provenance(scaling, cluster.now)}".rstrip() + "."
     if not facts.change:
         return [_cut(headline, _MAX_LINES, unicode=unicode)]
-    named_change = f"{finding.kind} {finding.name} was changed: {facts.change}"
+    subject = name_subject(finding) if facts.symptom else locate_subject(finding)  # a symptom names its place
+    named_change = f"{subject} was changed: {facts.change}"
     if not facts.symptom and _count_lines(headline) + _count_lines(facts.change) > _MAX_LINES:
         return [_cut(named_change, _MAX_LINES, unicode=unicode)]
     headline = _cut(headline, _MAX_LINES - 1, unicode=unicode)

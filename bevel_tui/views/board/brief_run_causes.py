@@ -1,4 +1,4 @@
-"""Draw why a run has not succeeded: each cause in at most three lines, followed by the fixes."""
+"""Draw what holds up a run, or why it has not succeeded: each cause in at most three lines, followed by the fixes."""
 
 from __future__ import annotations
 
@@ -33,11 +33,11 @@ def explain_timeout(view: RunView, problem: Problem) -> Problem:
     return replace(problem, cause=cause, remedy=remedy, code=str(Code.TIMEOUT))
 
 
-def draw_causes(view: RunView, canvas: Canvas) -> list[Line]:
+def draw_causes(view: RunView, canvas: Canvas, *, has_check_warnings: bool = True) -> list[Line]:
     """Draw the causes with their numbers on the board. Those with the same words are drawn once."""
     of_checks = [problem for _, problem in list_failed_checks(view)]
-    # The warnings of checks are listed with the other risks.
-    causes = [one for one in list_run_causes(view) if one.problem.severity == "error" or one.problem not in of_checks]
+    omitted = [] if has_check_warnings else [problem for problem in of_checks if problem.severity != "error"]
+    causes = [one for one in list_run_causes(view) if one.problem not in omitted]
     spare_numbers = count(1 + max((one.number for one in causes), default=0))
     groups: dict[tuple[str, str], tuple[Problem, list[int]]] = {}
     for number, problem, _ in causes:
