@@ -173,7 +173,9 @@ def test_of_twenty_organizations_only_the_faulty_one_keeps_its_row():
 def test_each_of_several_networks_has_its_own_verdict():
     snapshot = replace(two_networks(), checks=sample_snapshots.healthy().checks)
     verdicts = re.findall(
-        r"^(\S \S+) .* (\w+) · (?:Besu|Fabric)", run(print_status, snapshot, api.diagnose(snapshot)), re.MULTILINE
+        r"^(\S \S+) .* (\w+) · simulated · (?:Besu|Fabric)",
+        run(print_status, snapshot, api.diagnose(snapshot)),
+        re.MULTILINE,
     )
     assert verdicts == [("✓ besu-two-clusters", "Healthy"), ("? other", "Unknown")]
 

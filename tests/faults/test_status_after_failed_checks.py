@@ -16,7 +16,7 @@ def test_status_mentions_failed_checks_until_they_pass(tmp_path):
     async def deploy_twice():
         async with start_clusters(tmp_path, "gateway") as user:
             target = f"--preset {user.preset} --kubeconfig {user.sandbox.kubeconfig}"
-            name = api.load(user.preset).name
+            name = api.load(str(user.preset)).name
             command = f"bevel-tui deploy {name} --kubeconfig {user.sandbox.kubeconfig}"
             advice = f"The last deployment's checks failed. To repeat them: {command}"
             results = []

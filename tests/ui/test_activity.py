@@ -32,7 +32,7 @@ AWAITING_HANDLERS = {
     "action_remove action_spread action_tab on_mount on_tab_chosen",
     "review": "action_more",
     "start": "on_unmount",
-    "step": "action_more on_click on_form_accepted",
+    "step_screen": "action_more on_click on_form_accepted",
 }
 
 

@@ -65,9 +65,9 @@ def start_to_review(screen: Terminal) -> None:
 def break_and_repair(screen: Terminal) -> None:
     """What the screen of a finished rehearsal offers to practise."""
     screen.keys("X")
-    screen.wait("Dashboard", "HELM-GONE")
+    screen.wait("Dashboard", "Service besu-node-validator-carrier-2 is missing")
     screen.keys("1", "Enter")
-    screen.wait("Finding", "a Actions")
+    screen.wait("Finding", "HELM-GONE", "a Actions")
     screen.keys("a")
     screen.wait("Repair release carrier/validator-carrier-2?")
     screen.keys("d")

@@ -94,7 +94,7 @@ def write(
         printer.line("")
         printer.problem(from_run(finished))
     else:
-        _print_block(printer, draw_causes(view, make_canvas(printer), has_check_warnings=False))
+        _print_block(printer, draw_causes(view, make_canvas(printer), is_summary=True))
     _print_missing_records(printer, view)
     facts = [*_list_facts(view, finished, is_wide=is_wide), *files]
     _print_block(printer, [line for fact in facts for line in _wrap(printer, "  ", fact)])

@@ -33,15 +33,19 @@ def explain_timeout(view: RunView, problem: Problem) -> Problem:
     return replace(problem, cause=cause, remedy=remedy, code=str(Code.TIMEOUT))
 
 
-def draw_causes(view: RunView, canvas: Canvas, *, has_check_warnings: bool = True) -> list[Line]:
-    """Draw the causes with their numbers on the board. Those with the same words are drawn once."""
+def draw_causes(view: RunView, canvas: Canvas, *, is_summary: bool = False) -> list[Line]:
+    """Draw the causes with their numbers on the board. Those with the same words are drawn once.
+
+    A summary adds their codes, because no step's details can be opened any more. It lists the checks' warnings elsewhere.
+    """
     of_checks = [problem for _, problem in list_failed_checks(view)]
-    omitted = [] if has_check_warnings else [problem for problem in of_checks if problem.severity != "error"]
+    omitted = [problem for problem in of_checks if is_summary and problem.severity != "error"]
     causes = [one for one in list_run_causes(view) if one.problem not in omitted]
     spare_numbers = count(1 + max((one.number for one in causes), default=0))
     groups: dict[tuple[str, str], tuple[Problem, list[int]]] = {}
     for number, problem, _ in causes:
-        group = groups.setdefault((problem.cause, problem.remedy), (explain_timeout(view, problem), []))
+        shown = explain_timeout(view, problem) if is_summary else replace(problem, code="")
+        group = groups.setdefault((problem.cause, problem.remedy), (shown, []))
         group[1].append(number or next(spare_numbers))
     lines = [line for problem, numbers in groups.values() for line in _draw_cause(problem, numbers, canvas)]
     if hidden := sum(one.severity == "error" and (one.cause, one.remedy) not in groups for one in of_checks):

@@ -81,7 +81,7 @@ def suggest_for_open_items(
         return {}
     back_up = options.for_running("backup")
     dashboard = options.for_running("dashboard")
-    file = preset if preset and Path(preset).is_file() else "your preset"  # a shipped one cannot be edited
+    file = preset if preset and Path(preset).suffix else "your preset"  # a shipped one has a name, and no file to edit
     return {
         "back-up": NextStep("", f"{back_up} --new-key backup-key.txt"),
         "back-up-volumes": NextStep("Save its data: ", f"{back_up} --volumes copy --new-key volumes-key.txt"),
