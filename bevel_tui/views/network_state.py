@@ -212,7 +212,7 @@ def _evaluate_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bo
         return _REMOVED if was_seen else NetworkState("absent", f"No part of network {network.name} is installed")
     health = evaluate_health(snapshot, network)
     has_pending_releases = _has_pending_releases(snapshot, diagnosis, health)
-    was_cut_short = _was_cut_short(snapshot, network)
+    was_cut_short = has_unfinished_run(snapshot, network)
     if has_pending_releases or was_cut_short:
         domains = _list_manual_domains(network, {one.cluster for one in diagnosis.findings if one.code == "DNS-RECORD"})
         if domains:
@@ -248,7 +248,7 @@ def _describe_unfinished(health: Health) -> NetworkState:
     return NetworkState("unfinished", "The last deployment is incomplete", reason)
 
 
-def _was_cut_short(snapshot: Snapshot, network: NetworkFacts) -> bool:
+def has_unfinished_run(snapshot: Snapshot, network: NetworkFacts) -> bool:
     """Return whether the last run started to change the network but has not finished its final checks."""
     return _has_mark(snapshot, network, OWED)
 
@@ -309,7 +309,7 @@ def _list_clusters_awaiting_dns(snapshot: Snapshot, network: NetworkFacts) -> se
 
     A name that does not resolve here may be in a private zone, so it only counts until the run gets past its DNS step.
     """
-    if not _was_cut_short(snapshot, network):
+    if not has_unfinished_run(snapshot, network):
         return set()
     installed = {step.id for _, cluster, step in list_observed_steps(snapshot) if is_installed(cluster, step)}
     finished = _find_needed(network, installed)

@@ -19,6 +19,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.save import dump
 from bevel_tui.plan.network_facts import build_network_facts
+from bevel_tui.records.invocation import Invocation, set_invocation
 from bevel_tui.text.display.state_labels import strip_styles
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.board.doubts import explain_doubts
@@ -178,6 +179,16 @@ def test_each_of_several_networks_has_its_own_verdict():
         re.MULTILINE,
     )
     assert verdicts == [("✓ besu-two-clusters", "Healthy"), ("? other", "Unknown")]
+
+
+def test_a_stopped_network_is_resumed_without_the_edits_in_a_file():
+    snapshot = sample_snapshots.stopped()
+    set_invocation(Invocation("status", preset="edited.yaml", network="besu-two-clusters"))
+    try:
+        lines = run(print_status, snapshot, api.diagnose(snapshot)).splitlines()
+    finally:
+        set_invocation(None)
+    assert "To resume it: bevel-tui deploy besu-two-clusters" in lines
 
 
 def observe_consortium():

@@ -51,4 +51,5 @@ def test_a_healthy_status_takes_9_lines_and_one_with_two_causes_16(tmp_path, mon
     assert re.findall(r"^✗ (\d)", broken, re.MULTILINE) == ["1", "2"], broken
     assert count_lines(broken) <= 16 and "\nFix  bevel-tui deploy trade\n" in broken, broken
     assert "scaled to 0 with kubectl, a moment ago." in broken and "Changed manually" not in broken, broken
+    assert "would stop endorsement on channel orders" in " ".join(broken.split()), broken
     assert re.search(r"north +bank .* ✗ \d +● +can write", broken), broken

@@ -109,6 +109,13 @@ def test_an_inactive_voter_is_a_risk_even_if_it_cannot_be_named():
     assert describe_next_failure(health) == "losing one more orderer would stop the ledger"
 
 
+def test_the_last_endorsers_are_named_beside_the_last_orderers():
+    assert describe_next_failure(read_health(break_nodes({ORDERER: FROZEN, PEER: FROZEN}))) == (
+        "losing one more orderer would stop the ledger, "
+        "and losing bank/peer0 or maker/peer0 would stop chaincode assets on channel allchannel"
+    )
+
+
 def test_two_of_two_validators_are_a_risk():
     network = describe_network("besu", ("bank", "east", 1, 0), ("fund", "west", 1, 0))
     snapshot = take_snapshot(network, besu_pages(per_cluster(1, 1), per_cluster(1, 1)))

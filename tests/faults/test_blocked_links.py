@@ -88,11 +88,12 @@ def test_other_domains_need_no_consent_after_a_hold(tmp_path, network, fields):
             held = await user.follow_deployment(budgets=SHORT_HOLD)
             check = await user.run("check -o json")
             diagnosis = await user.run("diagnose -o json")
+            status = await user.run("status")
             await open_firewall()
             user.edit_preset(clusters=clusters)
-            return held, check, diagnosis, await user.deploy()
+            return held, check, diagnosis, status, await user.deploy()
 
-    held, check, diagnosis, renamed = run_in_virtual_time(give_up_and_rename())
+    held, check, diagnosis, status, renamed = run_in_virtual_time(give_up_and_rename())
     assert (held[-1].exit_code, list_ledger_charts(held)) == (ExitCode.FAILED, set())
     assert held[-1].error.startswith("west/links: Pods in west cannot reach east")
 
@@ -103,6 +104,8 @@ def test_other_domains_need_no_consent_after_a_hold(tmp_path, network, fields):
     assert {failure for failure in failures if not failure[0].startswith("ledger-")} == {("link-blocked", "west")}
     roots = [one for one in json.loads(diagnosis.output)["findings"] if one["caused_by"] is None]
     assert [(one["code"], one["name"]) for one in roots] == [("NET-LINK", "west -> east")]
+    titles, east, west = status.output.split("\n\n")[1].splitlines()
+    assert "✗" not in east and west.count("✗") == 1 and west.index("✗") == titles.index("LINKS"), status.output
     assert renamed.code == ExitCode.OK, renamed.output
 
 

@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -71,6 +72,21 @@ async def test_a_healthy_network_is_not_forecast(deployed, monkeypatch):
     await user.expect_healthy()
     await user.run(CHANGE_IMAGE)
     assert (await user.look(60)).severity == "warning"
+
+
+@with_deployed_copy(FABRIC)
+async def test_a_deployment_that_resumes_a_failed_change_says_so(deployed):
+    user = User(deployed, "bevel-west", "carrier-net")
+    user.world.unpullable.add("*:2.5.99")
+    user.edit_preset({"platform.version": "2.5.99"})
+    options = replace(user.options, timeout=90)
+    assert [event async for event in api.deploy(user.network, options)][-1].exit_code
+    await user.run("k delete statefulset fabric-peernode-peer0")
+    await user.look(30)
+    (fix,) = (fix for fix in user.list_fixes() if fix.advice.startswith("Deploy again to recreate"))
+    assert fix.advice.endswith(
+        "That also resumes the unfinished run with all of its changes, so fix the other causes first."
+    )
 
 
 async def lack_charts(*_):

@@ -178,11 +178,14 @@ def _has_no_spare_voter(health: Health, count: QuorumCount) -> bool:
 
 def _describe_last_endorsers(health: Health) -> str:
     """Name the peers that a contract depends on only because other endorsers have stopped."""
-    for count in health.quorums if health.answer == "yes" else ():
+    counts = [count for count in health.quorums if count.service.kind == "endorsement"]
+    # Without a chaincode in the preset, the channel's default policy stands for those that others deploy.
+    counts = [count for count in counts if count.service.contract] or counts
+    for count in counts if health.answer == "yes" else ():
         quorum = count.service.quorum
         planned = set(quorum.list_nodes())
         remaining = list_contributors(health, count)
-        if not count.service.contract or remaining == planned or not quorum.is_met(remaining):
+        if remaining == planned or not quorum.is_met(remaining):
             continue
         spare = [node for node in remaining if node.role == "peer" and quorum.is_met(planned - {node})]
         needed = sorted(str(node) for node in spare if not quorum.is_met(remaining - {node}))

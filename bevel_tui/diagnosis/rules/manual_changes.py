@@ -145,18 +145,23 @@ def describe_provenance(change: ChangedObject, now: float) -> str:
     return ", ".join(filter(None, (f"with {change.by}" if change.by else "", _describe_age(now, change.when))))
 
 
-def summarize_changes(snapshot: Snapshot, reported: Sequence[ChangedObject | None] = ()) -> str:
-    """Summarize the manual changes to the ledger and to objects in one line, apart from the `reported` ones.
+def summarize_changes(snapshot: Snapshot, *, has_causes: bool = False) -> str:
+    """Summarize the manual changes to the ledger and to objects in one line. It is empty if there are none.
 
-    It is empty if nothing else was changed.
+    `has_causes` means that the findings are shown too, which have the objects that were deleted or scaled to 0.
     """
-    return "; ".join(filter(None, (summarize_differences(snapshot), _summarize_objects(snapshot, reported))))
+    return "; ".join(
+        filter(None, (summarize_differences(snapshot), _summarize_objects(snapshot, has_causes=has_causes)))
+    )
 
 
-def _summarize_objects(snapshot: Snapshot, reported: Sequence[ChangedObject | None]) -> str:
+def _summarize_objects(snapshot: Snapshot, *, has_causes: bool) -> str:
     """Describe the most recent change to an object, and count the others."""
     changes = [
-        (cluster, change) for cluster in snapshot.clusters for change in cluster.changed if change not in reported
+        (cluster, change)
+        for cluster in snapshot.clusters
+        for change in cluster.changed
+        if not (has_causes and _has_own_rule(cluster, change))
     ]
     if not changes:
         return ""

@@ -15,7 +15,7 @@ from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.invocation import get_invocation
 from bevel_tui.records.snapshot import DeploymentForecast, Snapshot
 from bevel_tui.views.findings.finding_groups import describe_cause
-from bevel_tui.views.network_state import evaluate_networks
+from bevel_tui.views.network_state import has_unfinished_run
 
 _ALSO_RESUMES = "That also resumes the unfinished run with all of its changes, so fix the other causes first."
 
@@ -54,7 +54,7 @@ def _resumes_run(snapshot: Snapshot, explanation: CauseList, cause: ExplainedCau
     command = cause.repair.command
     if command is None or command.subcommand != "deploy" or len(explanation.faults) < 2:
         return False
-    return any(state.is_unfinished for state in evaluate_networks(snapshot, explanation.diagnosis).values())
+    return any(has_unfinished_run(snapshot, network) for network in snapshot.networks)
 
 
 def _spell_deployment(snapshot: Snapshot, explanation: CauseList) -> str:

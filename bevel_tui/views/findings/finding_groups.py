@@ -68,8 +68,8 @@ def describe_harmless_changes(snapshot: Snapshot, diagnosis: Diagnosis) -> str:
     """Return a clause that summarizes the manual changes, or "" if one of them is already reported as a root cause."""
     is_reported = any(root.code in ("CHANGED", LEDGER_CHANGED, LEDGER_SETTING) for root in diagnosis.roots)
     is_in_table = any(row.source in ("release", "genesis") for root in diagnosis.roots for row in root.differences)
-    reported = [find_scaling(snapshot, root) for root in diagnosis.roots]
-    return "" if is_reported or is_in_table else summarize_changes(snapshot, reported)
+    has_causes = any(finding.code in ("WL-ZERO", "HELM-GONE") for finding in diagnosis.findings)
+    return "" if is_reported or is_in_table else summarize_changes(snapshot, has_causes=has_causes)
 
 
 def find_scaling(snapshot: Snapshot, root: Finding) -> ChangedObject | None:
