@@ -101,7 +101,7 @@ def test_wheel_deploys_from_an_empty_environment(wheel: Path, python: str, tool:
     assert "releases" in run(programs / "bevel-tui", "plan", "--preset", "besu-two-clusters")
     home = {"HOME": str(tmp_path), "XDG_STATE_HOME": str(tmp_path / "state")}
     made = run(programs / "bevel-tui", "--preset", "besu-one-cluster", "--sandbox", "--speed", "20", **home)
-    assert "simulated" in made
+    assert "Simulated clusters" in made
 
 
 def caches() -> dict[str, str]:
