@@ -115,8 +115,7 @@ async def _run_deployment(preset: str, options: DeployArguments, given_options: 
             async with _open_clusters(network, options, run_options.kubeconfig) as (network, kubeconfig):
                 run_options = replace(run_options, kubeconfig=kubeconfig)
                 events = _deploy_in_started_clusters(network, run_options, cancel, start_clusters)
-                others = {one.name: one.cluster for one in network.organizations if not one.managed}
-                code, view = await show_run(events, options.output, options.color, others)
+                code, view = await show_run(events, options.output, options.color, network)
     if options.output == "jsonl":  # JSONL output covers exactly one run
         return code
     if needs_new_consent(view):

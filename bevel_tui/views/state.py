@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import field
+from typing import TYPE_CHECKING
 
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.records import events
@@ -27,6 +28,9 @@ from bevel_tui.views.run_parts import (
     StepView,
     describe_purpose,
 )
+
+if TYPE_CHECKING:
+    from bevel_tui.records.network import Network
 
 #: extra seconds by which any step may overrun its estimate before the remaining time is considered unknown
 _GRACE_SECONDS = 30.0
@@ -63,6 +67,8 @@ class RunView:
     finished: events.RunFinished | None = None
     #: whether `destroy` only stops the network
     keeps_data: bool = False
+    #: the cluster of each organization that another operator runs, which the events don't tell; see `add_operators`
+    others: dict[str, str] = field(default_factory=dict, kw_only=True)
     #: what a deployment set out to change
     changes: tuple[ChangeRow, ...] = field(default=(), kw_only=True)
     #: the number of steps for each (cluster, label), and the total number of steps when that was last counted
@@ -194,8 +200,22 @@ class RunView:
         return [finding for step in steps for finding in step.findings if finding.severity == "error"]
 
     def list_stalled_steps(self) -> list[StepView]:
-        """Return the running steps that make no progress. A link step's warning holds nothing up."""
-        return [step for step in self.list_steps("running") if step.stall is not None and step.kind != "links"]
+        """Return the running steps that make no progress. Neither a link test nor a wait for a bundle counts."""
+        steps = [step for step in self.list_steps("running") if step.stall is not None and step.kind != "links"]
+        return [step for step in steps if not self.find_operator(step)]
+
+    def add_operators(self, network: Network | None) -> None:
+        """Record which organizations other operators run."""
+        self.others = {one.name: one.cluster for one in network.organizations if not one.managed} if network else {}
+
+    def find_operator(self, step: StepView) -> str:
+        """Return whose bundle a step needs, or "" if this run performs the step itself."""
+        if step.organization is not None or not self.others:
+            return step.organization if step.organization in self.others else ""
+        residents = filter(None, self.clusters[step.cluster].organizations)
+        if any(name not in self.others for name in residents):
+            return ""
+        return next((name for name, cluster in self.others.items() if cluster == step.cluster), "")
 
     @property
     def endpoints(self) -> tuple[events.EndpointSummary, ...]:

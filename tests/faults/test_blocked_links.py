@@ -7,6 +7,7 @@ import json
 import pytest
 import yaml
 
+from bevel_tui import api
 from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl
 from bevel_tui.records.errors import ExitCode
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
@@ -89,6 +90,9 @@ def test_other_domains_need_no_consent_after_a_hold(tmp_path, network, fields):
             check = await user.run("check -o json")
             diagnosis = await user.run("diagnose -o json")
             status = await user.run("status")
+            async with api.watch([api.load(str(user.preset))], kubeconfig=str(user.sandbox.kubeconfig)) as watching:
+                await watching.probe()
+                assert [root.code for root in api.diagnose(watching.now()).roots] == ["NET-LINK"]
             await open_firewall()
             user.edit_preset(clusters=clusters)
             return held, check, diagnosis, status, await user.deploy()

@@ -6,7 +6,7 @@ import asyncio
 import os
 import shutil
 import sys
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -16,6 +16,7 @@ from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.records.events import AnyEvent
+    from bevel_tui.records.network import Network
     from bevel_tui.views.deployment.next_steps import NextStep
     from bevel_tui.views.state import RunView
 
@@ -35,9 +36,9 @@ def suggest_path_export() -> tuple[NextStep, ...]:
 
 
 async def show_run(
-    events: AsyncIterator[AnyEvent], output: str, color: str, others: Mapping[str, str] | None = None
+    events: AsyncIterator[AnyEvent], output: str, color: str, network: Network | None = None
 ) -> tuple[int, RunView]:
-    """Show a run and save its report. `others` has the cluster of each organization that another operator runs."""
+    """Show a run and save its report. For `network`, see `choose`."""
     from bevel_tui.cli.output.choose_renderer import choose
     from bevel_tui.cli.output.renderer import render
     from bevel_tui.views.report.saved_runs import save
@@ -50,7 +51,7 @@ async def show_run(
             view.apply(event)
             yield event
 
-    finished = await render(choose(output, colour=color, others=others), track_events())
+    finished = await render(choose(output, colour=color, network=network), track_events())
     await asyncio.to_thread(save, view, print_warning)
     return finished.exit_code, view
 

@@ -11,18 +11,19 @@ from bevel_tui.cli.output.text_stream import TextStream, is_dumb, is_terminal, w
 
 if TYPE_CHECKING:  # this imports the events, which `results` does not need
     from bevel_tui.cli.output.renderer import Renderer
+    from bevel_tui.records.network import Network
 
 
 def choose(
     output: str = "text",
     *,
     colour: str = "auto",
-    others: Mapping[str, str] | None = None,
+    network: Network | None = None,
     stdout: TextIO | None = None,
     stderr: TextIO | None = None,
     environ: Mapping[str, str] | None = None,
 ) -> Renderer:
-    """Return the renderer for ``-o text|wide|plain|jsonl``. For `others`, see `LineRenderer`.
+    """Return the renderer for ``-o text|wide|plain|jsonl``. The `network` orders the rows, and names other operators.
 
     The live view requires both stdout and stderr to be terminals that support cursor movement. Progress goes to stderr,
     and JSON lines go to stdout. NO_COLOR only disables colors.
@@ -49,10 +50,10 @@ def choose(
             highlight=False,
             _environ={**size, "TERM": env.get("TERM", "")},
         )
-        return LiveView(console, unicode=TextStream(err).unicode)
+        return LiveView(console, unicode=TextStream(err).unicode, network=network)
     from bevel_tui.cli.output.lines import LineRenderer
 
-    return LineRenderer(err, colour=coloured, is_brief=output not in ("plain", "wide"), others=others)
+    return LineRenderer(err, colour=coloured, is_brief=output not in ("plain", "wide"), network=network)
 
 
 def results(

@@ -7,7 +7,7 @@ printed during long silences, because CI systems kill jobs that produce no outpu
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from datetime import tzinfo
 from typing import TextIO
 
@@ -16,11 +16,13 @@ from bevel_tui.cli.output.renderer import Renderer
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records import events
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command, next_command
+from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command
+from bevel_tui.records.network import Network
 from bevel_tui.text.display.state_labels import Span, few, plural, strip_styles, style, word
 from bevel_tui.text.display.time_formats import duration, time_of_day
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import about
+from bevel_tui.views.deployment.bundle_waits import describe_bundle_wait, list_bundle_waits
 from bevel_tui.views.deployment.run_problems import list_wrong_records
 from bevel_tui.views.deployment.run_results import ADDRESS_DOUBTED, merge_shared_notices
 from bevel_tui.views.deployment.run_stalls import HOLD_NOTE, IGNORE_OPTION
@@ -48,8 +50,7 @@ _RUN = ("run", "bold")
 class LineRenderer(Renderer):
     """Prints events to `stderr`, with timestamps in the time zone `zone` (by default, local time).
 
-    With `is_brief`, a deployment omits its routine. `others` has the cluster of each organization that another operator
-    runs, whose steps wait for that operator's bundle.
+    With `is_brief`, a deployment omits its routine. The `network` tells which steps wait for another operator's bundle.
     """
 
     def __init__(
@@ -59,18 +60,18 @@ class LineRenderer(Renderer):
         colour: bool = False,
         zone: tzinfo | None = None,
         is_brief: bool = False,
-        others: Mapping[str, str] | None = None,
+        network: Network | None = None,
     ) -> None:
         self._is_brief = is_brief
         self._omits_routine = False
         self._is_first_deployment = False
-        self._others = others or {}
         self._printed_bundles: dict[str, set[str]] = {}
         #: warnings that are held back for a moment, because other clusters may have the same
         self._warnings: list[events.Notice] = []
         self._printer = TextStream(stderr, colour)
         self._zone = zone
         self.view = RunView()
+        self.view.add_operators(network)
         self._width = 0
         self._last_output_time = 0.0
         self._printed_waits: dict[str, tuple[float, tuple[str, ...]]] = {}
@@ -125,7 +126,7 @@ class LineRenderer(Renderer):
         match event:
             case events.StepStarted():
                 is_new = event.release and not self.view.steps[event.step].existed and not self._is_first_deployment
-                return event.attempt == 1 and not (is_new and not self._find_operator(self.view.steps[event.step]))
+                return event.attempt == 1 and not (is_new and not self.view.find_operator(self.view.steps[event.step]))
             case events.StepFinished():
                 return self._is_routine_end(event)
             case events.ReleaseApplied() | events.HandoffMoved():
@@ -146,11 +147,11 @@ class LineRenderer(Renderer):
     def _is_routine_end(self, event: events.StepFinished) -> bool:
         step = self.view.steps[event.step]
         if step.state not in DONE:
-            return event.outcome == "skipped" and bool(self._find_operator(step))
+            return event.outcome == "skipped" and bool(self.view.find_operator(step))
         if step.id in self._printed_waits or self._has_recovered(step):
             return False
         is_minor = not step.is_node if self._is_first_deployment else step.kind == "check"
-        return is_minor or event.outcome == "unchanged" or bool(self._find_operator(step))
+        return is_minor or event.outcome == "unchanged" or bool(self.view.find_operator(step))
 
     def _has_recovered(self, step: StepView) -> bool:
         """Return whether a step's success ends its printed problems. A link test also ends if a link stays blocked."""
@@ -158,17 +159,8 @@ class LineRenderer(Renderer):
 
     def _find_finished_operator(self, event: events.StepFinished) -> str:
         """Return the operator whose last awaited bundle the event confirms, or ""."""
-        operator = self._find_operator(self.view.steps[event.step])
-        return "" if operator in map(self._find_operator, self.view.list_steps("running")) else operator
-
-    def _find_operator(self, step: StepView) -> str:
-        """Return whose bundle a step needs, or "" if this run performs the step itself."""
-        if step.organization is not None:
-            return step.organization if step.organization in self._others else ""
-        residents = filter(None, self.view.clusters[step.cluster].organizations)
-        if any(name not in self._others for name in residents):
-            return ""
-        return next((name for name, cluster in self._others.items() if cluster == step.cluster), "")
+        operator = self.view.find_operator(self.view.steps[event.step])
+        return "" if operator in map(self.view.find_operator, self.view.list_steps("running")) else operator
 
     def tick(self, now: float) -> None:
         """Print any rate-limited lines that are now due, and a heartbeat if needed."""
@@ -184,7 +176,7 @@ class LineRenderer(Renderer):
             self._print_line(now, "", ("still", ""), text)
 
     def _describe_wait(self, step: StepView) -> str:
-        if self._omits_routine and (operator := self._find_operator(step)):
+        if self._omits_routine and (operator := self.view.find_operator(step)):
             return f"waiting for a bundle from {operator}"
         return f"{self.view.name(step)}: {few(step.waiting_for) or 'in progress'}"
 
@@ -240,9 +232,10 @@ class LineRenderer(Renderer):
         self._report(event, (verb, ""), text)
 
     def _print_waits(self, now: float) -> None:
+        if self._omits_routine:
+            self._print_bundle_waits(now)
         for step in self.view.list_steps("running"):
-            if self._omits_routine and step.waiting_for and (operator := self._find_operator(step)):
-                self._print_bundle_wait(operator, step, now)
+            if self._omits_routine and self.view.find_operator(step):
                 continue
             is_ordinary = self._is_first_deployment and not step.awaited_nodes
             if self._omits_routine and (is_ordinary or step.elapsed(now) < WAITING_LINE_INTERVAL):
@@ -256,13 +249,13 @@ class LineRenderer(Renderer):
                 text = f"{self.view.name(step)} is waiting for: {few(step.waiting_for)}"
                 self._print_line(now, step.cluster, ("waiting", style("waiting")), text)
 
-    def _print_bundle_wait(self, operator: str, step: StepView, now: float) -> None:
+    def _print_bundle_waits(self, now: float) -> None:
         """Print one line for all that is awaited from an operator, and another if they come to need our bundle first."""
-        requests = step.waiting_for[1:]
-        if operator not in self._printed_bundles or not self._printed_bundles[operator].issuperset(requests):
-            self._printed_bundles.setdefault(operator, set()).update(requests)
-            text = f"for a bundle from {operator}: {next_command('handoff import FILE').spell()}"
-            self._print_line(now, step.cluster, ("waiting", style("waiting")), "; ".join((text, *requests)))
+        for operator, requests in list_bundle_waits(self.view).items():
+            if operator not in self._printed_bundles or not self._printed_bundles[operator].issuperset(requests):
+                self._printed_bundles.setdefault(operator, set()).update(requests)
+                text = describe_bundle_wait(operator, requests)
+                self._print_line(now, self.view.others[operator], ("waiting", style("waiting")), text)
 
     def _print_notice(self, event: events.Notice) -> None:
         if self._omits_routine and event.level == "warning" and event.cluster:
@@ -286,7 +279,7 @@ class LineRenderer(Renderer):
                 self._report(event, ("cleared", style("ok")), f"{name} is no longer held up")
             return
         step = self.view.steps[event.step]
-        if step.stall is None or (self._omits_routine and not event.causes and self._find_operator(step)):
+        if step.stall is None or (self._omits_routine and not event.causes and self.view.find_operator(step)):
             return
         printed_at, had_causes = self._printed_stalls.get(event.step, (float("-inf"), False))
         if self._omits_routine and not event.causes:  # steps that stall together share a line, and the heartbeat

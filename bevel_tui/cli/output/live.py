@@ -73,6 +73,7 @@ class LiveView(Renderer):
     def __init__(self, console: Console, *, unicode: bool = True, network: Network | None = None) -> None:
         self._network = network
         self.view = RunView()
+        self.view.add_operators(network)
         self._console = console
         self._unicode = unicode
         self._live = TransientLines(console)
@@ -109,7 +110,8 @@ class LiveView(Renderer):
         # writing to the last line or column makes some terminals scroll or wrap
         canvas = Canvas(max(1, size.width - 1), max(1, size.height - 1), self._unicode)
         with contextlib.suppress(OSError):  # a deployment continues after its terminal was closed
-            self._live.show(text(frame(self.view, now, canvas, self._network)))
+            # The terminal echoes Ctrl+C at the cursor. After a full line, that would wrap and leave a line behind.
+            self._live.show(text([*frame(self.view, now, canvas, self._network), ()]))
 
 
 def text(lines: Sequence[Line]) -> Text:

@@ -243,6 +243,7 @@ class DeployScreen(BaseScreen):
         self.header.network = self.session.network
         self.header.simulated = bool(view.simulated)
         canvas = Canvas(max(20, self.app.size.width - 2))
+        view.add_operators(self.session.preset)
         board = build_run_board(view, self.session.preset, current_time)
         used_lines = self._show_fixed("#verdict", draw_verdict(self._date_verdict(board.verdict), canvas))
         progress = draw_progress(view, current_time, canvas)

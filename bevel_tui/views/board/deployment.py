@@ -53,6 +53,8 @@ def build_run_board(view: RunView, network: Network | None = None, now: float | 
         cells = name_row(cluster, organization)
         for title in marker.titles:
             marks = marker.mark_cell(cluster, organization, title, is_external=is_external)
+            if is_external:  # a step that we have yet to hear of may have been done
+                marks = tuple(mark for mark in marks if mark.state != "planned")
             cells[title] = cells.get(title, BLANK)._replace(marks=marks)
         rows.append(Row(cluster, organization or cluster, cells, is_external))
     titles = [title for title in marker.titles if any(row.cells[title] != BLANK for row in rows)]

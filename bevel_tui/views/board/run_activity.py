@@ -53,7 +53,7 @@ _MAX_PANEL_STEPS = 4
 
 def draw_slow_step(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     """Draw the step that has been running longest, with what it waits for, unless another text describes that wait."""
-    steps = [step for step in view.list_steps("running") if not _is_queued(view, step)]
+    steps = [step for step in view.list_steps("running") if not _is_queued(view, step) and not view.find_operator(step)]
     # A link test only runs alongside the steps that take the time.
     step = max(steps, key=lambda step: (step.kind not in ("links", "check"), step.elapsed(now)), default=None)
     if step is None or step.elapsed(now) < _SLOW_SECONDS or view.list_stalled_steps() or view.list_awaited_domains():

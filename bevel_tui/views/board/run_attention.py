@@ -8,6 +8,7 @@ from bevel_tui.views.board.brief_run_causes import draw_causes
 from bevel_tui.views.board.run_activity import draw_slow_step
 from bevel_tui.views.board.run_causes import list_run_causes
 from bevel_tui.views.checks import choose_ledger_state, ledger
+from bevel_tui.views.deployment.bundle_waits import describe_bundle_wait, list_bundle_waits
 from bevel_tui.views.deployment.run_problems import draw_open_records
 from bevel_tui.views.deployment.run_progress import draw_bar
 from bevel_tui.views.deployment.run_stalls import draw_unexplained_stalls
@@ -30,6 +31,8 @@ def draw_action_items(view: RunView, canvas: Canvas, now: float = 0.0) -> list[L
     causes = list_run_causes(view)
     lines = [*_draw_impact(view, canvas), *draw_causes(view, canvas)]
     lines += draw_open_records(view, canvas, now)
+    for operator, requests in list_bundle_waits(view).items():
+        lines += wrap(canvas, canvas.sign("waiting"), f"Waiting {describe_bundle_wait(operator, requests)}", hang=2)
     if all(cause.problem.severity != "error" for cause in causes):
         return lines + draw_unexplained_stalls(view, canvas, now)
     return lines + _draw_failed_log(view, canvas)

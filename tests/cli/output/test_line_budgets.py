@@ -11,7 +11,9 @@ import pytest
 from bevel_tui import api
 from bevel_tui.cli.output import summary
 from bevel_tui.cli.output.lines import BRIEF_HEARTBEAT, LineRenderer
+from bevel_tui.cli.output.live import frame
 from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.network.ownership import seen_by
 from bevel_tui.records import events
 from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.findings import Finding
@@ -101,10 +103,15 @@ async def test_a_wait_for_bundles_is_one_line_for_each_operator(tmp_path: Path) 
         run = [events.EVENTS.validate_python(event) for event in operator.events]
         awaited = {one.step for one in run if one.type == "step-waiting" and "handoff import" in one.waiting_for[0]}
         first_arrival = next(n for n, one in enumerate(run) if one.type == "step-finished" and one.step in awaited)
-        others = dict.fromkeys(other.organizations, other.cluster)
-        waits = [line for line in print_lines(*run[:first_arrival], others=others) if "bundle from" in line]
+        network = seen_by(api.load(preset), operator.organizations)
+        waits = [line for line in print_lines(*run[:first_arrival], network=network) if "bundle from" in line]
         assert len(waits) == len(other.organizations), waits
         assert f"waiting for a bundle from {other.organizations[0]}: bevel-tui handoff import FILE" in waits[0]
+        view = RunView.of(run[:first_arrival])
+        view.add_operators(network)
+        live = "\n".join(map(strip_styles, frame(view, view.now, Canvas(200, 40), network)))
+        assert (live.count("Waiting for a bundle from"), live.count("(theirs)")) == (len(waits), len(waits)), live
+        assert "No progress" not in live
 
 
 def test_a_long_step_shows_that_it_is_alive():
