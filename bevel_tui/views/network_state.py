@@ -29,7 +29,7 @@ from bevel_tui.diagnosis.relations.network_presence import (
 )
 from bevel_tui.plan.observed.stored_records import FAILED_CHECKS, OWED
 from bevel_tui.records.network_record import HOME, inventory_name
-from bevel_tui.text.display.state_labels import Span, glyph, plural
+from bevel_tui.text.display.state_labels import plural
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import ledger
 from bevel_tui.views.snapshots.one_network import select_network
@@ -140,15 +140,6 @@ class NetworkState:
     def is_about_ledger(self) -> bool:
         """Whether the state describes the ledger's health, as opposed to the progress of the deployment."""
         return self.name in ("running", "degraded", "down", "unknown")
-
-    def draw_sign(self, *, unicode: bool = True) -> str:
-        """Return the state's symbol, such as ``✓``."""
-        return glyph(self.sign, unicode=unicode)
-
-    def draw_badge(self, note: str = "") -> Span:
-        """Return a badge with the state's symbol and label, and a `note`, on a coloured background."""
-        label = f"{self.word.upper()} {note}".rstrip()
-        return f" {self.draw_sign()} {label} ", f"reverse {self.style}".strip()
 
 
 _ASKING = NetworkState("asking", "Querying the nodes")

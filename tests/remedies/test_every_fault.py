@@ -17,7 +17,7 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.faults.catalogue import BY_NAME
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.ledger_certificates import self_signed
-from bevel_tui.views.board.fixes import Fix
+from bevel_tui.views.board.fix_lines import Fix
 from tests.deployed import mark_deployed_copy, with_deployed_copy
 from tests.remedies.cases import CASES
 from tests.remedies.user import User

@@ -13,7 +13,7 @@ from bevel_tui.operations.deploy import forecast
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.invocation import Invocation, set_invocation
 from bevel_tui.sandbox.faults.inject import activate_fault
-from bevel_tui.views.board.fixes import Fix
+from bevel_tui.views.board.fix_lines import Fix
 from tests.deployed import with_deployed_copy
 from tests.remedies.user import User
 

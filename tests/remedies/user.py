@@ -19,7 +19,8 @@ from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.network.load import parse
 from bevel_tui.network.save import dump
 from bevel_tui.records.findings import Finding
-from bevel_tui.views.board.fixes import Fix, list_fixes
+from bevel_tui.views.board.fix_lines import Fix
+from bevel_tui.views.board.fixes import list_fixes
 from bevel_tui.views.network_state import evaluate_networks, explain_networks
 from tests.deployed import DeployedNetwork
 from tests.tools import binaries

@@ -215,7 +215,7 @@ class Monkey:
 def _shows_cause(screen, text):
     if isinstance(screen, DeployScreen):
         view = screen.session.view
-        problems = [*list_run_problems(view), *(problem for _, problem in list_failed_checks(view))]
+        problems = [*list_run_problems(view), *list_failed_checks(view)]
         is_elsewhere = screen._chose_tab  # the user has asked for events or logs in its place
         return "✗" not in text or is_elsewhere or any(problem.cause[:20] in text for problem in problems)
     if isinstance(screen, LedgerScreen) and screen._list_causes():

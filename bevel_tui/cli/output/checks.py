@@ -92,13 +92,11 @@ def print_reachability(
     results: Sequence[CheckResult],
     grid: LinkGrid,
     *,
-    has_cause: bool = False,
     explanation: CauseList | None = None,
 ) -> None:
     """Print the overall result, the ledger's status, the grid of links and the first few problems.
 
-    `has_cause` means that the caller has already explained why the ledger fails. The faults of an `explanation`
-    replace the checks that they explain.
+    The faults of an `explanation` replace the checks that they explain.
     """
     canvas = _make_canvas(printer)
     answer = draw_headline(canvas, *summarize_grid(grid))
@@ -114,8 +112,7 @@ def print_reachability(
         results = [result for result in results if _is_unexplained(result)]
         _print_faults(printer, explanation, 1 if results else _count_fitting_faults(explanation, canvas, room))
         room = 0
-    problems = host_table.list_check_problems(one for one in results if not (has_cause and one.id == "ledger-works"))
-    _print_problems(printer, problems, canvas, room)
+    _print_problems(printer, host_table.list_check_problems(results), canvas, room)
 
 
 def _is_unexplained(result: CheckResult) -> bool:

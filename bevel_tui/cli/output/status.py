@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import dataclasses
 import json
+import sys
 from collections.abc import Iterator, Sequence
 
 from bevel_tui.cli.output.board import print_board
@@ -25,10 +26,11 @@ from bevel_tui.records.invocation import get_invocation
 from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import few
+from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.board.model import Board
 from bevel_tui.views.board.running_network import build_board
-from bevel_tui.views.findings.problems import EFFECTS, list_difference_paragraphs
+from bevel_tui.views.findings.problems import list_difference_paragraphs
 from bevel_tui.views.network_state import NextAction, evaluate_networks, explain_networks, has_failed_checks
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.situation.model import Situation
@@ -144,27 +146,17 @@ def _print_notes(printer: TextStream, notes: Sequence[StatusNote], *, is_section
 
 
 def _print_fixes(printer: TextStream, snapshot: Snapshot, explanation: CauseList, numbers: Sequence[int]) -> None:
-    """Print the fixes for the causes with these `numbers`. A fix names its causes, unless it repairs all of them."""
+    """Print the fixes for the causes with these `numbers`."""
     if not numbers:
         return
+    from bevel_tui.views.board.fix_lines import draw_fixes
     from bevel_tui.views.board.fixes import list_fixes
 
     fixes = [fix for fix in list_fixes(snapshot, explanation) if set(fix.causes) & set(numbers)]
     if fixes:
         printer.line("")
-    for fix in fixes:
-        is_for_all = len(fixes) == 1 and set(fix.causes) >= set(numbers)
-        label = "Fix  " if is_for_all else f"Fix {','.join(map(str, fix.causes))}  "
-        margin = " " * len(label)
-        for line in fix.advice.splitlines():
-            printer.line((label, "bold"), line.strip(), hang=len(margin))
-            label = margin
-        if fix.command not in fix.advice:
-            printer.write_unwrapped(
-                (label, "bold"), "Inspect: " if fix.effect == "reads" else "", (fix.command, "cyan")
-            )
-        if fix.effect in EFFECTS:
-            printer.line(margin, (EFFECTS[fix.effect], "yellow"))
+    for line in draw_fixes(fixes, numbers, Canvas((printer.width or sys.maxsize) - 1)):
+        printer.write_unwrapped(*line)
 
 
 def _list_updates(snapshot: Snapshot) -> Iterator[StatusNote]:

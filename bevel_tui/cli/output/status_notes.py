@@ -12,7 +12,8 @@ from bevel_tui.diagnosis.health.node_losses import list_node_losses
 from bevel_tui.diagnosis.health.summary import describe_next_failure
 from bevel_tui.network.ledger.fatal_losses import FatalLoss, describe_losses
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.views.board.doubts import describe_doubt, explain_doubts
+from bevel_tui.text.enumerations import join_names
+from bevel_tui.views.board.doubts import explain_doubts
 from bevel_tui.views.board.model import Board
 from bevel_tui.views.checks import choose_ledger_state
 from bevel_tui.views.findings.finding_groups import describe_harmless_changes
@@ -64,7 +65,7 @@ def list_notes(snapshot: Snapshot, situation: Situation, board: Board, *, wide: 
         yield StatusNote("info", f"Changed manually: {changes}")
     doubts = explain_doubts(board, snapshot)
     for reason, subjects in doubts.items():
-        yield StatusNote("unknown", describe_doubt(reason, subjects))
+        yield StatusNote("unknown", f"{join_names(dict.fromkeys(subjects), most=3)}: {reason}")
     untested = list(health.untested)
     has_heights = any(figures.height is not None for figures in snapshot.ledgers)
     if list_ledger_lines(snapshot)[0].facts.get("sync") == "untested" and not has_heights:

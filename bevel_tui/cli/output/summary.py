@@ -12,6 +12,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from bevel_tui.cli.output.addresses import name_target
+from bevel_tui.cli.output.board import print_board
 from bevel_tui.cli.output.changes import make_canvas
 from bevel_tui.cli.output.summary_details import print_details
 from bevel_tui.cli.output.text_stream import TextStream
@@ -23,7 +24,7 @@ from bevel_tui.text.display.state_labels import Line, plural
 from bevel_tui.text.display.text_width import Canvas, wrap_for_terminal
 from bevel_tui.views.board.brief_run_causes import draw_causes
 from bevel_tui.views.board.deployment_result import NODES, build_result_board, judge_run
-from bevel_tui.views.board.layout import draw_board, draw_verdict
+from bevel_tui.views.board.layout import draw_board
 from bevel_tui.views.board.model import Board, BoardVerdict
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment.address_access import describe_access
@@ -80,11 +81,7 @@ def write(
     finished = view.finished
     if finished is None:
         return
-    verdict = verdict or judge_run(view, finished)
-    if verdict.facts:
-        _print_lines(printer, draw_verdict(verdict, Canvas(printer.width or _PIPE_WIDTH, unicode=printer.unicode)))
-    else:
-        printer.line(printer.sign(verdict.sign), (verdict.sentence, "bold"))
+    print_board(printer, Board(view.network, verdict or judge_run(view, finished)))
     if view.command == "deploy" and not refused(finished):
         _print_block(printer, _draw_rows(printer, build_result_board(view, finished, network), is_wide=is_wide))
     _print_block(printer, _draw_changes(printer, view, finished, is_wide=is_wide, has_shown_plan=has_shown_plan))
@@ -105,13 +102,9 @@ def write(
     _print_block(printer, _draw_next_steps(steps, has_choice=is_wide or view.command == "destroy"))
 
 
-def _print_lines(printer: TextStream, lines: Sequence[Line]) -> None:
-    for line in lines:
-        printer.write_unwrapped(*line)
-
-
 def _print_block(printer: TextStream, lines: Sequence[Line]) -> None:
-    _print_lines(printer, [(), *lines] if lines else [])
+    for line in [(), *lines] if lines else ():
+        printer.write_unwrapped(*line)
 
 
 def _wrap(printer: TextStream, state: str, text: str) -> list[Line]:

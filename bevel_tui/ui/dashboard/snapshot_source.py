@@ -37,7 +37,8 @@ from bevel_tui.tasks import gather_all
 from bevel_tui.text.shell import quoted
 from bevel_tui.ui.dashboard.pulse_feed import PulseFeed
 from bevel_tui.ui.palette import PaletteCommand
-from bevel_tui.views.board.fixes import Fix, list_fixes
+from bevel_tui.views.board.fix_lines import Fix
+from bevel_tui.views.board.fixes import list_fixes
 from bevel_tui.views.dashboard.changes import ChangeEntry, ChangeHistory
 from bevel_tui.views.dashboard.link_tests import LinkTests
 from bevel_tui.views.dashboard.pulse_chart import ChainPulse

@@ -17,7 +17,7 @@ from textual.strip import Strip
 from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.ui.deployment.check_screen import CheckScreen
-from bevel_tui.ui.widgets.tabs import TabbedLines
+from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.hosts import host_table, link_details
 from bevel_tui.views.hosts.host_rows import HostRow, find_domain, is_bad, name_origin
 from bevel_tui.views.hosts.link_grid import ClusterLink, LinkEnds, LinkGrid, RenderedGrid, render_link_grid
@@ -39,7 +39,7 @@ class _ListedHost(NamedTuple):
         return (self.origin, *self.row.key)
 
 
-class ReachabilityPanel(TabbedLines):
+class ReachabilityPanel(Lines):
     """Shows the grid of links, or hostnames. The first problem is selected until the user picks a link."""
 
     help_text = (

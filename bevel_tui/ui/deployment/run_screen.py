@@ -535,7 +535,7 @@ class DeployScreen(BaseScreen):
 
     def _list_problems(self) -> list[Problem]:
         view = self.session.view
-        return run_problems.list_run_problems(view) + [problem for _, problem in run_problems.list_failed_checks(view)]
+        return run_problems.list_run_problems(view) + run_problems.list_failed_checks(view)
 
     def action_copy(self) -> None:
         texts = run_problems.list_record_texts(list_open_domains(self.session.view))

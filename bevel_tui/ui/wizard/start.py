@@ -23,7 +23,7 @@ from textual.widgets import OptionList, Static
 from textual.widgets.option_list import Option
 
 from bevel_tui.records.errors import BevelError
-from bevel_tui.text.display.state_labels import clean
+from bevel_tui.text.display.state_labels import clean, glyph
 from bevel_tui.text.shell import quoted
 from bevel_tui.ui.activity import activity, show_activity
 from bevel_tui.ui.base import BaseScreen
@@ -185,7 +185,7 @@ class StartScreen(BaseScreen):
         remark = f"Simulated · {summary.remark}" if summary.simulated else summary.remark
         colour = theme_style(state.style)
         return self._draw_row(
-            state.draw_sign(), summary.facts.name, state.word, colour, remark=remark, action=network.enter_label
+            glyph(state.sign), summary.facts.name, state.word, colour, remark=remark, action=network.enter_label
         )
 
     def _draw_draft(self, draft: StoredDraft) -> Content:

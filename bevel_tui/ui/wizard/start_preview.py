@@ -7,8 +7,9 @@ from time import time
 from typing import TYPE_CHECKING
 
 from bevel_tui.text.display.state_labels import Line, clean
-from bevel_tui.text.display.text_width import Canvas, wrap, wrap_badge, wrap_fact
-from bevel_tui.views.board.layout import draw_board
+from bevel_tui.text.display.text_width import Canvas, wrap, wrap_fact
+from bevel_tui.views.board.layout import draw_board, draw_verdict
+from bevel_tui.views.board.model import BoardVerdict
 from bevel_tui.views.review.drawing import ClusterBox, Drawing, OrganizationBox, draw
 
 if TYPE_CHECKING:
@@ -55,8 +56,9 @@ def draw_draft(draft: StoredDraft, canvas: Canvas) -> list[Line]:
 
 def draw_network(network: NetworkSummary, enter_label: str, canvas: Canvas) -> list[Line]:
     """Render a network's health, most urgent problem and board."""
-    state = network.state
-    lines: list[Line] = [(), *wrap_badge(canvas, state.draw_badge(), state.text), ()]
+    state = network.state  # a run in this process knows more than the board's own verdict
+    verdict = BoardVerdict(state.sign, state.text, (state.word,))
+    lines: list[Line] = [(), *draw_verdict(verdict, canvas), ()]
     lines += _draw_fact(canvas, "Problem", network.attention)
     lines += _draw_fact(canvas, "Network", network.details)
     lines += [*_draw_fact(canvas, "Enter", enter_label, "cyan"), ()]

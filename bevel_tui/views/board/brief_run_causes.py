@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from itertools import count
 
 from bevel_tui.records.errors import Code
 from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.state_labels import Line, glyph, style
-from bevel_tui.text.display.text_width import Canvas, wrap_briefly, wrap_for_terminal
+from bevel_tui.text.display.text_width import Canvas, wrap_briefly
 from bevel_tui.text.enumerations import join_names
+from bevel_tui.views.board.fix_lines import Fix, draw_fixes
 from bevel_tui.views.board.run_causes import list_run_causes
 from bevel_tui.views.deployment.run_problems import list_failed_checks
-from bevel_tui.views.findings.problems import EFFECTS, draw_difference_table, has_separate_command
+from bevel_tui.views.findings.problems import draw_difference_table
 from bevel_tui.views.state import RunView
 from bevel_tui.views.trace import draw_hops
 
@@ -38,7 +39,7 @@ def draw_causes(view: RunView, canvas: Canvas, *, is_summary: bool = False) -> l
 
     A summary adds their codes, because no step's details can be opened any more. It lists the checks' warnings elsewhere.
     """
-    of_checks = [problem for _, problem in list_failed_checks(view)]
+    of_checks = list_failed_checks(view)
     omitted = [problem for problem in of_checks if is_summary and problem.severity != "error"]
     causes = [one for one in list_run_causes(view) if one.problem not in omitted]
     spare_numbers = count(1 + max((one.number for one in causes), default=0))
@@ -50,13 +51,13 @@ def draw_causes(view: RunView, canvas: Canvas, *, is_summary: bool = False) -> l
     lines = [line for problem, numbers in groups.values() for line in _draw_cause(problem, numbers, canvas)]
     if hidden := sum(one.severity == "error" and (one.cause, one.remedy) not in groups for one in of_checks):
         lines.append(((f"{_INDENT}and {hidden} more: bevel-tui report", "dim"),))
-    fixes = list(_draw_fixes(list(groups.values()), canvas))
+    fixes = list(draw_fixes(_list_fixes(groups.values()), (), canvas))
     return [*lines, (), *fixes] if fixes else lines
 
 
 def _draw_cause(cause: Problem, numbers: Sequence[int], canvas: Canvas) -> list[Line]:
     """Draw the cause and its path. Its details, and then its places and its code, get the lines that are left."""
-    sign = (f"{glyph(cause.severity, unicode=canvas.unicode)} {_join_numbers(numbers):<2} ", style(cause.severity))
+    sign = (f"{glyph(cause.severity, unicode=canvas.unicode)} {','.join(map(str, numbers)):<2} ", style(cause.severity))
     hops = draw_hops(cause.trace, unicode=canvas.unicode) if cause.trace else ()
     lines = wrap_briefly(replace(canvas, height=_MAX_LINES - bool(hops)), sign, cause.cause, hang=len(_INDENT))
     lines += [((_INDENT, ""), *hops)] if hops else []
@@ -69,21 +70,10 @@ def _draw_cause(cause: Problem, numbers: Sequence[int], canvas: Canvas) -> list[
     return [*lines, *draw_difference_table(cause, canvas)]
 
 
-def _draw_fixes(causes: Sequence[tuple[Problem, list[int]]], canvas: Canvas) -> Iterator[Line]:
-    """Draw each fix once, and in full. A command that only inspects is left to `-o wide`."""
-    fixes: dict[tuple[str, str], list[int]] = {}
+def _list_fixes(causes: Iterable[tuple[Problem, list[int]]]) -> list[Fix]:
+    """Return each fix once. A command that only inspects is left to `-o wide`."""
+    fixes: dict[tuple[str, str, str], list[int]] = {}
     for cause, numbers in causes:
-        command = cause.command if has_separate_command(cause) and cause.effect != "reads" else ""
-        fixes.setdefault((f"{cause.remedy}\n{EFFECTS.get(cause.effect, '')}", command), []).extend(numbers)
-    for (advice, command), numbers in fixes.items():
-        label = "Fix  " if len(fixes) == 1 else f"Fix {_join_numbers(numbers)}  "
-        for index, text in enumerate(filter(None, (*advice.splitlines(), command))):
-            start = (" " * len(label) if index else label, "bold")
-            if text == command:
-                yield start, (command, "cyan")
-            else:
-                yield from wrap_for_terminal(canvas.width, start, text.strip(), hang=len(label))
-
-
-def _join_numbers(numbers: Sequence[int]) -> str:
-    return ",".join(map(str, numbers))
+        command = "" if cause.effect == "reads" else cause.command
+        fixes.setdefault((cause.remedy, command, cause.effect), []).extend(numbers)
+    return [Fix(tuple(numbers), *texts) for texts, numbers in fixes.items()]

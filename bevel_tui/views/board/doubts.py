@@ -8,7 +8,6 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.records.commands import CHECK
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.board.model import CLIENTS, DNS, GATEWAY, LINKS, Board, Row
 
 #: what an unknown cell without a node is called, by column
@@ -30,11 +29,6 @@ def explain_doubts(board: Board, snapshot: Snapshot) -> dict[str, list[str]]:
             subjects = doubts.setdefault(_find_reason(snapshot, health, row, title, release), [])
             subjects.append(place or f"{row.organization}/{release}")
     return doubts
-
-
-def describe_doubt(reason: str, subjects: list[str]) -> str:
-    """Return the line for one entry of `explain_doubts`."""
-    return f"{join_names(dict.fromkeys(subjects), most=3)}: {reason}"
 
 
 def _list_unknown_marks(board: Board, row: Row) -> Iterator[tuple[str, str]]:

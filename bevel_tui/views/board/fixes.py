@@ -7,28 +7,17 @@ else. The snapshot's forecast says so, which is the answer of `decide`. Every ot
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from typing import NamedTuple
 
 from bevel_tui.diagnosis.explanation.model import CauseList, ExplainedCause
 from bevel_tui.diagnosis.forecast_repairs import find_forecast, is_undone, list_places
 from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.invocation import get_invocation
 from bevel_tui.records.snapshot import DeploymentForecast, Snapshot
+from bevel_tui.views.board.fix_lines import Fix
 from bevel_tui.views.findings.finding_groups import describe_cause
 from bevel_tui.views.network_state import has_unfinished_run
 
 _ALSO_RESUMES = "That also resumes the unfinished run with all of its changes, so fix the other causes first."
-
-
-class Fix(NamedTuple):
-    """What repairs the `causes`, which are numbered as on the board. Either `advice` or `command` may be empty."""
-
-    causes: tuple[int, ...]
-    advice: str
-    #: ready to paste
-    command: str = ""
-    #: the command's side effect: ``restarts``, ``changes`` or ``destroys``
-    effect: str = ""
 
 
 def list_fixes(snapshot: Snapshot, explanation: CauseList) -> list[Fix]:

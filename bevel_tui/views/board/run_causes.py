@@ -39,7 +39,7 @@ def list_run_causes(view: RunView) -> list[RunCause]:
         steps = [step for step, own in of_steps if (own.code, own.cause) == (problem.code, problem.cause)]
         placed.append((problem, {place for step in steps for place in _locate_problem(view, step, problem)}))
     placed = _merge_blocked_links(placed)
-    of_checks = [problem for _, problem in list_failed_checks(view)]
+    of_checks = list_failed_checks(view)
     failed = [check for check in view.checks if check.status == "failed" and check.id != "ledger-works"]
     failed += (attempt.result for attempt in view.list_failing_links())
     explained = [(_find_problem(check, of_checks), check) for check in failed]

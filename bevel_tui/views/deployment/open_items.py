@@ -45,15 +45,14 @@ def draw_open_items(items: Sequence[OpenItem], keys: Mapping[str, str], canvas: 
     return draw_frame(lines, canvas, [(TITLE, "bold")])
 
 
-def draw_open_line(items: Sequence[OpenItem], keys: Mapping[str, str], canvas: Canvas, name: str = "") -> list[Line]:
-    """Draw the warnings as one dimmed line, with the key for the first. `name` tells several networks apart."""
+def draw_open_line(items: Sequence[OpenItem], keys: Mapping[str, str], canvas: Canvas) -> list[Line]:
+    """Draw the warnings as one dimmed line, with the key for the first."""
     warnings = [item for item in items if item.state == "warning"]
     if not warnings:
         return []
     text = canvas.dot.join(item.summary for item in warnings)
-    text = f"{name}: {text}" if name else text[0].upper() + text[1:]
     hint = _draw_key(warnings[0], keys)
-    return [(*Canvas(canvas.width - measure(hint)).fit((text, "dim")), *hint)]
+    return [(*Canvas(canvas.width - measure(hint)).fit((text[0].upper() + text[1:], "dim")), *hint)]
 
 
 def _draw_key(item: OpenItem, keys: Mapping[str, str]) -> Line:

@@ -15,7 +15,6 @@ from bevel_tui.text.display.state_labels import Line, Span, style, word
 from bevel_tui.text.display.text_filter import is_match
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.text.display.time_formats import clock
-from bevel_tui.views.deployment.run_progress import count_steps
 from bevel_tui.views.deployment.step_names import name_step
 from bevel_tui.views.run_parts import BAD, DONE, ClusterProgress, OrganizationView, ResourceView, StepView
 from bevel_tui.views.state import RunView
@@ -123,7 +122,8 @@ def draw(row: OutlineRow, now: float, canvas: Canvas) -> Line:
     else:
         name = str(row.organization.name)
         steps = list(row.organization.steps.values())
-    return canvas.fit(*lead, canvas.sign(_combine_states(steps)), (name, "bold"), "  ", *count_steps(steps))
+    done = f"  {sum(step.state in DONE for step in steps)} of {len(steps)} done"
+    return canvas.fit(*lead, canvas.sign(_combine_states(steps)), (name, "bold"), (done, "dim"))
 
 
 def name_problem(step: StepView) -> str:

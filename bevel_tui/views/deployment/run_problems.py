@@ -34,7 +34,6 @@ _SANDBOX_DELAY = 15.0
 _SANDBOX_OVERDUE = "The sandbox did not create them (see the record-missing fault). You can add them with nsupdate."
 _CONTINUE = "Fix what the step was waiting for, then run the same command again."
 _JOB_FAILURES = ("JOB-BACKOFF", "JOB-NO-RESULT")
-_CHECK_TITLES = {"error": "A check failed", "warning": "Check warning"}
 #: a canvas taller than this many lines has room for evidence and an example command
 TALL = 14
 
@@ -127,8 +126,8 @@ def list_problems_of_steps(view: RunView, *, is_brief: bool) -> Iterator[tuple[S
             yield step, replace(problem, cause=first.cause, remedy=first.remedy)
 
 
-def list_failed_checks(view: RunView) -> list[tuple[str, Problem]]:
-    """Return a (title, problem) pair for each cause of failed checks, including checks that are being retried.
+def list_failed_checks(view: RunView) -> list[Problem]:
+    """Return a problem for each cause of failed checks, including checks that are being retried.
 
     Warnings are included only after the run has finished.
     """
@@ -137,10 +136,7 @@ def list_failed_checks(view: RunView) -> list[tuple[str, Problem]]:
     checks = [check for check in view.checks if (check.id, check.target, check.vantage) not in repeated]
     checks = [check for check in checks if view.finished is not None or check.status == "failed"]
     problems = _explain_checks(checks, has_cause=bool(view.list_check_causes()))
-    titled = [(_CHECK_TITLES[problem.severity], problem) for problem in problems]
-    for problem in list_check_problems(retried):
-        titled.append(("Retrying a failed check", replace(problem, severity="warning")))
-    return titled
+    return [*problems, *(replace(problem, severity="warning") for problem in list_check_problems(retried))]
 
 
 def _explain_checks(checks: Sequence[CheckResult], *, has_cause: bool) -> list[Problem]:

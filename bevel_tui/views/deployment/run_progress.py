@@ -1,17 +1,15 @@
-"""Say how far a run has come: its result, its step counts and its progress bar."""
+"""Say how far a run has come: its result and its progress bar."""
 
 from __future__ import annotations
-
-from collections.abc import Iterable
 
 from bevel_tui.records.effects import CHANGES_PENDING, OTHERS_STAY
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import CLUSTER_ABSENT, DATA_KEPT, NOTHING_INSTALLED, RunFinished
-from bevel_tui.text.display.state_labels import Line, Span, plural, style, word
+from bevel_tui.text.display.state_labels import Line, plural
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.text.display.time_formats import duration
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.run_parts import BAD, DONE, StepView, refused
+from bevel_tui.views.run_parts import DONE, refused
 from bevel_tui.views.state import RunView
 
 _DONE = {"deploy": "deployed", "destroy": "removed", "check": "checked"}
@@ -80,21 +78,6 @@ def _describe_omissions(view: RunView) -> str:
     skipped = f"cluster {absent[0]} was skipped" if len(absent) == 1 else f"clusters {join_names(absent)} were skipped"
     has_pending = any(notice.code == CHANGES_PENDING for notice in view.notices)
     return f"{skipped} and changes are pending" if has_pending else skipped
-
-
-def count_steps(steps: Iterable[StepView], *, has_ended: bool = False) -> list[Span]:
-    """Summarize the steps by state, such as ``27 done, 3 failed, 12 skipped``. Each step is counted once."""
-    counts = dict.fromkeys(("done", "running", "failed", "skipped", "pending", "not finished"), 0)
-    for step in steps:
-        unfinished = "not finished" if has_ended else word(step.state)
-        name = "done" if step.state in DONE else "failed" if step.state in BAD else unfinished
-        counts[name if name in counts else "not finished"] += 1
-    styles = {"done": "", "running": style("running"), "failed": style("failed")}
-    spans: list[Span] = []
-    for name, count in counts.items():
-        if count:
-            spans += [*([(", ", "dim")] if spans else []), (f"{count} {name}", styles.get(name, "dim"))]
-    return spans
 
 
 def draw_bar(view: RunView, canvas: Canvas) -> list[Line]:

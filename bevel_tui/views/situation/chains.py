@@ -94,9 +94,7 @@ def _start_chain(snapshot: Snapshot, diagnosis: Diagnosis, cause: ExplainedCause
     if len(roots) > 1:
         sentence += f" This affects {describe_locations(roots)}."
     evidence = _list_cause_evidence(snapshot, diagnosis, roots, fix)
-    link = ChainLink(
-        root.id, "cause", cause.role, sentence, get_subject(root), evidence, root, root.trace, time, manual_change
-    )
+    link = ChainLink(root.id, "cause", cause.role, sentence, get_subject(root), evidence, root, time, manual_change)
     return CausalChain(cause, (link,), fix)
 
 

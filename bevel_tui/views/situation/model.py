@@ -17,7 +17,6 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import SnapshotStep
-from bevel_tui.records.trace import PathTrace
 from bevel_tui.text.display.state_labels import CAUSE, SUSPECT
 from bevel_tui.views.network_state import NetworkState
 from bevel_tui.views.snapshots.objects import ScreenSubject
@@ -153,7 +152,6 @@ class ChainLink:
     subject: ScreenSubject | None = None
     evidence: tuple[str, ...] = ()
     finding: Finding | None = None
-    trace: PathTrace | None = None
     time: float | None = None
     #: the manual change behind a cause, which is shown below the sentence while its chain is selected
     change: str = ""

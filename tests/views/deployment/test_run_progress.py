@@ -14,7 +14,7 @@ from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.board.deployment import build_run_board
 from bevel_tui.views.deployment.preparation import Preparation
 from bevel_tui.views.deployment.run_problems import list_run_problems
-from bevel_tui.views.deployment.run_progress import count_steps, draw_bar
+from bevel_tui.views.deployment.run_progress import draw_bar
 from bevel_tui.views.deployment.step_names import qualify_step_name
 from bevel_tui.views.state import RunView
 from tests.sample_events import IMAGE
@@ -36,9 +36,9 @@ def end(step, outcome, kind="release"):
     return ev.StepFinished(time=2, step=step, kind=kind, cluster="east", outcome=outcome)
 
 
-def test_each_step_is_counted_once():
+def test_only_the_steps_that_have_succeeded_are_done():
     view = RunView.of([start(), end("bank", "ok"), end("carrier", "failed"), end("store", "skipped")])
-    assert "".join(text for text, _ in count_steps(view.steps.values())) == "1 done, 1 failed, 1 skipped"
+    assert "".join(text for text, _ in draw_bar(view, Canvas(40))[0]).endswith(" 1/3")
 
 
 def test_one_missing_image_is_one_problem_with_three_places():
