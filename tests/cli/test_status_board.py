@@ -32,7 +32,7 @@ from tests.diagnosis.ledger_snapshots import describe_network, take_snapshot
 from tests.laws.generated_ledgers import CLUSTERS, LedgerWorld, observe_ledger
 from tests.laws.sample_networks import NODES, make_network
 from tests.ui.dashboard import sample_snapshots
-from tests.views.snapshots.test_one_network import two_networks
+from tests.ui.dashboard.sample_snapshots import two_networks
 
 REAL = Path(__file__).parents[1] / "diagnosis" / "real"
 

@@ -20,11 +20,11 @@ async def test_summaries_say_what_happened_and_agree_with_status(operator: Opera
     assert "unchanged validator-1" in (await operator.deploy("-o plain")).output
 
     assert "Network trade (besu) is stopped" in await assert_succeeds(operator, destroy)
-    assert "  Stopped · Besu" in (await operator.run(status)).output
+    assert "  Stopped · simulated · Besu" in (await operator.run(status)).output
     assert "Network trade (besu) was already stopped." in await assert_succeeds(operator, destroy)
 
     purge = await assert_succeeds(operator, f"{destroy} --purge-data")
     summary = purge.partition("Network trade (besu) was removed")[2]
     assert "permanently deleted Namespace alpha-bes" in summary
     assert "Network trade (besu) is not deployed, so nothing was changed." in await assert_succeeds(operator, destroy)
-    assert "  Not deployed · Besu" in (await operator.run(status)).output
+    assert "  Not deployed · simulated · Besu" in (await operator.run(status)).output

@@ -18,6 +18,7 @@ from bevel_tui.cli.output.summary_details import print_details
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.reachability.ledger_probes import PRIVATE_TRANSACTION, TRANSACTION
 from bevel_tui.records.checks import STATED_FACT
+from bevel_tui.records.commands import STATUS
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.open_items import OpenAction
 from bevel_tui.text.display.state_labels import Line, plural
@@ -119,7 +120,7 @@ def _draw_rows(printer: TextStream, board: Board, *, is_wide: bool) -> list[Line
     ]
     lines = draw_board(replace(board, rows=tuple(rows)), Canvas(sys.maxsize, unicode=printer.unicode)).lines
     if any(mark.state == "unknown" for row in rows for mark in row.cells[NODES].marks):
-        lines.append((("  ? Not tested by this run; bevel-tui status tests them", "dim"),))
+        lines.append(((f"  ? Not tested by this run. To test them: {STATUS.spell()}", "dim"),))
     omitted = len(board.rows) - len(rows)
     return [*lines, ((f"  and {omitted} more: bevel-tui report", "dim"),)] if omitted else lines
 

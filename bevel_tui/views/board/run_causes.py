@@ -58,7 +58,7 @@ def _merge_blocked_links(placed: Sequence[tuple[Problem, set[RunPlace]]]) -> lis
             groups[key] = (problem, places)
             continue
         first, known = groups[key]
-        remedy = first.remedy if problem.remedy in first.remedy else f"{first.remedy}\n{problem.remedy}"
+        remedy = first.remedy if problem.remedy == first.remedy else f"{first.remedy}\n{problem.remedy}"
         groups[key] = (
             replace(first, cause=f"{first.cause} {problem.cause}", remedy=remedy, trace=None),
             known | places,

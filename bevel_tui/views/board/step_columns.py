@@ -22,7 +22,7 @@ _CHANNEL_CHART_WORDS = frozenset({"channel", "chaincode", "genesis"})
 
 def find_role(step: StepView) -> str:
     """Return the role of the node that a step installs or removes, or an empty string if it is about no node."""
-    if (step.chart or "").endswith("fabric-external-chaincode"):  # a chaincode server has no endpoint
+    if (step.chart or "").endswith("external-chaincode"):  # a chaincode server has no endpoint
         return "chaincode"
     return name_role(step.label, step.organization or "") if step.is_node else ""
 
@@ -37,18 +37,20 @@ def assign_columns(view: RunView) -> dict[str, str]:
     """Return the column title of each step, by step ID."""
     titles = title_run_roles(view)
     with_gateway = {step.cluster for step in view.steps.values() if step.kind == "address"}
+    has_channels = any("-channel-" in (step.chart or "") for step in view.steps.values())
     return {
-        step.id: titles.get(find_role(step)) or _find_column(view, step, has_gateway=step.cluster in with_gateway)
+        step.id: titles.get(find_role(step))
+        or _find_column(view, step, has_gateway=step.cluster in with_gateway, has_channels=has_channels)
         for step in view.steps.values()
     }
 
 
-def _find_column(view: RunView, step: StepView, *, has_gateway: bool) -> str:
+def _find_column(view: RunView, step: StepView, *, has_gateway: bool, has_channels: bool) -> str:
     if step.kind in _BY_KIND:
         return _BY_KIND[step.kind]
     if step.organization is None:
         is_gateway = step.kind == "release" and (has_gateway or view.command == "destroy")
         return GATEWAY if is_gateway else CLUSTER
-    if view.platform != "fabric":
+    if not has_channels:
         return SETUP
     return CHANNELS if _CHANNEL_CHART_WORDS.intersection((step.chart or "").split("-")) else ORGANIZATION

@@ -6,6 +6,8 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from typing import Any
 
+from textual import events
+from textual.command import CommandList
 from textual.pilot import Pilot
 from textual.screen import Screen
 
@@ -72,3 +74,33 @@ async def click_text(pilot: Pilot[Any], text: str) -> None:
     row = max(number for number, line in enumerate(lines) if text in line)
     await pilot.click(offset=(lines[row].index(text), row))
     await settle(pilot)
+
+
+async def press(pilot: Pilot, *keys: str) -> None:
+    """Press keys, waiting for the screen to settle after each."""
+    for key in keys:
+        await pilot.press(key)
+        await settle(pilot)
+
+
+async def wait_for_first_result(pilot: Pilot, query: str) -> None:
+    """Wait until the first result in the command palette matches the query."""
+    results = pilot.app.screen.query_one(CommandList)
+    for _ in range(100):
+        if (
+            results.option_count
+            and query.rsplit(maxsplit=1)[-1].lower() in str(results.get_option_at_index(0).prompt).lower()
+        ):
+            return
+        await pilot.pause(0.05)
+    raise AssertionError(f"no result for {query!r}:\n{read_screen(pilot.app)}")
+
+
+async def go_to(pilot: Pilot, query: str) -> None:
+    """Type `:` and a query, and select the first result."""
+    await press(pilot, "colon")
+    pilot.app.post_message(events.Paste(query[:-1]))  # each typed letter would start a search and redraw the list
+    await settle(pilot)
+    await press(pilot, query[-1])
+    await wait_for_first_result(pilot, query)
+    await press(pilot, "enter")

@@ -22,7 +22,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.node_traits import NodeDifference
-from bevel_tui.records.snapshot import Access, ClusterSnapshot, LedgerMetrics, Snapshot
+from bevel_tui.records.snapshot import Access, ClusterSnapshot, LedgerMetrics, NetworkFacts, PlannedEndpoint, Snapshot
 
 FILE = Path(__file__).parent / "besu-two-clusters.snapshot.json.gz"
 JOB = "besu-node-validator-2-pre-install-hook"
@@ -41,6 +41,32 @@ def healthy() -> Snapshot:
         ),
     )
     return replace(snapshot, ledgers=ledgers)
+
+
+def two_networks() -> Snapshot:
+    """The recorded network, and another one whose organization has the same name."""
+    endpoint = PlannedEndpoint(
+        "x", "east", "supplychain", "peer0", "peer0.example.test", 443, "peer0.other-net:7051", "edge/haproxy"
+    )
+    other = NetworkFacts(
+        "other",
+        "fabric",
+        organizations={"supplychain": "east"},
+        namespaces={"east": ("other-net", "edge")},
+        endpoints=(endpoint,),
+    )
+    snapshot = healthy()
+    checks = [
+        CheckResult(id="x", cluster="east", target=target, status="failed", summary="")
+        for target in ("other", "https://peer0.example.test:443", "peer0.other-net:7051", "edge/haproxy:443")
+    ]
+    figures = LedgerMetrics("east", "supplychain", "peer0", height=999, network="other")
+    return replace(
+        snapshot,
+        networks=(*snapshot.networks, other),
+        checks=(*snapshot.checks, *checks),
+        ledgers=(*snapshot.ledgers, figures),
+    )
 
 
 def partitioned() -> Snapshot:

@@ -28,7 +28,14 @@ from tests.diagnosis.ledger_snapshots import (
     take_snapshot,
 )
 from tests.sample_events import T0
-from tests.ui.dashboard.dashboard_driver import click_cell, click_text, get_topic, open_dashboard, wait_until_drawn
+from tests.ui.dashboard.dashboard_driver import (
+    click_cell,
+    click_text,
+    get_topic,
+    go_to,
+    open_dashboard,
+    wait_until_drawn,
+)
 from tests.ui.dashboard.sample_snapshots import (
     FakeWatch,
     healthy,
@@ -36,7 +43,6 @@ from tests.ui.dashboard.sample_snapshots import (
     two_lost_endorsers,
     with_unreachable_cluster,
 )
-from tests.ui.dashboard.test_keys import go_to
 from tests.ui.snapshot import is_too_wide, read_screen, run_app, settle, wait_for_text
 
 STORED = sorted(Path(__file__).parents[2].rglob("*.json.gz"))

@@ -5,9 +5,6 @@ from __future__ import annotations
 from datetime import UTC, datetime
 
 import pytest
-from textual import events
-from textual.command import CommandList
-from textual.pilot import Pilot
 from textual.widgets import ContentSwitcher, DataTable, Input, Log, Tree
 
 from bevel_tui import api, locations
@@ -29,7 +26,14 @@ from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.views.snapshots.objects import ScreenSubject
 from tests.marks import repeated
-from tests.ui.dashboard.dashboard_driver import open_dashboard, read_tab_text, wait_until_drawn
+from tests.ui.dashboard.dashboard_driver import (
+    go_to,
+    open_dashboard,
+    press,
+    read_tab_text,
+    wait_for_first_result,
+    wait_until_drawn,
+)
 from tests.ui.dashboard.sample_snapshots import (
     JOB,
     POD,
@@ -40,36 +44,6 @@ from tests.ui.dashboard.sample_snapshots import (
     with_missing_image,
 )
 from tests.ui.snapshot import read_log, read_screen, run_app, settle
-
-
-async def press(pilot: Pilot, *keys: str) -> None:
-    """Press keys, waiting for the screen to settle after each."""
-    for key in keys:
-        await pilot.press(key)
-        await settle(pilot)
-
-
-async def wait_for_first_result(pilot: Pilot, query: str) -> None:
-    """Wait until the first result in the command palette matches the query."""
-    results = pilot.app.screen.query_one(CommandList)
-    for _ in range(100):
-        if (
-            results.option_count
-            and query.rsplit(maxsplit=1)[-1].lower() in str(results.get_option_at_index(0).prompt).lower()
-        ):
-            return
-        await pilot.pause(0.05)
-    raise AssertionError(f"no result for {query!r}:\n{read_screen(pilot.app)}")
-
-
-async def go_to(pilot: Pilot, query: str) -> None:
-    """Type `:` and a query, and select the first result."""
-    await press(pilot, "colon")
-    pilot.app.post_message(events.Paste(query[:-1]))  # each typed letter would start a search and redraw the list
-    await settle(pilot)
-    await press(pilot, query[-1])
-    await wait_for_first_result(pilot, query)
-    await press(pilot, "enter")
 
 
 async def test_slash_filters_tables():

@@ -10,42 +10,16 @@ from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
-from bevel_tui.records.snapshot import ChangedObject, LedgerMetrics, NetworkFacts, PlannedEndpoint, Snapshot
+from bevel_tui.records.snapshot import ChangedObject, LedgerMetrics
 from bevel_tui.views.findings.finding_groups import describe_harmless_changes
 from bevel_tui.views.snapshots.one_network import select_network
 from bevel_tui.views.snapshots.overview import overview
-from tests.ui.dashboard.sample_snapshots import healthy
+from tests.ui.dashboard.sample_snapshots import healthy, two_networks
 
 
 def finding(code: str, namespace: str, caused_by: str | None = None) -> Finding:
     return Finding(
         code=code, cluster="east", namespace=namespace, kind="Pod", name="a", cause="", remedy="", caused_by=caused_by
-    )
-
-
-def two_networks() -> Snapshot:
-    """The recorded network, and another one whose organization has the same name."""
-    endpoint = PlannedEndpoint(
-        "x", "east", "supplychain", "peer0", "peer0.example.test", 443, "peer0.other-net:7051", "edge/haproxy"
-    )
-    other = NetworkFacts(
-        "other",
-        "fabric",
-        organizations={"supplychain": "east"},
-        namespaces={"east": ("other-net", "edge")},
-        endpoints=(endpoint,),
-    )
-    snapshot = healthy()
-    checks = [
-        CheckResult(id="x", cluster="east", target=target, status="failed", summary="")
-        for target in ("other", "https://peer0.example.test:443", "peer0.other-net:7051", "edge/haproxy:443")
-    ]
-    figures = LedgerMetrics("east", "supplychain", "peer0", height=999, network="other")
-    return replace(
-        snapshot,
-        networks=(*snapshot.networks, other),
-        checks=(*snapshot.checks, *checks),
-        ledgers=(*snapshot.ledgers, figures),
     )
 
 
