@@ -11,7 +11,7 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.cli.common.run_settings import read_appearance
+from bevel_tui.cli.common.run_settings import read_appearance, record_chart_settings
 from bevel_tui.clusters.kube.tls_buffers import shrink_tls_buffers
 from bevel_tui.garbage_collection import collect_garbage_sooner
 from bevel_tui.records.commands import CHECK, DIAGNOSE
@@ -66,6 +66,7 @@ def command(preset: str | None, kubeconfig: str | None, readonly: bool, probe: f
     contexts = () if network is not None else options.get_context_options()
     probe_interval = None if no_probe else probe
     namespaces = options.get_namespace_options()
+    record_chart_settings()
     watching = api.watch(
         networks=[network] if network is not None else [],
         contexts=contexts,

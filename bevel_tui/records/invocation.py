@@ -66,6 +66,9 @@ class Invocation(NamedTuple):
     cluster_kubeconfigs: tuple[tuple[str, str], ...] = ()
     #: the name of the selected network, once it has been loaded
     network: str = ""
+    #: the sources of the ledger's and the gateways' charts in the user's settings, which a suggested deployment would use
+    charts: str | None = None
+    gateway_charts: str | None = None
 
     def has_option(self, *flags: str) -> bool:
         """Return whether any of these options was given."""

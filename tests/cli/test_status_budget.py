@@ -44,12 +44,15 @@ def test_a_healthy_status_takes_9_lines_and_one_with_two_causes_16(tmp_path, mon
             for fault in FAULTS:
                 assert (await shell.run(f"kubectl --cache-dir {tmp_path}/kubectl {fault}")).code == 0
             await asyncio.sleep(30)
-            return healthy.output, (await shell.run("bevel-tui status trade")).output
+            broken = await shell.run("bevel-tui status trade")
+            monkeypatch.setenv("BEVEL_TUI_GATEWAY_CHARTS", str(tmp_path))
+            return healthy.output, broken.output, (await shell.run(f"bevel-tui status {preset}")).output
 
-    healthy, broken = run_in_virtual_time(break_network())
+    healthy, broken, without_charts = run_in_virtual_time(break_network())
     assert healthy.startswith("✓ trade accepts transactions") and count_lines(healthy) <= 9, healthy
     assert re.findall(r"^✗ (\d)", broken, re.MULTILINE) == ["1", "2"], broken
     assert count_lines(broken) <= 16 and "\nFix  bevel-tui deploy trade\n" in broken, broken
     assert "scaled to 0 with kubectl, a moment ago." in broken and "Changed manually" not in broken, broken
     assert "would stop endorsement on channel orders" in " ".join(broken.split()), broken
+    assert re.findall(r"^Fix (\d)", without_charts, re.MULTILINE) == ["1", "2"], without_charts
     assert re.search(r"north +bank .* ✗ \d +● +can write", broken), broken

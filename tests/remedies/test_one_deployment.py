@@ -89,6 +89,16 @@ async def test_a_deployment_that_resumes_a_failed_change_says_so(deployed):
     )
 
 
+@with_deployed_copy(FABRIC)
+async def test_the_forecast_looks_for_the_charts_where_the_settings_say(deployed, tmp_path):
+    set_invocation(Invocation("status", gateway_charts=str(tmp_path)))
+    user = await stop_peer(deployed)
+    assert [fix.command for fix in user.list_fixes()] == [START_PEER]
+    set_invocation(Invocation("status"))
+    await user.look()
+    assert [fix.command for fix in user.list_fixes()] == [DEPLOY]
+
+
 async def lack_charts(*_):
     raise BevelError(Code.CHART_MISSING, "Chart fabric-peernode 1.1.0 was not found.")
 

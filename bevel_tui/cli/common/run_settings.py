@@ -14,6 +14,7 @@ import click
 from bevel_tui.cli.common.command_names import COMMANDS
 from bevel_tui.cli.common.options import Duration, has_terminal
 from bevel_tui.records.errors import BevelError
+from bevel_tui.records.invocation import get_invocation, set_invocation
 
 #: options that the settings file can set (`bevel_tui.settings.Settings`)
 SETTABLE = frozenset({"kubeconfig", "charts", "gateway_charts", "timeout", "color"})
@@ -99,10 +100,19 @@ def read_run_settings() -> dict[str, Any]:
     This is for runs that are started from a screen or a prompt. The commands that open those have no matching options,
     so click does not apply the settings. Raises a click usage error for an invalid value.
     """
-    in_file = SettingsDefaults()
     settings = {}
     for name in ("charts", "gateway_charts", "timeout"):
-        value = os.environ.get(f"BEVEL_TUI_{name.upper()}") or in_file.get(name)
+        value = _read_setting(name)
         if value:
             settings[name] = Duration().convert(value, None, None) if name == "timeout" else value
     return settings
+
+
+def record_chart_settings() -> None:
+    """Add the chart sources in the settings to the running command, so that it can tell what `deploy` would do."""
+    sources = {name: _read_setting(name) for name in ("charts", "gateway_charts")}
+    set_invocation(get_invocation()._replace(**sources))
+
+
+def _read_setting(name: str) -> Any:
+    return os.environ.get(f"BEVEL_TUI_{name.upper()}") or SettingsDefaults().get(name)

@@ -97,7 +97,9 @@ def write(
     facts = [*_list_facts(view, finished, is_wide=is_wide), *files]
     _print_block(printer, [line for fact in facts for line in _wrap(printer, "  ", fact)])
     risks = [
-        line for state, text in _list_risks(view, finished, is_wide=is_wide) for line in _wrap(printer, state, text)
+        line
+        for state, text in _list_risks(view, finished, is_wide=is_wide, has_shown_plan=has_shown_plan)
+        for line in _wrap(printer, state, text)
     ]
     _print_block(printer, [*risks, *_draw_open_items(printer, finished, open_steps)])
     _print_block(printer, _draw_next_steps(steps, has_choice=is_wide or view.command == "destroy"))
@@ -198,10 +200,12 @@ def _list_ledger_proofs(view: RunView) -> list[str]:
     return proofs if proofs and not has_omissions else [f"Ledger {line.summary}"]
 
 
-def _list_risks(view: RunView, finished: RunFinished, *, is_wide: bool) -> Iterator[tuple[str, str]]:
+def _list_risks(
+    view: RunView, finished: RunFinished, *, is_wide: bool, has_shown_plan: bool
+) -> Iterator[tuple[str, str]]:
     """Yield a state and a sentence for each loss, warning and untested part, the worst first."""
     if finished.outcome in ("ok", "unreachable"):
-        results = collect_results(view)
+        results = collect_results(view, has_shown_plan=has_shown_plan and not is_wide)
         warnings = [
             *results.losses,
             *results.risks,

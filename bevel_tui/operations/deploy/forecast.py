@@ -32,6 +32,7 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.admission import AdmissionTrial
 from bevel_tui.plan.observed.step_questions import ZoneChange
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.invocation import get_invocation
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import DeploymentForecast
 from bevel_tui.records.steps import DnsStep
@@ -57,7 +58,8 @@ async def forecast_deployment(
     read. Raises BevelError or ApiError if the answer needs anything that is not at hand.
     """
     network = read_versions(network)
-    options = RunOptions(kubeconfig=kubeconfig)
+    invocation = get_invocation()
+    options = RunOptions(kubeconfig=kubeconfig, charts=invocation.charts, gateway_charts=invocation.gateway_charts)
     command = replace(make_command("deploy", options, scope="preview"), planner=planner)
     if not list_used_clusters(network, command) <= clusters.keys():
         return None

@@ -299,9 +299,7 @@ class DeployScreen(BaseScreen):
         view = self.session.view
         needs = self.query_one("#needs", Lines)
         width = needs.room if needs.size.width else self.app.size.width - 2  # the box has no width until it is shown
-        canvas = Canvas(
-            width, 0 if self._shows_steps else self.app.size.height - 12
-        )  # a height of 0 omits the evidence
+        canvas = Canvas(width, 0 if self._shows_steps else self.app.size.height - 12)
         problems = draw_action_items(view, canvas, get_host(self.app).clock())
         result = run_panels.draw_result(
             view, canvas, example=self._build_example_call(), open_items=self._draw_open_items(canvas)

@@ -51,7 +51,7 @@ _STATES: Mapping[str, MarkState] = {
     "stopped": "stopped",
 }
 _CLIENT_CELLS: Mapping[Answer, Cell] = {
-    "yes": Cell(words="can write", short_words="can", tone="ok"),
+    "yes": Cell(words="can write", short_words="write", tone="ok"),
     "no": Cell(words="cannot write", short_words="cannot", tone="cause"),
     "unknown": Cell(words="unknown", short_words="?", tone="unknown"),
 }

@@ -35,14 +35,18 @@ class RunResults:
     notes: list[str] = field(default_factory=list)
 
 
-def collect_results(view: RunView) -> RunResults:
-    """Return a sentence for each notice that still matters. The run must have completed its changes."""
+def collect_results(view: RunView, *, has_shown_plan: bool = False) -> RunResults:
+    """Return a sentence for each notice that still matters. The run must have completed its changes.
+
+    With `has_shown_plan`, the user has just agreed to lose the manual changes, so they are not repeated.
+    """
     results = RunResults()
     for notice in merge_shared_notices(view.notices):
         group = _choose_group(results, notice)
         sentence = notice.result or notice.text
         is_listed = bool(view.changes) and notice.code in RESTATED_EFFECTS
-        if _is_lasting(view, notice) and not is_listed and sentence not in group:
+        is_confirmed = has_shown_plan and notice.code == "value-overwritten"
+        if _is_lasting(view, notice) and not (is_listed or is_confirmed) and sentence not in group:
             group.append(sentence)
     return results
 

@@ -89,6 +89,12 @@ def test_a_confirmed_plan_is_only_repeated_if_it_has_removed_something(sign, has
     assert (f"  {sign} bank/node" in print_short(view, has_shown_plan=has_shown_plan)) == is_listed
 
 
+@pytest.mark.parametrize("has_shown_plan", [True, False])
+def test_a_lost_manual_change_is_said_once(has_shown_plan):
+    view = run_edit(announce("value-overwritten", level="warning"))
+    assert ("about value-overwritten" in print_short(view, has_shown_plan=has_shown_plan)) != has_shown_plan
+
+
 def test_a_confirmed_plan_is_repeated_if_the_result_differs():
     plan = events.ChangesPlanned(rows=[{"sign": "~", "subject": "bank/node", "steps": [BANK]}])
     text = print_short(run_edit(plan, outcome="failed", exit_code=1), has_shown_plan=True)
