@@ -96,7 +96,7 @@ def draw_records(snapshot: Snapshot, cluster: str, canvas: Canvas) -> list[Line]
     """Draw what the resolvers have said about each of a cluster's hostnames."""
     checks = (one for one in snapshot.checks if (one.category, one.cluster, one.vantage) == ("dns", cluster, HERE))
     worst = {one.target: one for one in sorted(checks, key=lambda one: (one.status != "ok", one.status == "failed"))}
-    results = [(one.status, host, one.summary) for host, one in worst.items()]
+    results = [(one.status, host, "" if one.status == "ok" else one.summary) for host, one in worst.items()]
     return _draw_results(results, canvas) or [canvas.fit(("No hostname has been looked up yet.", "dim"))]
 
 
