@@ -53,8 +53,8 @@ class User:
         output = io.StringIO()
         print_status(TextStream(output, False), self.snapshot, self.diagnosis)
         printed = output.getvalue().partition("\nFix ")[2]
-        for fix in fixes:
-            assert fix.command in printed, output.getvalue()
+        assert all(fix.command in printed for fix in fixes), output.getvalue()
+        for fix in fixes[:1]:  # for releases that are still to be installed, `status` only has the command that resumes
             assert " ".join(fix.advice.split()) in " ".join(printed.split()), output.getvalue()
         return fixes
 
