@@ -111,7 +111,8 @@ class LiveView(Renderer):
         canvas = Canvas(max(1, size.width - 1), max(1, size.height - 1), self._unicode)
         with contextlib.suppress(OSError):  # a deployment continues after its terminal was closed
             # The terminal echoes Ctrl+C at the cursor. After a full line, that would wrap and leave a line behind.
-            self._live.show(text([*frame(self.view, now, canvas, self._network), ()]))
+            cursor_line = ((" ", ""),)  # rich drops an empty last line
+            self._live.show(text([*frame(self.view, now, canvas, self._network), cursor_line]))
 
 
 def text(lines: Sequence[Line]) -> Text:

@@ -266,3 +266,10 @@ def test_imports(module, forbidden):
     program = f"import sys, {module}; print(*(m for m in {forbidden!r} if m in sys.modules))"
     loaded = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True).stdout.split()
     assert loaded == []
+
+
+def test_the_live_view_leaves_the_cursor_on_a_line_of_its_own(terminal):
+    err = terminal()
+    with choose(stdout=terminal(), stderr=err, environ={"TERM": "xterm", "COLUMNS": "80", "LINES": "24"}) as view:
+        view.tick(0.0)
+        assert err.getvalue().endswith("\n ")
