@@ -10,6 +10,7 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_cluster_links, evaluate
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.refused_deployments import REFUSAL_CHECK
 from bevel_tui.diagnosis.snapshot_file import load
+from bevel_tui.views.network_state import explain_networks
 from tests.diagnosis.ledger_snapshots import locate_first_cause
 from tests.diagnosis.stored_snapshots import SNAPSHOTS, read
 
@@ -61,6 +62,8 @@ FIRST_CAUSES = {
     "fabric-one-package-missing": "LEDGER-REQUESTS nodes bank/peer0",
     "fabric-lost-database": "FAB-STATE nodes bank/peer0",
     "fabric-two-endorsers.snapshot": "WL-ZERO nodes bank/peer0",
+    "fabric-their-servers-hung": "LEDGER-REQUESTS nodes maker/peer0",
+    "fabric-their-servers-stopped": "LEDGER-REQUESTS nodes maker/peer0",
     "fabric-tag-pushed-again": "LEDGER-DISAGREES nodes carrier/cc-assets",
     "fabric-absent-endorser": "LEDGER-REQUESTS nodes supplychain/peer0",
     "fabric-approved-wrong-package": "LEDGER-REQUESTS nodes carrier/peer0",
@@ -117,6 +120,15 @@ def test_every_stored_snapshot_has_an_expected_first_cause():
 @pytest.mark.parametrize("name", FIRST_CAUSES)
 def test_first_cause(name):
     assert describe_first_cause(read(name)) == FIRST_CAUSES[name]
+
+
+@pytest.mark.parametrize("name", ["fabric-their-servers-hung", "fabric-their-servers-stopped"])
+def test_other_operators_chaincode_servers_are_one_cause_in_their_rows(name):
+    snapshot = read(name)
+    (cause,) = explain_networks(snapshot, diagnose(snapshot)).faults
+    assert {node.organization for location in cause.locations for node in location.nodes} == {"maker", "bank"}
+    assert cause.sentence.endswith(" maker/peer0 (also bank/peer0).")
+    assert cause.finding.remedy.startswith("Ask the operators of bank and maker to check ")
 
 
 @pytest.mark.parametrize(

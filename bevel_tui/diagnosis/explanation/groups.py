@@ -93,7 +93,10 @@ def state_group_cause(group: Sequence[Finding]) -> str:
     """Return one sentence for a group. Stopped nodes are named as nodes, and not by their workloads."""
     if group[0].code == "WL-ZERO" and is_about_nodes(group):
         return f"{describe_locations(group)} {'was' if len(group) == 1 else 'were'} scaled to 0."
-    return state_job_cause(group) or state_cause(group[0])
+    first, *others = group
+    sentence = state_job_cause(group) or state_cause(first)
+    names_only_first = bool(others) and is_about_nodes(group) and sentence.endswith(f" {name_nodes([first])}.")
+    return f"{sentence.removesuffix('.')} (also {name_nodes(others)})." if names_only_first else sentence
 
 
 def state_cause(finding: Finding) -> str:

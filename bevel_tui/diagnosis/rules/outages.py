@@ -162,6 +162,8 @@ def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> 
             yield from _report_hang(snapshot, state)
         elif broken.link == "chaincode" and state.is_external:
             yield _report_external_endorser(health, broken)
+        elif endorsers := _list_failing_endorsers(snapshot, broken):
+            yield from (_report_failing_endorser(snapshot, broken, endorser, endorsers) for endorser in endorsers)
         elif broken.link == "state":
             yield _report_state(snapshot, network, health, broken)
         elif broken.link in _LINK_REMEDIES and check is None:
@@ -181,6 +183,26 @@ def _report_external_endorser(health: Health, broken: BrokenLink) -> FindingDraf
     remedy = ask_operators(list(servers.values()))
     state = broken.state
     return _report_at(state, "LEDGER-REQUESTS", state.node.release, broken.reason, remedy, None, [broken.error])
+
+
+def _report_failing_endorser(
+    snapshot: Snapshot, broken: BrokenLink, endorser: NodeState, endorsers: Sequence[NodeState]
+) -> FindingDraft:
+    clause = f"Peer {broken.state.node} gets no endorsements from {endorser.node}"
+    remedy = ask_operators(endorsers, "to check their peers and chaincode servers")
+    evidence = [_find_request_error(snapshot, broken), broken.error]
+    return _report_at(endorser, "LEDGER-REQUESTS", endorser.node.release, clause, remedy, None, evidence)
+
+
+def _list_failing_endorsers(snapshot: Snapshot, broken: BrokenLink) -> list[NodeState]:
+    """Return the other operators' peers that a peer's log names as the endorsers that fail.
+
+    A peer asks its own organization first, so an invalid request would have failed there. If the log names one of our
+    own peers, the result is therefore empty.
+    """
+    errors = " ".join(_list_request_errors(snapshot, broken)) if broken.step == "endorsement" else ""
+    named = [end for end in (broken.state, *broken.far_ends) if any(f"={host}:" in errors for host in end.hosts)]
+    return named if all(end.is_external for end in named) else []
 
 
 def _report_state(snapshot: Snapshot, network: NetworkFacts, health: Health, broken: BrokenLink) -> FindingDraft:
@@ -348,14 +370,17 @@ def _find_request_error(snapshot: Snapshot, broken: BrokenLink) -> str:
 
     The log is needed because the metrics only provide the name of the error.
     """
+    errors = _list_request_errors(snapshot, broken)
+    return quote(_LONG_ID.sub("", extract_message(errors[-1]))) if errors else ""
+
+
+def _list_request_errors(snapshot: Snapshot, broken: BrokenLink) -> list[str]:
     cluster = snapshot.cluster(broken.state.cluster)
     logger = _LOGGERS.get(broken.step)
     if cluster is None or logger is None:
-        return ""
-    for line in reversed(_list_logged_problems(snapshot, broken.state)):
-        if logger in line and (find_age(line, cluster.now) or 0.0) <= _MAX_LOG_AGE_SECONDS:
-            return quote(_LONG_ID.sub("", extract_message(line)))
-    return ""
+        return []
+    lines = [line for line in _list_logged_problems(snapshot, broken.state) if logger in line]
+    return [line for line in lines if (find_age(line, cluster.now) or 0.0) <= _MAX_LOG_AGE_SECONDS]
 
 
 def _quote_unclassified_error(snapshot: Snapshot, broken: BrokenLink) -> str:
