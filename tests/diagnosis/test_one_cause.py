@@ -150,7 +150,7 @@ def diagnose_blocked_links(*links):
             status="failed",
             code="link-blocked",
             summary=f"pods in {origin} cannot reach {target}",
-            remedy=f"Allow from {origin}:\nTCP 80 to {target}",
+            remedy=f"Allow:\nTCP 80 from {origin} to {target}",
             facts={"network": network.name, "reason": reason},
         )
         results.append(result)
@@ -163,14 +163,15 @@ def test_both_directions_of_a_firewall_are_one_cause_with_all_rules():
     pairs = [("north", "east"), ("north", "west"), ("east", "north"), ("west", "north")]
     (finding,) = diagnose_blocked_links(*((*pair, "no response") for pair in pairs))
     assert finding.remedy.splitlines() == [
-        "Allow from north:",
-        "TCP 80 to east",
-        "TCP 80 to west",
-        "Allow from east:",
-        "TCP 80 to north",
-        "Allow from west:",
-        "TCP 80 to north",
+        "Allow:",
+        "TCP 80 from north to east",
+        "TCP 80 from north to west",
+        "TCP 80 from east to north",
+        "TCP 80 from west to north",
     ]
+    assert finding.cause.endswith(
+        "pods in north cannot reach east or west, and pods in east and west cannot reach north: no response."
+    )
 
 
 @pytest.mark.parametrize("second", [("north", "west", "connection refused"), ("west", "west", "no response")])

@@ -60,6 +60,10 @@ NETWORKS = {
     "external-dns": {"dns": {"mode": "external-dns"}},
     "validators": {"organizations": [{**_ALPHA, "besu": {"validators": 4, "members": 0}}]},
     "two-clusters": {"clusters": [_EAST, _WEST], "organizations": [_ALPHA, _BETA]},
+    "three-clusters": {
+        "clusters": [_EAST, _WEST, {"name": "north", "context": "north", "domain": "north.example.test"}],
+        "organizations": [{**_ALPHA, "name": f"at-{name}", "cluster": name} for name in ("east", "west", "north")],
+    },
     "small-fabric": {
         "platform": {"type": "fabric"},
         "organizations": [{"name": "alpha", "cluster": "east", "fabric": {"orderers": 1, "peers": 1}}],

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 
 import pytest
 import yaml
@@ -22,6 +23,7 @@ pytestmark = pytest.mark.sandbox
 
 EAST_GATEWAY = "127.101.1.*"
 LEADS_TO_WEST = f"{EAST_GATEWAY}:443 127.101.2.1:443"
+WEST_TO_EAST = "TCP 80, 15010 from west (127.102.2.1, 127.102.2.2 and 127.102.2.3) to east (127.101.1.1)"
 #: a hold lasts as long as a release may
 SHORT_HOLD = {"release": 45.0}
 JOINING_VALIDATOR = {"name": "beta", "cluster": "west", "besu": {"validators": 1, "members": 0}}
@@ -113,6 +115,22 @@ def test_other_domains_need_no_consent_after_a_hold(tmp_path, network, fields):
     assert renamed.code == ExitCode.OK, renamed.output
 
 
+def test_run_and_status_place_a_partition_in_the_same_cell(tmp_path):
+    async def deploy():
+        async with start_clusters(tmp_path, "three-clusters", "partition:north") as user:
+            run = await user.deploy("--yes --timeout 60s")
+            return run.output, (await user.run("status")).output
+
+    for output in run_in_virtual_time(deploy()):
+        marks = dict(re.findall(r"^  (east|west|north) +\S+ +● +● +(\S)", output, re.MULTILINE))
+        assert marks == {"east": "○", "west": "○", "north": "✗"}, output
+        fix = output[output.rindex("\nFix  ") :]
+        rules = sorted(re.findall(r"TCP .* from (\w+) .* to (\w+)", fix))
+        assert rules == [("east", "north"), ("north", "east"), ("north", "west"), ("west", "north")]
+        assert fix.count("Allow these connections") == 1
+        assert "pods in north cannot reach east or west, and pods in east and west cannot reach north" in output.lower()
+
+
 @pytest.mark.repeated
 def test_time_limit_ends_a_hold_with_its_cause(tmp_path):
     async def deploy():
@@ -121,7 +139,7 @@ def test_time_limit_ends_a_hold_with_its_cause(tmp_path):
 
     run = run_in_virtual_time(deploy())
     assert_failure_is_reported(run, ExitCode.TIMEOUT)
-    assert run.events[-1].remedy.splitlines()[1:] == ["TCP 80, 15010 to 127.101.1.1 (east)"]
+    assert run.events[-1].remedy.splitlines()[1:] == [WEST_TO_EAST]
 
 
 @pytest.mark.repeated
@@ -160,7 +178,7 @@ def test_interrupted_hold_keeps_its_fix(tmp_path):
 
     events = run_in_virtual_time(deploy())
     assert events[-1].exit_code == ExitCode.INTERRUPTED
-    assert "TCP 80, 15010 to 127.101.1.1 (east)" in [line.strip() for line in print_run(events, "text").splitlines()]
+    assert WEST_TO_EAST in [line.strip() for line in print_run(events, "text").splitlines()]
 
 
 @pytest.mark.repeated

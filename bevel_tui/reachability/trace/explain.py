@@ -25,6 +25,10 @@ _SENDERS = {"here": "from this machine", "forward": "through a port forward", "p
 _NO_PROXY_HEADER = "Turn off the PROXY protocol there, because the gateway does not expect it."
 _PLAIN_TCP = "Connections must be passed through as plain TCP, without TLS termination or a PROXY header."
 _SAME_PORT = "Each port must lead to its own listener on the gateway, as plain TCP."
+_FIREWALL_RULES = (
+    "Allow these connections in the egress rules, security groups and firewalls. "
+    "Behind NAT, use the NAT's address as the source."
+)
 _CHECK_MTU = "If only large packets are lost, compare the MTUs along the path."
 #: HAProxy Ingress does not reload if only a Service's targetPort changes
 _STALE_TARGET_PORT = (
@@ -431,14 +435,15 @@ def advise_on_firewall(source: str, traces: Sequence[PathTrace]) -> str:
     A blocked packet never arrives, so the address that NAT gives it cannot be known.
     """
     machines = _join(traces[0].facts.source_addresses)
-    origin = "this machine" if source == HERE else f"the outgoing addresses of {source}"
-    candidates = f" (without NAT: {machines})" if machines else ""
+    origin = "this machine" if source == HERE else source
+    origin += f" ({machines})" if machines else ""
     rules = []
     for trace in traces:
         address, port = split_target(trace.get_hop("address").name)
         ports = format_ports(trace.facts.blocked_ports or filter(None, [port]))
-        rules.append(f"TCP {ports} to {', '.join(trace.facts.blocked_addresses) or address} ({trace.cluster})")
-    return "\n".join((f"In the egress rules, security groups and firewalls, allow from {origin}{candidates}:", *rules))
+        addresses = ", ".join(trace.facts.blocked_addresses) or address
+        rules.append(f"TCP {ports} from {origin} to {trace.cluster} ({addresses})")
+    return "\n".join((_FIREWALL_RULES, *rules))
 
 
 def _explain_pod_connection(trace: PathTrace, alike: Sequence[PathTrace] = ()) -> Explanation:

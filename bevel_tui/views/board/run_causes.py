@@ -8,10 +8,12 @@ from typing import NamedTuple
 
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.findings import LINK_FINDING, Finding
+from bevel_tui.records.link_faults import describe_fault, group_by_fault, locate_fault, merge_remedies
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.board.model import CLUSTER, DNS, GATEWAY, LINKS
 from bevel_tui.views.deployment.run_problems import list_failed_checks, list_problems_of_steps, list_run_problems
 from bevel_tui.views.findings.problems import from_check
+from bevel_tui.views.hosts.host_rows import HERE
 from bevel_tui.views.run_parts import StepView
 from bevel_tui.views.state import RunView
 
@@ -21,6 +23,7 @@ _MAX_CHECK_CAUSES = 3
 
 #: a step's ID, or a cluster's name and a column title
 RunPlace = str | tuple[str, str]
+_PlacedProblem = tuple[Problem, set[RunPlace]]
 
 
 class RunCause(NamedTuple):
@@ -34,11 +37,11 @@ class RunCause(NamedTuple):
 def list_run_causes(view: RunView) -> list[RunCause]:
     """Return the problems of a run's steps, followed by the first few of its checks."""
     of_steps = list(list_problems_of_steps(view, is_brief=True))
-    placed: list[tuple[Problem, set[RunPlace]]] = []
+    placed: list[_PlacedProblem] = []
     for problem in list_run_problems(view):
         steps = [step for step, own in of_steps if (own.code, own.cause) == (problem.code, problem.cause)]
         placed.append((problem, {place for step in steps for place in _locate_problem(view, step, problem)}))
-    placed = _merge_blocked_links(placed)
+    placed = _merge_blocked_links(view, placed)
     of_checks = list_failed_checks(view)
     failed = [check for check in view.checks if check.status == "failed" and check.id != "ledger-works"]
     failed += (attempt.result for attempt in view.list_failing_links())
@@ -49,21 +52,24 @@ def list_run_causes(view: RunView) -> list[RunCause]:
     return [RunCause(next(numbers) if places else 0, problem, frozenset(places)) for problem, places in placed]
 
 
-def _merge_blocked_links(placed: Sequence[tuple[Problem, set[RunPlace]]]) -> list[tuple[Problem, set[RunPlace]]]:
-    """Make one cause of the links that stop at the same hop, as they do in both directions at one cluster's firewall."""
-    groups: dict[object, tuple[Problem, set[RunPlace]]] = {}
-    for index, (problem, places) in enumerate(placed):
-        key = (problem.severity, problem.trace.stops_at) if problem.code == LINK_FINDING and problem.trace else index
-        if key not in groups:
-            groups[key] = (problem, places)
+def _merge_blocked_links(view: RunView, placed: Sequence[_PlacedProblem]) -> list[_PlacedProblem]:
+    """Make one cause of the problems that the clusters report for the links of one fault."""
+    merged = list(placed)
+    for links in group_by_fault([link for link in view.links if link.code and link.vantage != HERE]):
+        directions = {(link.vantage, link.cluster) for link in links}
+        own = [pair for pair in merged if _find_direction(pair[0]) in directions]
+        if len(own) < 2:
             continue
-        first, known = groups[key]
-        remedy = first.remedy if problem.remedy == first.remedy else f"{first.remedy}\n{problem.remedy}"
-        groups[key] = (
-            replace(first, cause=f"{first.cause} {problem.cause}", remedy=remedy, trace=None),
-            known | places,
-        )
-    return list(groups.values())
+        cause = describe_fault(links)
+        remedy = merge_remedies(problem.remedy for problem, _ in own)
+        problem = replace(own[0][0], cause=f"{cause[0].upper()}{cause[1:]}.", remedy=remedy, trace=None)
+        merged[merged.index(own[0])] = (problem, {(cluster, LINKS) for cluster in locate_fault(directions)})
+        merged = [pair for pair in merged if pair not in own]
+    return merged
+
+
+def _find_direction(problem: Problem) -> tuple[str, str] | None:
+    return (problem.trace.origin, problem.trace.cluster) if problem.code == LINK_FINDING and problem.trace else None
 
 
 def _locate_problem(view: RunView, step: StepView, problem: Problem) -> Iterator[RunPlace]:

@@ -215,9 +215,12 @@ def test_one_finding_has_the_firewall_rules_for_all_destinations():
     (finding,) = list_link_findings(links, PodReport("north", ProbeLog(), source_addresses=("192.0.2.2",)), "error")
     assert finding.cause == "Pods in north cannot reach east or west: no response on TCP 80, 15010."
     assert finding.remedy.splitlines() == [
-        "In the egress rules, security groups and firewalls, allow from the outgoing addresses of north (without NAT: 192.0.2.2):",
-        "TCP 80, 15010 to 203.0.113.10 (east)",
-        "TCP 80, 15010 to 198.51.100.10 (west)",
+        (
+            "Allow these connections in the egress rules, security groups and firewalls. "
+            "Behind NAT, use the NAT's address as the source."
+        ),
+        "TCP 80, 15010 from north (192.0.2.2) to east (203.0.113.10)",
+        "TCP 80, 15010 from north (192.0.2.2) to west (198.51.100.10)",
     ]
 
 

@@ -1,0 +1,52 @@
+"""Group the blocked links between clusters into faults, so that a run and `status` name and place them in the same way."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterable, Sequence
+
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.text.enumerations import join_names
+
+
+def group_by_fault(links: Sequence[CheckResult]) -> list[list[CheckResult]]:
+    """Group the links that fail in the same way and have an end in common, as they do at one cluster's firewall."""
+    groups: dict[tuple[str | None, ...], list[CheckResult]] = {}
+    for link in sorted(links, key=lambda link: link.status != "failed"):
+        alike = [other for other in links if _identify_failure(other) == _identify_failure(link)]
+        ends = Counter(end for other in alike for end in {other.vantage, other.cluster})
+        common_end = max(sorted({link.vantage, link.cluster}), key=ends.__getitem__)
+        groups.setdefault((*_identify_failure(link), common_end), []).append(link)
+    return list(groups.values())
+
+
+def _identify_failure(link: CheckResult) -> tuple[str | None, ...]:
+    return link.code, link.facts.get("reason")
+
+
+def locate_fault(directions: Collection[tuple[str, str]]) -> set[str]:
+    """Return the one cluster that all (origin, target) pairs have in common, or else their origins."""
+    ends = {end for direction in directions for end in direction}.intersection(*directions)
+    return ends if len(ends) == 1 else {origin for origin, _ in directions}
+
+
+def describe_fault(links: Sequence[CheckResult]) -> str:
+    """Return a clause about one group of `group_by_fault`."""
+    first, *others = links
+    if not others:
+        return first.summary
+    if first.code != "link-blocked":
+        directions = join_names([f"from {link.vantage} to {link.cluster}" for link in others], most=3)
+        return f"{first.summary} (also {directions})"
+    center = min(locate_fault([(link.vantage, link.cluster) for link in links]))
+    targets = join_names(sorted(link.cluster for link in links if link.vantage == center), "or", most=3)
+    origins = join_names(sorted(link.vantage for link in links if link.vantage != center), most=3)
+    clauses = [f"pods in {center} cannot reach {targets}"] if targets else []
+    if origins:
+        clauses.append(f"pods in {origins} cannot reach {center}")
+    return f"{', and '.join(clauses)}: {first.facts.get('reason', 'blocked')}"
+
+
+def merge_remedies(remedies: Iterable[str]) -> str:
+    """Join the remedies of a fault's links. Their firewall rules share an introduction, which appears once."""
+    return "\n".join(dict.fromkeys(line for remedy in remedies for line in remedy.splitlines()))
