@@ -15,10 +15,10 @@ from bevel_tui import api
 from bevel_tui.api.contracts import find_client_command, has_contracts
 from bevel_tui.api.inventory import list_deployed_endpoints
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.cli.output.addresses import list_main_addresses
 from bevel_tui.cli.output.text_stream import print_text
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.text.shell import quoted
+from bevel_tui.views.deployment.addresses import list_main_addresses
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network

@@ -221,7 +221,7 @@ def _write_result(
         checks=view.checks,
         network=None if options.sandbox else network,
     )
-    open_steps = {} if options.sandbox else suggest_for_open_items(network, preset_file, kubeconfig=kubeconfig)
+    open_steps = suggest_for_open_items(network, preset_file, kubeconfig=kubeconfig, rehearsal=options.sandbox)
     summary.write(
         results(colour=options.color),
         view,

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from functools import cache
+from itertools import pairwise
 from pathlib import Path
 
 #: characters that need no quotes in POSIX shells and PowerShell
@@ -42,6 +43,12 @@ def quoted(text: object) -> str:
     if "'" not in argument:
         return f"'{argument}'"
     return f'"{argument}"' if not _SPECIAL_IN_QUOTES.search(argument) else "'" + argument.replace("'", "'\"'\"'") + "'"
+
+
+def split_sequence(line: str) -> list[str]:
+    """Split a command line at its unquoted semicolons."""
+    ends = [word.end() for word in SHELL_WORD.finditer(line) if word[0].endswith(";")]
+    return [line[start:end].strip().removesuffix(";") for start, end in pairwise((0, *ends, len(line)))]
 
 
 def _escape_character(char: str) -> str:

@@ -51,6 +51,11 @@ def ledger(results: Iterable[CheckResult]) -> CheckResult | None:
     return next((result for result in reversed(list(results)) if result.id == "ledger-works"), None)
 
 
+def phrase_ledger(line: CheckResult) -> str:
+    """Return the result of `ledger` as a sentence without its full stop."""
+    return f"{'It is' if line.facts.get('answer') == 'unknown' else 'The ledger'} {line.summary}"
+
+
 def choose_ledger_state(line: CheckResult) -> str:
     """Return the state whose symbol is shown on the Ledger line, which reports whether the ledger works.
 

@@ -22,10 +22,10 @@ from bevel_tui.plan.network_facts import build_network_facts
 from bevel_tui.records.invocation import Invocation, set_invocation
 from bevel_tui.text.display.state_labels import strip_styles
 from bevel_tui.text.display.text_width import Canvas
-from bevel_tui.views.board.doubts import explain_doubts
 from bevel_tui.views.board.layout import draw_board, draw_mark
 from bevel_tui.views.board.model import CLIENTS, CellAddress
 from bevel_tui.views.board.running_network import build_board
+from bevel_tui.views.board.unknown_cells import explain_unknown_cells
 from bevel_tui.views.local_findings import adapt_findings
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from tests.diagnosis.ledger_snapshots import describe_network, take_snapshot
@@ -125,7 +125,7 @@ def test_each_number_on_the_board_has_a_cause_of_at_most_three_lines(name):
 def test_each_question_mark_has_a_line_that_says_why(name):
     snapshot, diagnosis, _, board = load(name)
     drawn = "\n".join(map(strip_styles, draw_board(board, Canvas(200)).lines))
-    doubts = explain_doubts(board, snapshot)
+    doubts = explain_unknown_cells(board, snapshot)
     assert sum(map(len, doubts.values())) == len(re.findall(r"\?|unknown", drawn))
     lines = run(print_status, snapshot, diagnosis, 0).splitlines()
     for reason in doubts:

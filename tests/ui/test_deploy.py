@@ -182,7 +182,7 @@ async def test_leaving_and_coming_back_loses_nothing():
         await shown.session.ended()
         shown.app.show_run(shown.session)
         await shown.redraw()
-        assert "is deployed and reachable" in shown.text
+        assert "is deployed and accepts transactions" in shown.text
         assert shown.app.screen.session.view == RunView.of(events)
 
 

@@ -10,7 +10,7 @@ from bevel_tui.records.events import CheckDone, DnsWaiting
 from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.board.deployment import build_run_board
-from bevel_tui.views.board.run_attention import draw_action_items
+from bevel_tui.views.board.run_action_items import draw_action_items
 from bevel_tui.views.deployment.next_steps import after
 from bevel_tui.views.deployment.run_problems import write_sandbox_update
 from bevel_tui.views.node_roles import name_role

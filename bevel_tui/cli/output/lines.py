@@ -28,7 +28,7 @@ from bevel_tui.views.deployment.run_results import ADDRESS_DOUBTED, merge_shared
 from bevel_tui.views.deployment.run_stalls import HOLD_NOTE, IGNORE_OPTION
 from bevel_tui.views.findings.problems import spell_advice
 from bevel_tui.views.hosts.host_rows import HERE, name_origin
-from bevel_tui.views.run_parts import BAD, DONE, StepView
+from bevel_tui.views.run_parts import BAD, DONE, StepView, describe_purpose
 from bevel_tui.views.state import RunView
 from bevel_tui.views.trace import draw_hops
 
@@ -178,7 +178,7 @@ class LineRenderer(Renderer):
     def _describe_wait(self, step: StepView) -> str:
         if self._omits_routine and (operator := self.view.find_operator(step)):
             return f"waiting for a bundle from {operator}"
-        return f"{self.view.name(step)}: {few(step.waiting_for) or 'in progress'}"
+        return f"{self._name_step(step.id)}: {few(step.waiting_for) or 'in progress'}"
 
     # ------------------------------------------------------------ layout
 
@@ -205,7 +205,11 @@ class LineRenderer(Renderer):
 
     def _name_step(self, step_id: str | None) -> str:
         step = self.view.steps.get(step_id) if step_id else None
-        return self.view.name(step) if step is not None else step_id or ""
+        if step is None:
+            return step_id or ""
+        return (
+            describe_purpose(step) if self._omits_routine and step.kind in ("check", "links") else self.view.name(step)
+        )
 
     # ------------------------------------------------------------ events
 
@@ -246,7 +250,7 @@ class LineRenderer(Renderer):
             last_printed, last_reasons = self._printed_waits.get(step.id, (float("-inf"), ()))
             if step.waiting_for not in ((), last_reasons) and now - last_printed >= WAITING_LINE_INTERVAL:
                 self._printed_waits[step.id] = (now, step.waiting_for)
-                text = f"{self.view.name(step)} is waiting for: {few(step.waiting_for)}"
+                text = f"{self._name_step(step.id)} is waiting for: {few(step.waiting_for)}"
                 self._print_line(now, step.cluster, ("waiting", style("waiting")), text)
 
     def _print_bundle_waits(self, now: float) -> None:
@@ -323,7 +327,7 @@ class LineRenderer(Renderer):
             if now - self._printed_nodes.get((node.node, node.channel), float("-inf")) >= NODE_LINE_INTERVAL:
                 self._printed_nodes[node.node, node.channel] = now
                 self._printed_waits[step.id] = (now, step.waiting_for)
-                text = f"{self.view.name(step)} is waiting for {reason}"
+                text = f"{self._name_step(step.id)} is waiting for {reason}"
                 self._print_line(now, step.cluster, ("waiting", style("waiting")), text)
 
     def _print_step_finished(self, event: events.StepFinished) -> None:
@@ -332,7 +336,7 @@ class LineRenderer(Renderer):
             took = "" if event.outcome == "unchanged" else f" in {duration(event.duration)}"
             has_recovered = self._is_brief and self._has_recovered(step)
             note = "; the problems reported for it no longer apply" if has_recovered else ""
-            self._report(event, self._format_state(event.outcome), f"{self.view.name(step)}{took}{note}")
+            self._report(event, self._format_state(event.outcome), f"{self._name_step(step.id)}{took}{note}")
             return
         if event.code == events.CLUSTER_ABSENT:  # a notice says so once for all of these steps
             return
@@ -342,7 +346,7 @@ class LineRenderer(Renderer):
             self._printed_skips.add(event.reason)
         reason = f": {event.reason}" if event.reason else ""
         after = f" after {duration(event.duration)}" if event.outcome in ("failed", "timed-out") else ""
-        self._report(event, self._format_state(event.outcome), f"{self.view.name(step)}{after}{reason}")
+        self._report(event, self._format_state(event.outcome), f"{self._name_step(step.id)}{after}{reason}")
         if event.remedy and event.remedy not in (finding.remedy for finding in step.findings):
             self._print_remedy(event.remedy)
         if self._omits_routine and step.state in BAD:
@@ -418,7 +422,7 @@ class LineRenderer(Renderer):
                     self._print_continuation(f"cause: {result.trace.cause}")
             if result.remedy:
                 self._print_remedy(result.advice.spell())
-            for fact in result.evidence:
+            for fact in () if self._omits_routine else result.evidence:
                 self._print_continuation(f"detail: {fact}", "dim")
         elif result.status == "ok" and self._name_retry(result) in self._printed_warnings:
             if not any(self._name_retry(one.result) == self._name_retry(result) for one in self.view.list_retries()):
@@ -457,7 +461,7 @@ class LineRenderer(Renderer):
         self._print_remedy(remedy)
         if command:
             self._print_continuation(f"  $ {command}")
-        for fact in () if self._omits_routine and finding.severity != "error" else finding.evidence:
+        for fact in () if self._omits_routine else finding.evidence:
             self._print_continuation(f"detail: {fact}", "dim")
 
     def _print_timeout_extended(self, event: events.BudgetExtended) -> None:

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Sequence
-from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from rich.console import Console
@@ -18,12 +17,11 @@ from bevel_tui.cli.output.colours import adapt_style
 from bevel_tui.cli.output.renderer import Renderer
 from bevel_tui.cli.output.transient_lines import TransientLines
 from bevel_tui.records.events import REMOVAL_LISTED, AnyEvent, Notice, RunFinished
-from bevel_tui.text.display.state_labels import Line, clean, plural
+from bevel_tui.text.display.state_labels import Line, clean
 from bevel_tui.text.display.text_width import Canvas, wrap, wrap_text
 from bevel_tui.views.board.deployment import build_run_board
-from bevel_tui.views.board.layout import draw_board, draw_verdict
-from bevel_tui.views.board.model import Board
-from bevel_tui.views.board.run_attention import draw_action_items, draw_progress
+from bevel_tui.views.board.layout import draw_urgent_rows, draw_verdict
+from bevel_tui.views.board.run_action_items import draw_action_items, draw_progress
 from bevel_tui.views.state import RunView
 
 if TYPE_CHECKING:
@@ -31,8 +29,6 @@ if TYPE_CHECKING:
 
 #: the width limit for sentences and the bar on large terminals, in cells
 _MAX_WIDTH = 110
-#: which rows stay if the board is too tall
-_ROW_RANKS = {"cause": 0, "warning": 1, "unknown": 2, "affected": 2, "running": 3}
 
 
 def frame(view: RunView, now: float, canvas: Canvas, network: Network | None = None) -> list[Line]:
@@ -48,19 +44,10 @@ def frame(view: RunView, now: float, canvas: Canvas, network: Network | None = N
         way_out = wrap(inner, "  Ctrl+C is safe. To go on anyway, deploy with --ignore-links.")
         needs = [*needs[: max(1, canvas.height - len(lines) - len(way_out) - 2)], (), *way_out]
     below = [line for part in (draw_progress(view, now, inner), needs) if part for line in ((), *part)]
-    rows = _draw_urgent_rows(board, replace(canvas, height=canvas.height - len(lines) - len(below) - 1))
+    room = canvas.height - len(lines) - len(below) - 2  # without the blank line and the titles
+    rows = draw_urgent_rows(board, canvas, room if len(board.rows) <= room else room - 1)
     lines += [(), *rows, *below] if rows else below
     return [canvas.fit(*line) for line in lines[: canvas.height]]
-
-
-def _draw_urgent_rows(board: Board, canvas: Canvas) -> list[Line]:
-    """Draw the board. If not all rows fit, draw the most urgent ones in their order, and count the others."""
-    if len(board.rows) < canvas.height:
-        return draw_board(board, canvas).lines
-    urgent = sorted(board.rows, key=lambda row: _ROW_RANKS.get(row.state or "", 4))[: max(0, canvas.height - 2)]
-    lines = draw_board(replace(board, rows=tuple(row for row in board.rows if row in urgent)), canvas).lines
-    others = plural(len(board.rows) - len(urgent), "more organization")
-    return [*lines, ((f"  and {others}", "dim"),)] if lines else []
 
 
 #: Redraw after this many seconds even without an event, to keep the timers current.

@@ -13,9 +13,9 @@ from bevel_tui.diagnosis.health.summary import describe_next_failure
 from bevel_tui.network.ledger.fatal_losses import FatalLoss, describe_losses
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.board.doubts import explain_doubts
 from bevel_tui.views.board.model import Board
-from bevel_tui.views.checks import choose_ledger_state
+from bevel_tui.views.board.unknown_cells import explain_unknown_cells
+from bevel_tui.views.checks import choose_ledger_state, phrase_ledger
 from bevel_tui.views.findings.finding_groups import describe_harmless_changes
 from bevel_tui.views.situation.model import Situation
 
@@ -30,9 +30,8 @@ class StatusNote(NamedTuple):
 def describe_ledger(snapshot: Snapshot, explanation: CauseList) -> StatusNote:
     """Return the long form of the verdict of a snapshot's one network, with its reason."""
     (line,) = list_ledger_lines(snapshot)
-    answer = line.facts["answer"]
-    summary = (answer == "no" and explanation.ledger_summary) or line.summary
-    return StatusNote(choose_ledger_state(line), f"{'It is' if answer == 'unknown' else 'The ledger'} {summary}")
+    summary = (line.facts["answer"] == "no" and explanation.ledger_summary) or line.summary
+    return StatusNote(choose_ledger_state(line), phrase_ledger(line.model_copy(update={"summary": summary})))
 
 
 def list_reasons(snapshot: Snapshot, situation: Situation, board: Board) -> Iterator[StatusNote]:
@@ -44,7 +43,7 @@ def list_reasons(snapshot: Snapshot, situation: Situation, board: Board) -> Iter
     is_explained = bool(faults) and (health.answer != "unknown" or has_unknown_clients)
     is_explained = is_explained or (health.is_asking and has_unknown_clients)
     is_expected = situation.state.name == "running" or (situation.state.is_unfinished and health.answer != "yes")
-    if not is_explained and not is_expected and health.reason not in explain_doubts(board, snapshot):
+    if not is_explained and not is_expected and health.reason not in explain_unknown_cells(board, snapshot):
         if health.reason:
             yield StatusNote(ledger.sign, health.reason)
         elif ledger.sign != "ok":
@@ -63,7 +62,7 @@ def list_notes(snapshot: Snapshot, situation: Situation, board: Board, *, wide: 
         yield StatusNote("warning", risk)
     if changes := describe_harmless_changes(snapshot, situation.explanation.diagnosis):
         yield StatusNote("info", f"Changed manually: {changes}")
-    doubts = explain_doubts(board, snapshot)
+    doubts = explain_unknown_cells(board, snapshot)
     for reason, subjects in doubts.items():
         yield StatusNote("unknown", f"{join_names(dict.fromkeys(subjects), most=3)}: {reason}")
     untested = list(health.untested)

@@ -11,7 +11,7 @@ from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import EndpointSummary, RunFinished
 from bevel_tui.text.display.state_labels import few, plural, word
 from bevel_tui.text.display.time_formats import duration
-from bevel_tui.views.board.brief_run_causes import explain_timeout
+from bevel_tui.views.board.run_cause_lines import explain_timeout
 from bevel_tui.views.deployment.address_access import describe_access
 from bevel_tui.views.deployment.endpoint_commands import name_endpoint
 from bevel_tui.views.deployment.run_problems import list_step_problems

@@ -50,9 +50,9 @@ from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.board_view import BoardView
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.board.doubts import explain_doubts
 from bevel_tui.views.board.layout import draw_verdict
 from bevel_tui.views.board.model import BLANK, CLIENTS, CLUSTER, DNS, GATEWAY, LINKS
+from bevel_tui.views.board.unknown_cells import explain_unknown_cells
 from bevel_tui.views.dashboard.cause_lines import draw_cause_label
 from bevel_tui.views.dashboard.repair_outcome import draw_outcome
 from bevel_tui.views.dashboard.state_lines import date_verdict, draw_notes
@@ -226,7 +226,7 @@ class DashboardScreen(NetworkScreen):
             return []
         own, _ = select_network(self.source.snapshot, self.source.diagnosis, board.network)
         columns = tuple(column for column in board.columns if column.title != LINKS)
-        if reasons := explain_doubts(replace(board, columns=columns), own):
+        if reasons := explain_unknown_cells(replace(board, columns=columns), own):
             return [canvas.fit((f"? Unknown: {'; '.join(reasons)}", "dim"))]
         if all(row.cells.get(LINKS, BLANK).state != "unknown" for row in board.rows):
             return []

@@ -40,8 +40,8 @@ from bevel_tui.ui.widgets.tabs import TabbedLines, TabChosen
 from bevel_tui.views.board.deployment import build_run_board, find_cell_step
 from bevel_tui.views.board.layout import draw_verdict
 from bevel_tui.views.board.model import CLUSTER, ORGANIZATION, Board, BoardVerdict, CellAddress
+from bevel_tui.views.board.run_action_items import draw_action_items, draw_progress
 from bevel_tui.views.board.run_activity import draw_cluster_panels
-from bevel_tui.views.board.run_attention import draw_action_items, draw_progress
 from bevel_tui.views.deployment import run_panels, run_problems
 from bevel_tui.views.deployment.endpoint_commands import call
 from bevel_tui.views.deployment.open_items import choose_verb, draw_open_items
@@ -305,7 +305,8 @@ class DeployScreen(BaseScreen):
             view, canvas, example=self._build_example_call(), open_items=self._draw_open_items(canvas)
         )
         is_deployed = view.finished is not None and view.finished.outcome == "ok"
-        lines = [*result, *problems] if is_deployed else [*problems, *result]
+        gap: list[Line] = [()] if result and problems else []
+        lines = [*result, *gap, *problems] if is_deployed else [*problems, *gap, *result]
         self._lay_out_action_items(len(lines), is_idle=view.finished is not None or bool(view.held))
         needs.show(lines)
         return len(lines)

@@ -3,11 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import NamedTuple
 
 from bevel_tui.text.display.state_labels import Line, Span, glyph, plural, style
 from bevel_tui.text.display.text_width import Canvas, measure, wrap
-from bevel_tui.views.board.model import BLANK, Board, BoardColumn, BoardVerdict, Cell, CellAddress, Mark, MarkState, Row
+from bevel_tui.views.board.model import (
+    BLANK,
+    WORST_FIRST,
+    Board,
+    BoardColumn,
+    BoardVerdict,
+    Cell,
+    CellAddress,
+    Mark,
+    MarkState,
+    Row,
+)
 
 #: the symbol, the ASCII symbol and the style of each mark
 _SIGNS: Mapping[MarkState, tuple[str, str, str]] = {
@@ -112,6 +124,14 @@ def draw_board(board: Board, canvas: Canvas, selected: CellAddress | None = None
     elif quorums := [f"{column.title.lower()}s: {column.footer}" for column in board.columns if column.footer]:
         drawn.lines.append(canvas.fit(" " * _MARGIN, (canvas.dot.join(quorums), "dim")))
     return drawn
+
+
+def draw_urgent_rows(board: Board, canvas: Canvas, most_rows: int) -> list[Line]:
+    """Draw the most urgent rows in their order, and count the others in a further line."""
+    urgent = sorted(board.rows, key=lambda row: WORST_FIRST.index(row.state or "ok"))[: max(0, most_rows)]
+    lines = draw_board(replace(board, rows=tuple(row for row in board.rows if row in urgent)), canvas).lines
+    omitted = len(board.rows) - len(urgent)
+    return [*lines, ((f"  and {plural(omitted, 'more organization')}", "dim"),)] if lines and omitted else lines
 
 
 def _shorten_title(title: str, form: _Form) -> str:

@@ -10,7 +10,7 @@ from bevel_tui.deferred_dataclass import dataclass
 #: ``ok`` needs a test that has passed. ``cause`` is where a fault lies, and ``affected`` suffers from one elsewhere.
 #: ``warning`` works, or may be the cause.
 MarkState = Literal["cause", "warning", "unknown", "affected", "running", "planned", "ok", "stopped"]
-_WORST_FIRST: tuple[MarkState, ...] = ("cause", "warning", "unknown", "affected", "running", "planned", "ok", "stopped")
+WORST_FIRST: tuple[MarkState, ...] = ("cause", "warning", "unknown", "affected", "running", "planned", "ok", "stopped")
 
 #: The titles of the columns that all ledgers have. The others are roles, such as ``PEER``.
 CLUSTER = "CLUSTER"
@@ -110,7 +110,7 @@ class Board:
 
 def find_worst_state(states: Iterable[MarkState]) -> MarkState | None:
     """Return the most urgent state, or None if there is none."""
-    return min(states, key=_WORST_FIRST.index, default=None)
+    return min(states, key=WORST_FIRST.index, default=None)
 
 
 def name_row(cluster: str, organization: str) -> dict[str, Cell]:

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
-from bevel_tui.text.display.time_formats import clock
+from bevel_tui.records.effects import CHANGES_PENDING
+from bevel_tui.records.events import CLUSTER_ABSENT, RunFinished
+from bevel_tui.text.display.time_formats import clock, duration
 from bevel_tui.views.board.model import DNS, GATEWAY, LINKS, BoardVerdict
 from bevel_tui.views.board.step_columns import CHANNELS, assign_columns, find_role
+from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment.bundle_waits import list_bundle_waits
 from bevel_tui.views.deployment.run_progress import summarize_result
 from bevel_tui.views.run_parts import BAD
@@ -27,11 +30,21 @@ _WORK_BY_COLUMN = {
 def state_verdict(view: RunView, now: float) -> BoardVerdict:
     """Return what a run is doing and how long it has taken, or else its result."""
     if view.finished is not None:
-        return BoardVerdict(*summarize_result(view, view.finished, names_network=False))
+        return judge_run(view, view.finished)
     sign, work = _describe_obstacle(view) or ("running", _describe_work(view))
     verb = "Stopping" if view.keeps_data else _VERBS.get(view.command, "Running")
     sentence = f"{verb} {view.network}: {work}" if view.network else work[:1].upper() + work[1:]
     return BoardVerdict(sign, sentence, _describe_time(view, now))
+
+
+def judge_run(view: RunView, finished: RunFinished) -> BoardVerdict:
+    """Return the verdict on a finished run. It only says that the ledger works if a test has shown that."""
+    line = ledger(view.checks)
+    is_complete = all(notice.code not in (CLUSTER_ABSENT, CHANGES_PENDING) for notice in view.notices)
+    is_working = line is not None and line.facts.get("answer") == "yes" and choose_ledger_state(line) == "ok"
+    if view.command == "deploy" and finished.outcome == "ok" and is_complete and is_working:
+        return BoardVerdict("ok", f"{view.network} is deployed and accepts transactions", (duration(view.elapsed()),))
+    return BoardVerdict(*summarize_result(view, finished))
 
 
 def _describe_obstacle(view: RunView) -> tuple[str, str] | None:

@@ -15,6 +15,7 @@ from bevel_tui.diagnosis.health.model import VOTER_ROLES, Answer, Health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.checks import CheckResult, split_target
+from bevel_tui.records.link_faults import locate_fault
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.board.model import (
@@ -36,6 +37,7 @@ from bevel_tui.views.board.model import (
 )
 from bevel_tui.views.board.role_columns import title_roles
 from bevel_tui.views.network_state import describe_answer
+from bevel_tui.views.node_roles import name_role
 from bevel_tui.views.situation.model import MarkedNode, Situation
 from bevel_tui.views.snapshots.one_network import select_network
 from bevel_tui.views.snapshots.overview import summarize_metrics
@@ -181,6 +183,8 @@ class _Marker:
                 nodes.append((key[0], state.node.role, self._mark_unseen_node(state)))
             elif key in seen:
                 nodes.append((key[0], state.node.role if state else seen[key].role, self._mark_node(seen[key], state)))
+            elif step.managed and step.cluster in self._snapshot.unseen and self._network.list_endpoints(*key):
+                nodes.append((key[0], name_role(key[1], key[0]), Mark("unknown", 0, key[1])))
         return nodes
 
     def _mark_node(self, node: MarkedNode, state: NodeState | None) -> Mark:
@@ -263,8 +267,7 @@ def _mark_cause(number: int, cause: ExplainedCause) -> Mark:
 def _lies_in_row(location: CauseLocation, cluster: str, organization: str) -> bool:
     """Return whether a place belongs to a row. A link belongs to the cluster that all of the broken links share."""
     if location.part == "link":
-        ends = {end for link in location.links for end in link}.intersection(*location.links)
-        return cluster in ends if len(ends) == 1 else any(start == cluster for start, _ in location.links)
+        return cluster in locate_fault(location.links)
     is_own = location.part != "organization" or location.organization == organization
     return location.part in _PLACES and location.cluster == cluster and is_own
 

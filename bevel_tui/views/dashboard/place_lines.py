@@ -7,7 +7,6 @@ from functools import reduce
 
 from bevel_tui.diagnosis.explanation.failed_checks import explain_checks
 from bevel_tui.diagnosis.explanation.model import CauseList
-from bevel_tui.diagnosis.health.model import Answer
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.text.display.state_labels import Line, plural
 from bevel_tui.text.display.text_width import Canvas, wrap, wrap_fact
@@ -17,12 +16,12 @@ from bevel_tui.views.board.model import MarkState
 from bevel_tui.views.hosts.host_rows import HERE
 from bevel_tui.views.hosts.link_details import summarize_grid
 from bevel_tui.views.hosts.link_grid import LinkGrid, add_link_causes, build_link_grid, draw_link_grid
+from bevel_tui.views.situation.chains import describe_clients
 from bevel_tui.views.situation.model import QuorumMeter, Situation
 from bevel_tui.views.snapshots.overview import ClusterRow, OrganizationRow
 
 _LABEL_WIDTH = 13
 _CHECK_MARKS: Mapping[str, MarkState] = {"ok": "ok", "failed": "cause", "warning": "warning"}
-_CLIENT_ANSWERS: Mapping[Answer, str] = {"yes": "can", "no": "cannot", "unknown": "may be unable to"}
 
 
 def draw_facts(facts: Mapping[str, str], canvas: Canvas) -> list[Line]:
@@ -115,8 +114,7 @@ def draw_clients(situation: Situation, organization: str, canvas: Canvas) -> lis
     verdict = situation.recovery.health.organizations.get(organization) if situation.recovery else None
     sentence = "Only its own operator can tell whether they can send transactions."
     if verdict is not None:
-        reason = f": {verdict.reason}" if verdict.reason else ""
-        sentence = f"They {_CLIENT_ANSWERS[verdict.answer]} send transactions{reason}."
+        sentence = f"They {describe_clients(verdict.answer, verdict.reason)}."
     lines = [*wrap(canvas, sentence, hang=0), ()]
     for meter in situation.quorums:
         lines += draw_facts({meter.title: describe_quorum(meter)}, canvas)

@@ -71,22 +71,24 @@ def after(
 
 
 def suggest_for_open_items(
-    network: Network, preset: str | None, *, kubeconfig: str | None = None
+    network: Network, preset: str | None, *, kubeconfig: str | None = None, rehearsal: bool = False
 ) -> dict[OpenAction, NextStep]:
     """Return the words and the command that settle each open item. See `after` for the arguments."""
     from bevel_tui.clusters.local_networks import is_local
 
     options = _select_network(preset, kubeconfig, network, is_local=is_local(network))
-    if not options.running:
-        return {}
-    back_up = options.for_running("backup")
-    dashboard = options.for_running("dashboard")
     file = preset if preset and Path(preset).suffix else "your preset"  # a shipped one has a name, and no file to edit
+    restriction = NextStep(f"Set `exposure` in {file}", "")
+    if rehearsal or not options.running:
+        spreading = NextStep("See docs/production.md#survive-the-loss-of-a-cluster", "")
+        backup = NextStep("See docs/backup.md", "")
+        return {"back-up": backup, "back-up-volumes": spreading, "restrict": restriction, "spread": spreading}
+    back_up = options.for_running("backup")
     return {
         "back-up": NextStep("", f"{back_up} --new-key backup-key.txt"),
         "back-up-volumes": NextStep("Save its data: ", f"{back_up} --volumes copy --new-key volumes-key.txt"),
-        "restrict": NextStep(f"Set `exposure` in {file}", ""),
-        "spread": NextStep("To add nodes elsewhere, press E in ", dashboard),
+        "restrict": restriction,
+        "spread": NextStep("To add nodes elsewhere, press E in ", options.for_running("dashboard")),
     }
 
 

@@ -7,9 +7,7 @@ from typing import NamedTuple
 
 from bevel_tui.records.open_items import OpenAction, OpenItem
 from bevel_tui.text.display.state_labels import Line
-from bevel_tui.text.display.text_width import Canvas, draw_frame, measure, wrap
-
-TITLE = "Before you rely on it"
+from bevel_tui.text.display.text_width import Canvas, measure, wrap
 
 
 class ActionKey(NamedTuple):
@@ -33,16 +31,17 @@ def choose_verb(verb: str, items: Sequence[OpenItem]) -> str:
 
 
 def draw_open_items(items: Sequence[OpenItem], keys: Mapping[str, str], canvas: Canvas) -> list[Line]:
-    """Draw a frame with the items and their keys. `keys` has the key for each available `ActionKey.verb`."""
-    if not items:
-        return []
+    """Draw the items that need attention, and their keys. `keys` has the key for each available `ActionKey.verb`."""
+    items = [item for item in items if item.state != "ok"]
     hints = [_draw_key(item, keys) for item in items]
-    width = min(canvas.width - 4 - max(map(measure, hints)), max(len(item.text) for item in items) + 2)
+    width = min(
+        canvas.width - max(map(measure, hints), default=0), max((len(item.text) for item in items), default=0) + 2
+    )
     lines: list[Line] = []
     for item, hint in zip(items, hints, strict=True):
         first, *rest = wrap(Canvas(width), canvas.sign(item.state), item.text)
         lines += [(*first, (" " * (width - measure(first)), ""), *hint), *rest]
-    return draw_frame(lines, canvas, [(TITLE, "bold")])
+    return lines
 
 
 def draw_open_line(items: Sequence[OpenItem], keys: Mapping[str, str], canvas: Canvas) -> list[Line]:

@@ -24,11 +24,10 @@ def list_row_states(view: RunView) -> list[tuple[ChangeRow, RowState]]:
 
 
 def has_surprises(view: RunView) -> bool:
-    """Return whether the list would say more than the verdict: a change did not happen, or something was removed."""
-    rows = list_row_states(view)
+    """Return whether the list would say more than the board: an edit did not happen, or something was removed."""
     is_edit = view.finished is not None and view.finished.was_deployed
-    expected = ("done",) if is_edit or any(state == "done" for _, state in rows) else ("not finished", "not started")
-    return any(state not in expected or row.sign == "-" for row, state in rows)
+    surprises = ("not needed", "rolled back", *(("not finished", "not started") if is_edit else ()))
+    return any(state in surprises or row.sign == "-" for row, state in list_row_states(view))
 
 
 def draw_run_changes(view: RunView, canvas: Canvas, *, most: int | None = None, is_alone: bool = False) -> list[Line]:

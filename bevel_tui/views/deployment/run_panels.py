@@ -12,42 +12,41 @@ from datetime import tzinfo
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.problem import Problem
-from bevel_tui.text.display.state_labels import Line, draw_sign, glyph, plural, style, word
-from bevel_tui.text.display.text_width import Canvas, command, draw_frame, wrap, wrap_fact
+from bevel_tui.text.display.state_labels import Line, glyph, plural, style, word
+from bevel_tui.text.display.text_width import Canvas, command, wrap, wrap_fact
 from bevel_tui.text.display.time_formats import clock, duration, time_of_day
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.checks import choose_ledger_state, ledger
+from bevel_tui.views.board.deployment_result import ADDRESS, find_addresses
+from bevel_tui.views.checks import choose_ledger_state
 from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
-from bevel_tui.views.deployment.run_problems import TALL, list_step_problems
-from bevel_tui.views.deployment.run_results import collect_results, list_open_access
+from bevel_tui.views.deployment.run_outcome import list_facts, list_risks
+from bevel_tui.views.deployment.run_problems import list_step_problems
+from bevel_tui.views.deployment.run_results import collect_results
 from bevel_tui.views.findings.problems import draw_problem
-from bevel_tui.views.hosts.link_details import summarize_grid
-from bevel_tui.views.hosts.link_grid import build_run_grid
 from bevel_tui.views.run_parts import BAD, ClusterProgress, StepView, refused
 from bevel_tui.views.state import RunView
 
+#: a canvas taller than this many lines has room for an example command
+_TALL = 14
+
 
 def draw_result(view: RunView, canvas: Canvas, *, example: str = "", open_items: Sequence[Line] = ()) -> list[Line]:
-    """Draw the result of a finished run, showing what was verified and how to connect.
+    """Draw what a finished run has changed and proven, its risks, and how to connect. Blank lines separate these.
 
-    `example` is a command to paste, and `open_items` is the frame that lists what is still open.
+    `example` is a command to paste, and `open_items` lists what is still open.
     """
     finished = view.finished
     if finished is None:
         return []
-    lines = [line for sentence in _list_remarks(view, finished) for line in wrap(canvas, sentence)]
-    if any(step.existed for step in view.steps.values()):  # the board already shows a new network
-        lines += draw_run_changes(view, canvas, most=SHORT_LIST, is_alone=True)
-    inner = Canvas(canvas.width - 4, canvas.height)
-    verified = _list_verified(view, inner)
-    if verified:
-        note = "simulated: no containers were started" if view.simulated else ""
-        lines += draw_frame(verified, canvas, [("Checks" if finished.exit_code else "Verified", "bold")], note=note)
-    lines += open_items
-    addresses = _list_addresses(view, inner) if finished.exit_code == 0 else []
-    if addresses:
-        lines += draw_frame(addresses + _draw_example(example, inner), canvas, [("Connect", "bold")])
-    return lines
+    changes = [line for sentence in _list_remarks(view, finished) for line in wrap(canvas, sentence)]
+    if finished.was_deployed:  # the board already shows a new network
+        changes += draw_run_changes(view, canvas, most=SHORT_LIST, is_alone=True)
+    facts = [line for fact in list_facts(view, finished) for line in wrap(canvas, "  ", fact, hang=2)]
+    risks = list_risks(view, finished, has_shown_plan=True, omits_checks=True)
+    warnings = [line for state, text in risks for line in wrap(canvas, canvas.sign(state), text)]
+    addresses = [] if finished.exit_code else _draw_addresses(view, canvas)
+    blocks = (changes, facts, [*warnings, *open_items], addresses, _draw_example(example, canvas))
+    return [line for block in blocks if block for line in ((), *block)][1:]
 
 
 def _list_remarks(view: RunView, finished: RunFinished) -> Iterator[str]:
@@ -57,45 +56,22 @@ def _list_remarks(view: RunView, finished: RunFinished) -> Iterator[str]:
         yield "The clusters are left as they are. The next run resumes from this point."
     if view.command == "destroy" and finished.outcome == "ok":
         results = collect_results(view)
-        yield from (*results.losses, *results.risks, *results.warnings, *results.changes, *results.notes)
+        yield from (*results.changes, *results.notes)
     elif view.command == "destroy":
         yield from (notice.text for notice in view.notices if notice.step is None)
-    elif finished.outcome not in ("ok", "unreachable"):
-        yield from list_open_access(view)
 
 
-def _list_verified(view: RunView, canvas: Canvas) -> list[Line]:
-    if not view.checks:
-        return []
-    state, sentence = summarize_grid(build_run_grid(view))
-    lines = wrap(canvas, draw_sign(state), sentence)
-    if state == "failed":
-        return [*lines, *ledger_line(ledger(view.checks), canvas, is_explained=True)]
-    line = ledger(view.checks)
-    if line is not None:
-        lines += wrap(canvas, draw_sign(choose_ledger_state(line)), f"Ledger {line.summary}")
-    return lines
-
-
-def _list_addresses(view: RunView, canvas: Canvas) -> list[Line]:
-    """List one address for each organization."""
-    endpoints = [endpoint for endpoint in view.endpoints if endpoint.exposed and endpoint.is_main]
-    order = {name: number for number, name in enumerate(view.clusters)}
-    endpoints.sort(key=lambda endpoint: order.get(endpoint.cluster, len(order)))
-    shown = endpoints[: 8 if canvas.height > TALL else 3]
-    width = max((len(endpoint.organization) for endpoint in shown), default=0) + 2
-    lines = [line for each in shown for line in wrap_fact(canvas, each.organization.ljust(width), each.url)]
-    if len(endpoints) > len(shown):
-        lines.append(((f"and {len(endpoints) - len(shown)} more", "dim"),))
-    return lines
+def _draw_addresses(view: RunView, canvas: Canvas) -> list[Line]:
+    addresses = find_addresses(view)
+    width = max(map(len, addresses), default=0) + 2
+    lines = [line for name, url in addresses.items() for line in wrap_fact(canvas, f"  {name:<{width}}", url)]
+    return [((f"  {ADDRESS}", "dim"),), *lines] if lines else []
 
 
 def _draw_example(example: str, canvas: Canvas) -> list[Line]:
     """Draw the example command if the terminal is large enough. The user can copy it even if it is not shown."""
-    has_room = canvas.height > TALL and all(len(part) + 4 <= canvas.width for part in example.split())
-    return (
-        [(), (("To test the connection:", "dim"),), *command(canvas, example, indent=0)] if example and has_room else []
-    )
+    has_room = canvas.height > _TALL and all(len(part) + 6 <= canvas.width for part in example.split())
+    return [(("  To test the connection:", "dim"),), *command(canvas, example)] if example and has_room else []
 
 
 def ledger_line(found: CheckResult | None, canvas: Canvas, *, is_explained: bool = False) -> list[Line]:

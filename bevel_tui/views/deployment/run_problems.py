@@ -34,8 +34,6 @@ _SANDBOX_DELAY = 15.0
 _SANDBOX_OVERDUE = "The sandbox did not create them (see the record-missing fault). You can add them with nsupdate."
 _CONTINUE = "Fix what the step was waiting for, then run the same command again."
 _JOB_FAILURES = ("JOB-BACKOFF", "JOB-NO-RESULT")
-#: a canvas taller than this many lines has room for evidence and an example command
-TALL = 14
 
 
 def draw_open_records(view: RunView, canvas: Canvas, now: float) -> list[Line]:

@@ -16,9 +16,9 @@ _DONE = {"deploy": "deployed", "destroy": "removed", "check": "checked"}
 _REASONS = {"failed": "the run failed", "timed-out": "the time limit was reached", "interrupted": "interrupted"}
 
 
-def summarize_result(view: RunView, finished: RunFinished, *, names_network: bool = True) -> tuple[str, str]:
+def summarize_result(view: RunView, finished: RunFinished) -> tuple[str, str]:
     """Return the state of a finished run and the first sentence of its summary."""
-    subject = _name_subject(view, names_network)
+    subject = _name_subject(view)
     done = "stopped" if view.keeps_data else _DONE.get(view.command, "done")
     if finished.exit_code == 0:
         state = "ok"
@@ -39,10 +39,10 @@ def summarize_result(view: RunView, finished: RunFinished, *, names_network: boo
     return state, f"{subject} {_describe_outcome(view, finished, done)}."
 
 
-def _name_subject(view: RunView, names_network: bool) -> str:
+def _name_subject(view: RunView) -> str:
     if any(notice.code == OTHERS_STAY for notice in view.notices):
         return f"Your part of network {view.network}"
-    if not (view.network and names_network):
+    if not view.network:
         return "The network"
     return f"Network {view.network} ({view.platform})" if view.platform else f"Network {view.network}"
 
@@ -67,7 +67,9 @@ def _describe_outcome(view: RunView, finished: RunFinished, done: str) -> str:
     reason = f"{_REASONS[finished.outcome]} after {took}"
     if finished.was_deployed:
         return f"was not fully updated, but it is still deployed: {reason}"
-    had_nodes = any(step.is_node and (step.existed or step.state in DONE) for step in view.steps.values())
+    had_nodes = any(
+        step.is_node and (step.existed or step.applied or step.state in DONE) for step in view.steps.values()
+    )
     return f"is not {'fully ' if had_nodes else ''}{done}: {reason}"
 
 

@@ -231,10 +231,14 @@ def _describe_outcome(health: Health, situation: Situation) -> Iterator[ChainLin
             break
     evidence = []
     for name, verdict in health.organizations.items():
-        reason = f": {verdict.reason}" if verdict.reason else ""
-        evidence.append(f"Clients of {name} {_CLIENT_ANSWERS[situation.clients[name]]} send transactions{reason}.")
+        evidence.append(f"Clients of {name} {describe_clients(situation.clients[name], verdict.reason)}.")
     state, sentence = _name_victims(health, situation)
     yield ChainLink("outcome", "outcome", state, sentence, None, tuple(evidence) or (situation.state.text,), time=start)
+
+
+def describe_clients(answer: str, reason: str) -> str:
+    """Return the rest of a sentence whose subject is an organization's clients."""
+    return f"{_CLIENT_ANSWERS[answer]} send transactions{f': {reason}' if reason else ''}"
 
 
 def _describe_shortage(meter: QuorumMeter) -> str:

@@ -8,9 +8,9 @@ from types import SimpleNamespace
 import pytest
 
 from bevel_tui.cli.output import summary
-from bevel_tui.cli.output.addresses import name_target
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import EndpointSummary, Notice
+from bevel_tui.views.deployment.addresses import name_target
 from bevel_tui.views.deployment.next_steps import NextStep
 from bevel_tui.views.state import RunView
 from tests.sample_events import SampleRuns

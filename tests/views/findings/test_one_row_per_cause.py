@@ -11,7 +11,7 @@ from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.sandbox.name_server import NameServer
 from bevel_tui.text.display.state_labels import strip_styles
 from bevel_tui.text.display.text_width import Canvas
-from bevel_tui.views.board.run_attention import draw_action_items
+from bevel_tui.views.board.run_action_items import draw_action_items
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.findings.finding_groups import describe_cause
 from bevel_tui.views.state import RunView

@@ -18,7 +18,7 @@ from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction
 from bevel_tui.text.display.state_labels import strip_styles
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.board.deployment import build_run_board
-from bevel_tui.views.board.run_attention import draw_action_items
+from bevel_tui.views.board.run_action_items import draw_action_items
 from bevel_tui.views.deployment.run_problems import list_failed_checks
 from bevel_tui.views.deployment.run_progress import summarize_result
 from bevel_tui.views.hosts.host_rows import HERE, list_rows_by_origin

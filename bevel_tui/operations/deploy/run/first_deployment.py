@@ -8,6 +8,7 @@ from bevel_tui.network.ledger.services import list_ledger_nodes
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed.stored_records import TRANSACTION
+from bevel_tui.platforms.common.versions.version_facts import describe_advisories
 from bevel_tui.records.open_items import OpenItem
 from bevel_tui.records.steps import ReleaseStep
 
@@ -27,6 +28,8 @@ def list_items_after(proposal: Proposal) -> tuple[OpenItem, ...]:
         if is_new and step.organization and step.organization not in returning:
             backed_up.discard(step.organization)  # the release may have created keys
     items = list_open_items(proposal.network, backed_up, is_local=is_local(proposal.network))
+    if advisories := describe_advisories(proposal.network):
+        items += (OpenItem(topic="advisories", state="warning", text=advisories, summary="security advisories"),)
     if proposal.attendance.absent_names:  # the preset earns no tick for what the run has not deployed
         return tuple(item for item in items if item.state != "ok" or item.topic == "backup")
     return items

@@ -19,7 +19,7 @@ _SUBJECTS = {
 }
 
 
-def explain_doubts(board: Board, snapshot: Snapshot) -> dict[str, list[str]]:
+def explain_unknown_cells(board: Board, snapshot: Snapshot) -> dict[str, list[str]]:
     """Return the names of the unknown nodes and places, by reason. `snapshot` has only the board's network."""
     health = evaluate_health(snapshot, snapshot.networks[0])
     doubts: dict[str, list[str]] = {}

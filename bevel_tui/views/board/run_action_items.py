@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas, wrap
-from bevel_tui.views.board.brief_run_causes import draw_causes
 from bevel_tui.views.board.run_activity import draw_slow_step
+from bevel_tui.views.board.run_cause_lines import draw_causes
 from bevel_tui.views.board.run_causes import list_run_causes
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment.bundle_waits import describe_bundle_wait, list_bundle_waits
