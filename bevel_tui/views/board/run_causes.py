@@ -58,10 +58,10 @@ def _merge_blocked_links(view: RunView, placed: Sequence[_PlacedProblem]) -> lis
     for links in group_by_fault([link for link in view.links if link.code and link.vantage != HERE]):
         directions = {(link.vantage, link.cluster) for link in links}
         own = [pair for pair in merged if _find_direction(pair[0]) in directions]
-        if len(own) < 2:
+        if not own or len({origin for origin, _ in directions}) < 2:
             continue
         cause = describe_fault(links)
-        remedy = merge_remedies(problem.remedy for problem, _ in own)
+        remedy = merge_remedies(link.remedy or "" for link in links)
         problem = replace(own[0][0], cause=f"{cause[0].upper()}{cause[1:]}.", remedy=remedy, trace=None)
         merged[merged.index(own[0])] = (problem, {(cluster, LINKS) for cluster in locate_fault(directions)})
         merged = [pair for pair in merged if pair not in own]
