@@ -49,6 +49,7 @@ FIRST_CAUSES = {
     "besu-stall-after-partition": "LEDGER-OUTAGE nodes supplychain/validator-1 supplychain/validator-2 carrier/validator-carrier-1 carrier/validator-carrier-2",
     "besu-starved": "LEDGER-OUTAGE nodes supplychain/validator-1 supplychain/validator-2 supplychain/validator-3 supplychain/validator-4",
     "besu-two-clusters.snapshot": None,
+    "besu-their-validator-stopped": "LEDGER-TURNS nodes bank/validator-1",
     "besu-unwritable-volume": "PVC-WRITE nodes supplychain/member-supplychain-1",
     "besu-wrong-load-balancer": "NET-ANSWER gateway west",
     "besu-wrong-tls-secret": "SHARED gateway west",

@@ -114,14 +114,17 @@ class LedgerCauses:
         """Return whether a finding merely quotes an unrecognized log line from one of the ledger's running pods.
 
         Such a line is not accepted as the cause of a broken path, nor as a fault in a ledger that passes every test.
-        The same goes for a line of any kind that only reports another node's failure.
+        Nor does it explain why another operator's validator is missing. The same goes for a line of any kind that only
+        reports another node's failure.
         """
         is_own = finding.namespace in self.network.namespaces.get(finding.cluster, ())
         if finding.code != "POD-LOG" or not is_own:
             return False
         if not has_no_remedy(finding):
             return self._is_about_failed_partner(finding)
-        return self.health.is_impaired or self._is_proven_healthy(finding)
+        external = (state.node for state in self.health.nodes if state.is_external)
+        is_explained_elsewhere = any(self.health.verdict.find(node).answer == "no" for node in external)
+        return self.health.is_impaired or is_explained_elsewhere or self._is_proven_healthy(finding)
 
     def _is_about_failed_partner(self, log: FindingDraft) -> bool:
         """Return whether a log names a host of another organization that has a fault of its own."""
