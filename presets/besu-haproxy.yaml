@@ -2,7 +2,7 @@
 #
 # A Besu network over two Kubernetes clusters behind HAProxy Ingress, with the founding organization and the
 # validators in one, and a second organization in the other. The ledger stops if the first cluster is lost.
-# Try it without a cluster:        bevel-tui deploy --preset besu-haproxy --sandbox
+# Try it without a cluster:        bevel-tui deploy besu-haproxy --sandbox
 # To use it, copy this file and change the contexts and domains.
 apiVersion: bevel-tui/v1
 kind: Network

@@ -2,8 +2,8 @@
 #
 # A small Besu network for minikube, k3d, kind or Docker Desktop, with no load balancer or DNS.
 # A single validator provides no fault tolerance, and the volumes are only large enough for testing.
-# Try it without a cluster:        bevel-tui deploy --preset besu-laptop --sandbox
-# Deploy it to your cluster:       bevel-tui deploy --preset besu-laptop --context minikube
+# Try it without a cluster:        bevel-tui deploy besu-laptop --sandbox
+# Deploy it to your cluster:       bevel-tui deploy besu-laptop --context minikube
 apiVersion: bevel-tui/v1
 kind: Network
 name: besu-laptop

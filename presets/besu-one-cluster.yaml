@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
 # The smallest fault-tolerant Besu network: one organization, one Kubernetes cluster, no gateway, no DNS.
-# Try it without a cluster:        bevel-tui deploy --preset besu-one-cluster --sandbox
-# Preview the deployment:          bevel-tui plan --preset besu-one-cluster
+# Try it without a cluster:        bevel-tui deploy besu-one-cluster --sandbox
+# Preview the deployment:          bevel-tui plan besu-one-cluster
 # To use it, copy this file and change `context` (kubectl config get-contexts lists yours).
 apiVersion: bevel-tui/v1
 kind: Network

@@ -2,7 +2,7 @@
 #
 # A Corda Enterprise network inside one Kubernetes cluster: an operator with the network manager (CENM), a notary and the
 # network map, and a manufacturer with a node. No gateway: everything stays inside the cluster.
-# Try it without a cluster:        bevel-tui deploy --preset corda-enterprise-one-cluster --sandbox
+# Try it without a cluster:        bevel-tui deploy corda-enterprise-one-cluster --sandbox
 # To use it, copy this file and set the context and the registry for R3's images, which need a licence.
 apiVersion: bevel-tui/v1
 kind: Network

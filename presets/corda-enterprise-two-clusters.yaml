@@ -2,7 +2,7 @@
 #
 # A Corda Enterprise network over two Kubernetes clusters: the operator with the network manager (CENM), a notary and the
 # network map in one, a manufacturer in the other. Each cluster has Emissary-ingress as its gateway.
-# Try it without a cluster:        bevel-tui deploy --preset corda-enterprise-two-clusters --sandbox
+# Try it without a cluster:        bevel-tui deploy corda-enterprise-two-clusters --sandbox
 # To use it, copy this file and set the contexts, the domains and the registry for R3's images, which need a licence.
 apiVersion: bevel-tui/v1
 kind: Network

@@ -2,7 +2,7 @@
 #
 # A Corda network (open source) inside one Kubernetes cluster: an operator with a doorman, network map and notary, and
 # two organizations with a node each. No gateway: everything stays inside the cluster, which is enough for evaluation.
-# Try it without a cluster:        bevel-tui deploy --preset corda-one-cluster --sandbox
+# Try it without a cluster:        bevel-tui deploy corda-one-cluster --sandbox
 # To use it, copy this file and change the context.
 apiVersion: bevel-tui/v1
 kind: Network

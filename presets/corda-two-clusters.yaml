@@ -2,7 +2,7 @@
 #
 # A Corda network (open source) over two Kubernetes clusters: the operator's doorman, network map, notary and node
 # in one, and a manufacturer in the other. Each cluster has Emissary-ingress as its gateway.
-# Try it without a cluster:        bevel-tui deploy --preset corda-two-clusters --sandbox
+# Try it without a cluster:        bevel-tui deploy corda-two-clusters --sandbox
 # To use it, copy this file and change the contexts and domains.
 apiVersion: bevel-tui/v1
 kind: Network

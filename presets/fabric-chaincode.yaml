@@ -2,7 +2,7 @@
 #
 # A Fabric network of two organizations in one Kubernetes cluster, with a chaincode that runs as a separate server
 # ("external chaincode"): each organization runs the server image alongside its peers, which don't need Docker.
-# Try it without a cluster:        bevel-tui deploy --preset fabric-chaincode --sandbox
+# Try it without a cluster:        bevel-tui deploy fabric-chaincode --sandbox
 # To use it, copy this file and change the context, the organizations and the chaincode image.
 apiVersion: bevel-tui/v1
 kind: Network

@@ -2,8 +2,8 @@
 #
 # A small Fabric network for minikube, k3d, kind or Docker Desktop, with no load balancer or DNS.
 # A single orderer provides no fault tolerance, and the volumes are only large enough for testing.
-# Try it without a cluster:        bevel-tui deploy --preset fabric-laptop --sandbox
-# Deploy it to your cluster:       bevel-tui deploy --preset fabric-laptop --context minikube
+# Try it without a cluster:        bevel-tui deploy fabric-laptop --sandbox
+# Deploy it to your cluster:       bevel-tui deploy fabric-laptop --context minikube
 apiVersion: bevel-tui/v1
 kind: Network
 name: fabric-laptop

@@ -2,7 +2,7 @@
 #
 # A Fabric network over two Kubernetes clusters in which both organizations run orderers. The ordering service
 # works as long as a majority of all orderers is running.
-# Try it without a cluster:        bevel-tui deploy --preset fabric-multi-orderer --sandbox
+# Try it without a cluster:        bevel-tui deploy fabric-multi-orderer --sandbox
 # To use it, copy this file and change the contexts and domains.
 apiVersion: bevel-tui/v1
 kind: Network

@@ -2,7 +2,7 @@
 #
 # A Fabric network in one Kubernetes cluster: two organizations with a peer each, three orderers and one
 # channel. HAProxy Ingress exposes the nodes; use `type: none` if no client outside the cluster needs them.
-# Try it without a cluster:        bevel-tui deploy --preset fabric-one-cluster --sandbox
+# Try it without a cluster:        bevel-tui deploy fabric-one-cluster --sandbox
 # To use it, copy this file and change `context` and `domain`.
 apiVersion: bevel-tui/v1
 kind: Network

@@ -2,7 +2,7 @@
 #
 # The organizations and the channel of Fabric's test network over two clusters, for the chaincodes of fabric-samples.
 # Many of them work only with the IDs Org1MSP and Org2MSP. A single orderer provides no fault tolerance.
-# Try it without a cluster:        bevel-tui deploy --preset fabric-test-network --sandbox
+# Try it without a cluster:        bevel-tui deploy fabric-test-network --sandbox
 # To use it, copy this file and change the contexts and domains.
 apiVersion: bevel-tui/v1
 kind: Network

@@ -2,7 +2,7 @@
 #
 # A Fabric network over three Kubernetes clusters that keeps accepting transactions if any one of them is lost. It is
 # what the wizard proposes for three clusters.
-# Try it without a cluster:        bevel-tui deploy --preset fabric-three-clusters --sandbox
+# Try it without a cluster:        bevel-tui deploy fabric-three-clusters --sandbox
 # To use it, copy this file and change the contexts and domains.
 apiVersion: bevel-tui/v1
 kind: Network

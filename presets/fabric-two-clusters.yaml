@@ -3,7 +3,7 @@
 # A Fabric network over two Kubernetes clusters: the founding organization with the orderers in one, a second
 # organization with its own CA and peer in the other. Each cluster has HAProxy Ingress as its gateway, which passes
 # TLS through and routes by server name (SNI).
-# Try it without a cluster:        bevel-tui deploy --preset fabric-two-clusters --sandbox
+# Try it without a cluster:        bevel-tui deploy fabric-two-clusters --sandbox
 # To use it, copy this file and change the contexts and domains.
 apiVersion: bevel-tui/v1
 kind: Network

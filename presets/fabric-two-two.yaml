@@ -2,7 +2,7 @@
 #
 # A Fabric 2.2 network in one Kubernetes cluster. Fabric 2.2 starts with a system channel: the genesis Job creates its
 # first block, the orderers start from that block, and an administrator creates the channel with a transaction.
-# Try it without a cluster:        bevel-tui deploy --preset fabric-two-two --sandbox
+# Try it without a cluster:        bevel-tui deploy fabric-two-two --sandbox
 # To use it, copy this file and change the context and the organizations. For a new network, use Fabric 2.5.
 apiVersion: bevel-tui/v1
 kind: Network

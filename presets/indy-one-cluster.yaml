@@ -2,7 +2,7 @@
 #
 # An Indy network in one Kubernetes cluster: an authority with the trustee, and an organization with four stewards and
 # an endorser. It has no gateway: clients reach the stewards through node ports.
-# Try it without a cluster:        bevel-tui deploy --preset indy-one-cluster --sandbox
+# Try it without a cluster:        bevel-tui deploy indy-one-cluster --sandbox
 # To use it, copy this file and change the context.
 apiVersion: bevel-tui/v1
 kind: Network

@@ -2,7 +2,7 @@
 #
 # An Indy network over two Kubernetes clusters: the stewards of two organizations form one pool. Each cluster has
 # Emissary-ingress as its gateway.
-# Try it without a cluster:        bevel-tui deploy --preset indy-two-clusters --sandbox
+# Try it without a cluster:        bevel-tui deploy indy-two-clusters --sandbox
 # To use it, copy this file and change the contexts.
 #
 # Indy uses IP addresses, not hostnames. The genesis contains the address of each gateway, which can never change.

@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
 # The smallest useful GoQuorum network: one organization, one Kubernetes cluster, no gateway, no DNS.
-# Try it without a cluster:        bevel-tui deploy --preset quorum-one-cluster --sandbox
-# Preview the deployment:          bevel-tui plan --preset quorum-one-cluster
+# Try it without a cluster:        bevel-tui deploy quorum-one-cluster --sandbox
+# Preview the deployment:          bevel-tui plan quorum-one-cluster
 # To use it, copy this file and change `context` (kubectl config get-contexts lists yours).
 apiVersion: bevel-tui/v1
 kind: Network

@@ -2,7 +2,7 @@
 #
 # A GoQuorum network over two Kubernetes clusters behind Emissary-ingress; for a new network, we recommend a copy with
 # the haproxy gateway. The founder and its validators are in one cluster, and a second organization is in the other.
-# Try it without a cluster:        bevel-tui deploy --preset quorum-two-clusters --sandbox
+# Try it without a cluster:        bevel-tui deploy quorum-two-clusters --sandbox
 # To use it, copy this file and change the contexts and domains.
 apiVersion: bevel-tui/v1
 kind: Network

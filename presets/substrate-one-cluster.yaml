@@ -2,8 +2,8 @@
 #
 # A Substrate network of three organizations in one Kubernetes cluster: four validators, three members and two IPFS
 # nodes, no gateway, no DNS.
-# Try it without a cluster:        bevel-tui deploy --preset substrate-one-cluster --sandbox
-# Preview the deployment:          bevel-tui plan --preset substrate-one-cluster
+# Try it without a cluster:        bevel-tui deploy substrate-one-cluster --sandbox
+# Preview the deployment:          bevel-tui plan substrate-one-cluster
 # To use it, copy this file and change `context` (kubectl config get-contexts lists yours).
 apiVersion: bevel-tui/v1
 kind: Network

@@ -3,7 +3,7 @@
 # A Substrate network over two Kubernetes clusters: the founder in one, and a second organization in the other.
 # Each organization generates its keys in its own cluster, sends the public keys to the founder, and receives the genesis.
 # Each cluster has Emissary-ingress as its gateway.
-# Try it without a cluster:        bevel-tui deploy --preset substrate-two-clusters --sandbox
+# Try it without a cluster:        bevel-tui deploy substrate-two-clusters --sandbox
 # To use it, copy this file and change the contexts and domains.
 apiVersion: bevel-tui/v1
 kind: Network

@@ -142,7 +142,7 @@ def main() -> int:
     parser.add_argument("--write-manifests", type=Path, metavar="FOLDER", help="only write the presets' manifests")
     options = parser.parse_args()
     if not os.environ.get("BEVEL_CHARTS") and not ChartLocator().bevel.is_cached():
-        print("No charts. Set BEVEL_CHARTS, or fill the cache with: bevel-tui images --preset fabric-one-cluster")
+        print("No charts. Set BEVEL_CHARTS, or fill the cache with: bevel-tui images fabric-one-cluster")
         return NO_CHARTS
     try:
         if options.write_manifests:

@@ -102,7 +102,7 @@ def cli(ctx: click.Context, /, preset: str | None, **options: Any) -> None:
     \b
     bevel-tui demo                     try it out on simulated clusters
     bevel-tui                          open the wizard
-    bevel-tui deploy --preset FILE     deploy the network that FILE describes
+    bevel-tui deploy FILE              deploy the network that FILE describes
     """
     if ctx.invoked_subcommand is not None:
         _refuse_misplaced_options(ctx, ("own", *options, "preset", "contexts", "namespaces"))

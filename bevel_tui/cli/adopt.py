@@ -13,7 +13,7 @@ from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.output_file import require_new_file, write_preset
 from bevel_tui.cli.output.text_stream import print_text
-from bevel_tui.records.commands import next_command
+from bevel_tui.records.commands import next_command, spell_preset
 
 if TYPE_CHECKING:
     from bevel_tui.interop.adoption.releases_to_networks import Adopted
@@ -52,8 +52,8 @@ def command(
     \b
     Examples:
       bevel-tui adopt --context east --context west --file my-network.yaml
-      bevel-tui check --preset my-network.yaml         test it
-      bevel-tui plan --preset my-network.yaml --diff   preview the changes
+      bevel-tui check my-network.yaml         test it
+      bevel-tui plan my-network.yaml --diff   preview the changes
     """
     require_new_file(output, force=force)
     adopted = asyncio.run(
@@ -89,7 +89,7 @@ def report_adoption(found: Adopted, output: Path | None, kubeconfig: str | None)
     yield from describe_managers(found)
     if output is None:
         return
-    flags = f"--preset {quoted(str(output))}" + (f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else "")
+    flags = spell_preset(str(output)) + (f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else "")
     yield "Next:"
     yield "  " + next_command(f"check {flags}").spell()
     yield "  " + next_command(f"plan {flags} --diff").spell()

@@ -51,7 +51,7 @@ def command(
 
     \b
     Examples:
-      bevel-tui certificates --preset my-network.yaml
+      bevel-tui certificates my-network.yaml
       bevel-tui certificates --within 60d --exit-code     for a cron job
     """
     from bevel_tui.cli.output import certificates

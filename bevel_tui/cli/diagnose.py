@@ -15,10 +15,10 @@ from bevel_tui import api
 from bevel_tui.api.diagnosis import enable_read_ahead, read_pods
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.run_settings import record_chart_settings
-from bevel_tui.records.commands import CHECK
+from bevel_tui.records.commands import CHECK, spell_preset
 from bevel_tui.records.errors import BevelError, Code, ExitCode
+from bevel_tui.records.invocation import get_invocation
 from bevel_tui.tasks import run_blocking
-from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.records.findings import Diagnosis
@@ -94,8 +94,8 @@ def adapt_to_preset(diagnosis: Diagnosis, snapshot: Snapshot, preset: str | None
     """Return the diagnosis with commands that work on this machine, and with the `preset` that the user has named."""
     from bevel_tui.views.local_findings import adapt_findings
 
-    has_file = preset is not None and options.get_found_network() is None
-    return adapt_findings(diagnosis, snapshot, preset_option=f"--preset {quoted(preset or '')}" if has_file else "")
+    has_file = options.get_found_network() is None and not get_invocation().has_edits
+    return adapt_findings(diagnosis, snapshot, preset_option=spell_preset(preset) if preset and has_file else "")
 
 
 def get_snapshot(

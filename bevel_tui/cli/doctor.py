@@ -38,16 +38,16 @@ def command(
 ) -> int:
     """Check this machine's setup: versions, Helm, the kubeconfig and its plugins, the terminal, DNS and the charts.
 
-    The command checks the charts that --preset needs, or all of Bevel's charts, and downloads them to the cache if necessary.
-    With --preset, it also checks your permissions in the clusters, and tests the planned pods against their policies and
+    The command checks the charts that the preset needs, or all of Bevel's charts, and downloads them to the cache if necessary.
+    With a preset, it also checks your permissions in the clusters, and tests the planned pods against their policies and
     quotas with a dry run. It changes nothing else. The exit code is 1 if there is a problem to fix.
 
     \b
     Examples:
       bevel-tui doctor
-      bevel-tui doctor --preset my-network.yaml
+      bevel-tui doctor my-network.yaml
       bevel-tui doctor --kubeconfig cluster.yaml --charts ./bevel
-      bevel-tui doctor --preset my-network.yaml --roles east > roles.yaml
+      bevel-tui doctor my-network.yaml --roles east > roles.yaml
     """
     if roles is not None:
         return print_missing_roles(preset, roles, kubeconfig)

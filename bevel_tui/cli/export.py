@@ -69,8 +69,8 @@ def command(
 
     \b
     Examples:
-      bevel-tui export --preset my-network.yaml --format network-yaml
-      bevel-tui export --preset my-network.yaml --format flux --to deploy
+      bevel-tui export my-network.yaml --format network-yaml
+      bevel-tui export my-network.yaml --format flux --to deploy
     """
     form = form or options.chosen_format()
     if form is None:

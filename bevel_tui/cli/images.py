@@ -37,8 +37,8 @@ def command(preset: str | None, output: str, charts: str | None, gateway_charts:
 
     \b
     Examples:
-      bevel-tui images --preset my-network.yaml
-      bevel-tui images --preset my-network.yaml -o crane > copy.sh
+      bevel-tui images my-network.yaml
+      bevel-tui images my-network.yaml -o crane > copy.sh
     """
     from bevel_tui.records.network import BEVEL_DEFAULTS
 

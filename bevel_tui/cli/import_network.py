@@ -54,7 +54,7 @@ def command(file: Path, existing: bool, kubeconfig: str | None, **given: Any) ->
     \b
     Examples:
       bevel-tui import network.yaml --file my-network.yaml
-      bevel-tui plan --preset my-network.yaml
+      bevel-tui plan my-network.yaml
       bevel-tui import network.yaml --existing --file my-network.yaml
     """
     if existing:

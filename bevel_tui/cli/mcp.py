@@ -29,7 +29,7 @@ def command(preset: str | None, file: Path | None, kubeconfig: str | None) -> No
 
     \b
     Examples:
-      bevel-tui mcp --preset my-network.yaml
+      bevel-tui mcp my-network.yaml
       bevel-tui mcp --snapshot now.json
     """
     if importlib.util.find_spec("mcp") is None:

@@ -44,7 +44,7 @@ def _print_groups(*, shows_all: bool) -> None:
         return
     first = next(iter(groups.recommended))
     others = len(shipped.names()) - len(groups.recommended)
-    click.echo(f"\nTry one:   bevel-tui deploy --preset {first} --sandbox")
+    click.echo(f"\nTry one:   bevel-tui deploy {first} --sandbox")
     click.echo(f"Copy one:  bevel-tui presets show {first} > my-network.yaml")
     click.echo(f"To list {others} more, including those for other ledgers: bevel-tui presets --all")
 

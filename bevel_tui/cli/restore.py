@@ -74,7 +74,7 @@ def command(
     Examples:
       bevel-tui restore net.carrier.2027-03-01T180000Z.age --key key.txt
       bevel-tui restore FILE --key key.txt --context new-west
-      bevel-tui deploy --preset my-network.yaml
+      bevel-tui deploy my-network.yaml
     """
     from bevel_tui.backup.choose_target import choose_target
     from bevel_tui.cli.output.choose_renderer import results

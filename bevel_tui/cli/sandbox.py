@@ -22,7 +22,7 @@ def command() -> None:
 
     \b
     Examples:
-      bevel-tui sandbox up --preset besu-haproxy
+      bevel-tui sandbox up besu-haproxy
       bevel-tui sandbox up --clusters 3 --speed 20
       bevel-tui sandbox up --imitate k3s
     """
@@ -75,11 +75,11 @@ def up(
 
     \b
     Examples:
-      bevel-tui sandbox up --preset besu-haproxy
+      bevel-tui sandbox up besu-haproxy
       bevel-tui sandbox up --clusters 3 --speed 20
     """
     if clusters is not None and preset is not None:
-        raise click.UsageError("--clusters and --preset cannot be used together.")
+        raise click.UsageError("--clusters and a preset cannot be used together.")
     from bevel_tui.sandbox.faults.inject import parse_fault
     from bevel_tui.sandbox.imitations.catalogue import parse_imitation
     from bevel_tui.sandbox.process import run_foreground
@@ -98,7 +98,7 @@ def up(
     def ready(kubeconfig: Path) -> None:
         if not (sys.stdout.isatty() and sys.stderr.isatty()):  # scripts read the path from the first line
             click.echo(kubeconfig)
-        deploy = f"bevel-tui deploy --preset {quoted(preset)}" if preset else "bevel-tui"  # the wizard
+        deploy = f"bevel-tui deploy {quoted(preset)}" if preset else "bevel-tui"  # the wizard
         get_nodes = kubectl(None, "get nodes").for_context(contexts[0])
         print_text(
             f"The sandbox is running with {plural(len(contexts), 'context')}: {', '.join(map(quoted, contexts))}. Press Ctrl+C to stop.\n"

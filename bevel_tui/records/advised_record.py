@@ -88,7 +88,7 @@ def parse_command(text: str | None) -> ShellCommand | None:
 def _parse_step(text: str) -> ShellCommand:
     program, *arguments = SHELL_WORD.findall(text)
     if program == "bevel-tui" and arguments[:1] != ["restore"]:
-        if " ".join(arguments[1:3]) == ANY_PRESET:
+        if arguments[1:3] == ["--preset", ANY_PRESET]:  # as versions up to 0.11 have stored it
             return ShellCommand(program, (arguments[0], *arguments[3:]), network=ANY_PRESET)
         network = arguments.pop(1) if len(arguments) > 1 and not arguments[1].startswith("-") else ""
         return ShellCommand(program, tuple(arguments), network=network)

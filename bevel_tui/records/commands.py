@@ -50,7 +50,7 @@ _DATA_KINDS = (
 #: commands whose positional arguments are their own, so that only --preset can select the network
 _WITH_ARGUMENTS = ("contract", "handoff", "ledger")
 #: stands for the user's own preset or network, until `ShellCommand.complete` replaces it
-ANY_PRESET = "--preset FILE"
+ANY_PRESET = "FILE"
 
 
 class CommandAccess(NamedTuple):
@@ -213,6 +213,11 @@ def _keep_options(command: ShellCommand, invocation: Invocation) -> ShellCommand
     if not is_selecting:
         if not command.is_retry:  # without them, a retry would act on more than the user has selected
             flags.difference_update(SELECTION)
+    elif invocation.has_edits and command.verb == "deploy" and command.network == invocation.network:
+        flags.discard("--domain")
+        if invocation.lookup_kubeconfig and "--kubeconfig" not in command.arguments:
+            file = shell.quoted(invocation.lookup_kubeconfig)
+            command = replace(command, arguments=(*command.arguments, "--kubeconfig", file))
     elif _needs_preset(command, invocation):
         command = _select_preset(command, invocation)
     elif command.network and not command.preset_option:
@@ -240,8 +245,14 @@ def _select_preset(command: ShellCommand, invocation: Invocation) -> ShellComman
     preset = shell.quoted(invocation.preset)
     if command.verb in _WITH_ARGUMENTS:
         return replace(command, arguments=(*command.arguments, "--preset", preset))
-    option = preset if invocation.is_name else f"--preset {preset}"
+    option = preset if invocation.is_name else spell_preset(invocation.preset)
     return replace(command, network=command.network or ANY_PRESET, preset_option=option)
+
+
+def spell_preset(preset: str) -> str:
+    """Return the words that select a preset. As an argument, a bare name would select a deployed network first."""
+    is_path = any(character in preset for character in "./") and not preset.startswith("-")
+    return shell.quoted(preset) if is_path else f"--preset {shell.quoted(preset)}"
 
 
 def _classify_step(step: ShellCommand) -> CommandEffect:

@@ -62,6 +62,10 @@ class Invocation(NamedTuple):
     #: the file or name that selects the network, and whether the clusters are searched for that name
     preset: str = ""
     is_name: bool = False
+    #: whether that file has changes that are not deployed, so that no repair may use it
+    has_edits: bool = False
+    #: a kubeconfig in which the network is found by name, if every cluster has its own; the stored preset names the others
+    lookup_kubeconfig: str = ""
     #: the contexts for which the preset names a kubeconfig, each with that file
     cluster_kubeconfigs: tuple[tuple[str, str], ...] = ()
     #: the name of the selected network, once it has been loaded

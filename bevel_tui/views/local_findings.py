@@ -58,7 +58,7 @@ def explain_results(
 
 
 def use_own_preset(command: ShellCommand | None, snapshot: Snapshot, preset_option: str) -> ShellCommand | None:
-    """Make a command use `preset_option`, such as ``--preset my.yaml``, if its network cannot be found by name.
+    """Make a command use `preset_option`, such as ``my.yaml``, if its network cannot be found by name.
 
     The name is preferred, because it selects the deployed preset rather than a file with undeployed edits.
     """

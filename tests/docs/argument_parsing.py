@@ -12,7 +12,8 @@ def parse_arguments(command: click.Command, parent: click.Context, arguments: li
     """Parse the arguments without running the command. Raises click.UsageError for unknown options and choices."""
     ctx = click.Context(command, info_name="x", parent=parent)
     options, rest, _ = command.make_parser(ctx).parse_args(list(arguments))
-    takes_network = "[FILE|NETWORK]" in command.collect_usage_pieces(ctx) and not isinstance(options.get("preset"), str)
+    has_argument = not {"[FILE|NETWORK]", "[FILE]"}.isdisjoint(command.collect_usage_pieces(ctx))
+    takes_network = has_argument and not isinstance(options.get("preset"), str)
     if len([word for word in rest if word != _VALUE]) > takes_network and not isinstance(command, click.Group):
         raise click.UsageError(f"unexpected arguments: {rest}")
     for parameter in command.params:

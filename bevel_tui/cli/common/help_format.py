@@ -118,7 +118,34 @@ def _group_parameters(parameters: Sequence[click.Parameter]) -> dict[str, list[c
 
 
 class SettingsOptionalCommand(GroupedCommand):
-    """A command that runs even if the settings file is invalid. Its callback may return an exit code."""
+    """A command that runs even if the settings file is invalid. Its callback may return an exit code.
+
+    If it has `--preset` and no positional argument of its own, it also accepts the preset as its argument.
+    """
+
+    def _takes_preset(self) -> bool:
+        has_argument = any(isinstance(parameter, click.Argument) for parameter in self.params)
+        return not has_argument and any(parameter.name == "preset" for parameter in self.params)
+
+    def _looks_up_network(self) -> bool:
+        return False
+
+    def collect_usage_pieces(self, ctx: click.Context) -> list[str]:
+        """Return the parts of the usage line, including the preset if the command accepts one."""
+        argument = "[FILE|NETWORK]" if self._looks_up_network() else "[FILE]"
+        return [*super().collect_usage_pieces(ctx), *([argument] if self._takes_preset() else [])]
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        """Parse the arguments, allowing one positional argument: a preset file or a network name."""
+        if not self._takes_preset():
+            return super().parse_args(ctx, args)
+        ctx.allow_extra_args = True
+        arguments = super().parse_args(ctx, args)
+        if not ctx.resilient_parsing and len(arguments) > (ctx.params["preset"] is None):
+            raise click.UsageError(f"Unexpected extra argument ({arguments[-1]}). Specify one file or network.", ctx)
+        if arguments:
+            ctx.params["preset"] = arguments[0]
+        return arguments
 
     def invoke(self, ctx: click.Context) -> object:
         """Run the command and exit with the code that it returns."""
@@ -131,35 +158,14 @@ class ClickCommand(SettingsOptionalCommand):
     If the command needs a setting and the settings file is invalid, it raises BevelError. `--help` always works.
     """
 
-    def _has_network_options(self) -> bool:
+    def _looks_up_network(self) -> bool:
         return any(parameter.name == "own" for parameter in self.params)
-
-    def _takes_network(self) -> bool:
-        """Return whether the command has the network options and no positional argument of its own."""
-        has_argument = any(isinstance(parameter, click.Argument) for parameter in self.params)
-        return not has_argument and self._has_network_options()
-
-    def collect_usage_pieces(self, ctx: click.Context) -> list[str]:
-        """Return the parts of the usage line, adding ``[FILE|NETWORK]`` if the command accepts it."""
-        return [*super().collect_usage_pieces(ctx), *(["[FILE|NETWORK]"] if self._takes_network() else [])]
-
-    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        """Parse the arguments, allowing a network command one positional argument: a preset file or a network name."""
-        if not self._takes_network():
-            return super().parse_args(ctx, args)
-        ctx.allow_extra_args = True
-        arguments = super().parse_args(ctx, args)
-        if not ctx.resilient_parsing and len(arguments) > (ctx.params["preset"] is None):
-            raise click.UsageError(f"Unexpected extra argument ({arguments[-1]}). Specify one file or network.", ctx)
-        return arguments
 
     def invoke(self, ctx: click.Context) -> object:
         """Run the command. If it was given a network name instead of a file, look up that network first."""
         require_valid_settings(ctx)
-        if ctx.args and self._takes_network():
-            ctx.params["preset"] = ctx.args[0]
         record_invocation(ctx)
-        if ctx.params.get("preset") is not None and self._has_network_options():
+        if ctx.params.get("preset") is not None and self._looks_up_network():
             options.look_up_network(ctx.params["preset"], prefers_deployed=bool(ctx.args))
         return super().invoke(ctx)
 

@@ -547,6 +547,7 @@ def load_deployed(preset: str | None, *, decide: bool = True) -> Network:
     if get_found_network() is not None:
         return network
     from bevel_tui.api.inventory import read_deployed
+    from bevel_tui.clusters.local_networks import is_local
     from bevel_tui.network.context_option import has_edits
     from bevel_tui.tasks import run_blocking
 
@@ -555,6 +556,9 @@ def load_deployed(preset: str | None, *, decide: bool = True) -> Network:
     if deployed is not None and has_edits(network, deployed):
         _write_note(f"{preset} differs from the deployed preset, which this command uses instead.")
         _write_note(f"To see the difference: {bevel_tui_command(ANY_PRESET, 'plan --diff').spell()}")
+        files = [cluster.kubeconfig or "" for cluster in network.clusters]
+        lookup = files[0] if all(files) and not is_local(network) else ""
+        set_invocation(get_invocation()._replace(has_edits=True, lookup_kubeconfig=lookup))
     if decide and (deployed is None or deployed.has_undecided_domains):
         return _decide_domains(deployed or network, kubeconfig)
     return deployed or network

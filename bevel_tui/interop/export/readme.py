@@ -93,7 +93,7 @@ def render_readme(export_plan: ExportPlan, target: ExportTarget) -> str:
         *_explain_removals(export_plan),
         "## Check\n",
         f"{TITLES[engine]} does not test connections from outside the clusters. To test them, run bevel-tui with the same preset:\n",
-        "    bevel-tui check --preset FILE\n",
+        "    bevel-tui check FILE\n",
     ]
     return "\n".join(parts)
 
@@ -158,7 +158,7 @@ def _explain_records(export_plan: ExportPlan) -> list[str]:
     return [
         "## DNS records\n",
         "The ledger's components use their DNS names when they start. Create the records, and wait until the names resolve to the gateways:\n",
-        "    bevel-tui dns --preset FILE       # shows the records and the name servers' responses\n",
+        "    bevel-tui dns FILE       # shows the records and the name servers' responses\n",
     ]
 
 

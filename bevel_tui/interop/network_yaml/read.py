@@ -33,13 +33,12 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import default_subject, namespace_of
 from bevel_tui.platforms.names_and_ports import p2p_ports, releases
 from bevel_tui.platforms.registry import PLATFORMS
-from bevel_tui.records.commands import next_command
+from bevel_tui.records.commands import next_command, spell_preset
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path
 from bevel_tui.strict_yaml_parser import split_lines
 from bevel_tui.text import spelling_suggestions
 from bevel_tui.text.printable import printable
-from bevel_tui.text.shell import quoted
 
 _SETTING = re.compile(r"^-?\s*([A-Za-z_][A-Za-z0-9_]{1,30})\s*:(\s|$)")
 _WORDS = re.compile(r"\b(TODO|FIXME|XXX|HACK|NOTE|WARNING|CAUTION|IMPORTANT|NEVER|DO NOT|DOES NOT)\b")
@@ -132,7 +131,7 @@ def _read_network(reading: YamlImport, source: str) -> Network | None:
         raise BevelError(
             Code.NETWORK_YAML,
             f"{source} is not a Bevel network.yaml: it has no top-level `network` mapping",
-            remedy=f"It is already a preset: {next_command(f'plan --preset {quoted(source)}').spell()}"
+            remedy=f"It is already a preset: {next_command(f'plan {spell_preset(source)}').spell()}"
             if preset
             else None,
         )

@@ -45,7 +45,7 @@ No run is active in this terminal.
 To extend the time limit of a run in another terminal, press x there.
 
 A headless run stops at its time limit. To resume it with a longer limit, run:
-  bevel-tui deploy --preset FILE --timeout 2h"""
+  bevel-tui deploy FILE --timeout 2h"""
 
 
 def format_action_label(action: Action, *others: Action) -> str:

@@ -179,7 +179,7 @@ class AdoptedScreen(BaseScreen):
         self._saved = path
         self.action_watch()
         self.app.notify(
-            f"Saved as {path}. To see what a deployment would change:\nbevel-tui plan --preset {quoted(path)} --diff",
+            f"Saved as {path}. To see what a deployment would change:\nbevel-tui plan {quoted(path)} --diff",
             timeout=10,
         )
 

@@ -28,13 +28,13 @@ from bevel_tui.network.model import Network
 from bevel_tui.records.actions import Action, ActionDone, Subject
 from bevel_tui.records.chain_reading import ChainKey
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import spell_preset
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.open_items import OpenItem
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.tasks import gather_all
-from bevel_tui.text.shell import quoted
 from bevel_tui.ui.dashboard.pulse_feed import PulseFeed
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.views.board.fix_lines import Fix
@@ -126,7 +126,6 @@ class SnapshotSource:
         """
         self._network = network
         self._preset = preset
-        self._preset_option = f"--preset {quoted(preset)}" if preset else ""
         self.readonly = readonly
         #: Set by the dashboard's main screen
         self.navigator: Navigator | None = None
@@ -197,6 +196,11 @@ class SnapshotSource:
         diagnosis = api.diagnose(snapshot, kubeconfig=self.kubeconfig)
         snapshot, diagnosis = select_network(snapshot, diagnosis, self._network)
         return snapshot, adapt_findings(diagnosis, snapshot, preset_option=self._preset_option, is_in_dashboard=True)
+
+    @property
+    def _preset_option(self) -> str:
+        """The user's file, unless deploying it would apply edits."""
+        return spell_preset(self._preset) if self._preset and not self.has_undeployed_edits else ""
 
     def _has_preset_changed(self, networks: Sequence[Network]) -> bool:
         """Return whether the user's preset differs from the deployed network, or has become invalid."""

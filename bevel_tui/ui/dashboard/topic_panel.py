@@ -186,11 +186,11 @@ def _explain_no_board(source: SnapshotSource, menu_key: str) -> list[str]:
         return ["Reading the clusters..."]
     if not source.states:
         return [
-            "bevel-tui has not deployed a network to these clusters. To deploy one, run: bevel-tui deploy --preset FILE",
+            "bevel-tui has not deployed a network to these clusters. To deploy one, run: bevel-tui deploy FILE",
             "To adopt a network deployed with Bevel's playbooks, Flux, Argo CD or Helm, choose Adopt in the command palette.",
         ]
     if any(state.name == "stopped" for state in source.states.values()):
         return [
             f"Press {menu_key} to resume the network or delete its data." if menu_key else "The network is stopped."
         ]
-    return ["There is nothing left to monitor. To deploy a network, run: bevel-tui deploy --preset FILE"]
+    return ["There is nothing left to monitor. To deploy a network, run: bevel-tui deploy FILE"]

@@ -569,7 +569,7 @@ class Setup:
 
     def command(self, consent: Iterable[str] = ()) -> str:
         """Return the equivalent `bevel-tui deploy` command. `consent` lists the names for `--allow-destructive`."""
-        arguments = ["bevel-tui", "deploy", "--preset", str(self.default_path())]
+        arguments = ["bevel-tui", "deploy", str(self.default_path())]
         if self.source == "simulated" and not self.is_running:
             arguments.append("--sandbox")
         elif self.is_local:

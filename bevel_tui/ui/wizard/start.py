@@ -446,7 +446,7 @@ class StartScreen(BaseScreen):
         preset = quoted(self.setup.saved)
         return (
             "The simulated clusters will stop when you quit. "
-            f"To start a sandbox that keeps running, run this in another terminal:\n  bevel-tui sandbox up --preset {preset}"
+            f"To start a sandbox that keeps running, run this in another terminal:\n  bevel-tui sandbox up {preset}"
         )
 
     def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:

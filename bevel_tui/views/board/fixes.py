@@ -51,7 +51,7 @@ def _spell_deployment(snapshot: Snapshot, explanation: CauseList) -> str:
     commands = (cause.repair.command for cause in explanation.causes)
     access = next((command.access for command in commands if command and command.access), None)
     command = bevel_tui_command(snapshot.networks[0].name).bind(access).complete(get_invocation())
-    needs_file = command.preset_option.startswith("--preset") or any(one.kubeconfig for one in snapshot.clusters)
+    needs_file = command.preset_option not in ("", command.network) or any(one.kubeconfig for one in snapshot.clusters)
     return "" if needs_file else command.render()
 
 

@@ -150,7 +150,7 @@ def _after_rehearsal(options: _Options, *, is_repeated: bool) -> Iterator[NextSt
         yield NextStep("See every step of the plan", options.for_preset("plan"))
         yield NextStep("Rehearse again", options.for_preset("deploy --sandbox"), is_main=is_repeated)
         purpose = "Start long-running simulated clusters to use with kubectl and helm"
-        yield NextStep(purpose, f"bevel-tui sandbox up --preset {quoted(options.invocation.preset)}")
+        yield NextStep(purpose, f"bevel-tui sandbox up {quoted(options.invocation.preset)}")
 
 
 def _after_failure(finished: RunFinished, options: _Options, *, records_missing: bool) -> Iterator[NextStep]:
