@@ -1,4 +1,4 @@
-"""Extract shell blocks, commands, file edits and anchors from the documentation."""
+"""Extract shell blocks, commands, sample output, file edits and anchors from the documentation."""
 
 from __future__ import annotations
 
@@ -17,6 +17,7 @@ _FENCE = re.compile(
     re.MULTILINE | re.DOTALL,
 )
 _ANY_FENCE = re.compile(r"^ *```(?P<kind>\w*)\n.*?^ *```$", re.MULTILINE | re.DOTALL)
+_OUTPUT = re.compile(r"^(?:<!-- (?P<mark>[^\n]*?) -->\n)?```text\n(?P<body>.*?)^```$", re.MULTILINE | re.DOTALL)
 _EDIT = re.compile(r'^ *<!-- edit (?P<file>\S+): (?P<old>".*?") -> (?P<new>".*?") -->$', re.MULTILINE)
 #: a command in an indented code block
 _INDENTED = re.compile(r"^ {4}((?:bevel-tui|kubectl|helm|git|python|\.venv/bin/\S+)(?: .*)?)$", re.MULTILINE)
@@ -75,6 +76,26 @@ def list_shell_blocks(page: Path) -> Iterator[Block]:
     text = page.read_text(encoding="utf-8")
     for match in _FENCE.finditer(text):
         yield Block(page, text.count("\n", 0, match.start()) + 1, match["mark"] or "", dedent(match["body"]))
+
+
+def list_outputs(page: Path) -> Iterator[Block]:
+    """Yield the page's blocks of sample output in order."""
+    text = page.read_text(encoding="utf-8")
+    for match in _OUTPUT.finditer(text):
+        yield Block(page, text.count("\n", 0, match.start()) + 1, match["mark"] or "", match["body"])
+
+
+def assert_is_printed(sample: Block, output: str) -> None:
+    """Assert that a command has printed a sample. ``...`` stands for omitted lines, and times, addresses and wrapping may differ."""
+    remaining = _normalize_output(output)
+    for part in re.split(r"^\.\.\.$", sample.body, flags=re.MULTILINE):
+        _, found, remaining = f" {remaining}".partition(f" {_normalize_output(part)}")
+        assert found, f"{sample.name} shows:\n{part}\nbut the command has printed:\n{output}"
+
+
+def _normalize_output(text: str) -> str:
+    without_figures = re.sub(r"(\d+ min )?\d[\d.]*(?= s\b)|(?<=block )\d+|\d+(\.\d+){3}", "#", text)
+    return " ".join(without_figures.split())
 
 
 def list_edits(page: Path) -> Iterator[Edit]:

@@ -55,7 +55,7 @@ NOT_HERE = {
     r"git (diff|pull)": "needs a Git clone",
     r"export KUBECONFIG=PATH": "tests/docs/test_tutorial.py",
     r"bevel-tui deploy \S+ --sandbox$": (
-        "minutes for all platforms: tests/control_plane/test_presets.py types `--preset` for each platform, "
+        "minutes for all platforms: tests/control_plane/test_presets.py deploys each platform, "
         "tests/cli/test_rehearsal.py `--sandbox`, and tests/sandbox/test_shipped_presets.py deploys every preset"
     ),
 }

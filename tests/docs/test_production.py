@@ -14,7 +14,7 @@ from tests.plan.planned_pods import find_pods, is_restricted, list_containers, l
 DOCS = Path(__file__).parents[2] / "docs"
 EXAMPLES = [
     example
-    for page in ("production.md", "clusters.md")
+    for page in ("production.md", "deploy.md", "clusters.md")
     for example in re.findall(r"```yaml\n(.*?)```", (DOCS / page).read_text(encoding="utf-8"), re.DOTALL)
 ]
 PRESETS = [text for text in EXAMPLES if text.startswith("apiVersion")]

@@ -1,4 +1,4 @@
-"""Run the tutorial's commands as written, in virtual time and in a temporary working and home directory."""
+"""Run the tutorial's commands as written and compare their output, in virtual time and in a temporary working and home directory."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ import pytest
 from bevel_tui.sandbox import process
 from bevel_tui.tasks import stop_tasks
 from tests.cli.virtual_commands import run_command
-from tests.docs.pages import ROOT, Edit, list_edits, list_shell_blocks
+from tests.docs.pages import ROOT, Edit, assert_is_printed, list_edits, list_outputs, list_shell_blocks
 from tests.virtual_clock import in_virtual_time
 
 pytestmark = [pytest.mark.repeated, pytest.mark.sandbox, pytest.mark.timeout(900)]
@@ -38,11 +38,14 @@ async def run_in_second_terminal(command: str) -> AsyncIterator[Path]:
 @in_virtual_time
 async def test_the_tutorial(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    kubeconfig, ran = "PATH", 0
+    kubeconfig, ran, output = "PATH", 0, ""
+    samples = list(list_outputs(PAGE))
     async with contextlib.AsyncExitStack() as stack:
-        for block in sorted([*list_shell_blocks(PAGE), *list_edits(PAGE)], key=lambda item: item.line):
+        for block in sorted([*list_shell_blocks(PAGE), *list_edits(PAGE), *samples], key=lambda item: item.line):
             if isinstance(block, Edit):
                 block.apply(tmp_path)
+            elif block in samples:
+                assert_is_printed(block, output)
             elif block.mark == "background":
                 kubeconfig = str(await stack.enter_async_context(run_in_second_terminal(block.body)))
             elif block.body.startswith("export "):
