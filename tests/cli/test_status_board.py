@@ -15,6 +15,7 @@ from bevel_tui import api
 from bevel_tui.cli.common.status_preview import build_partial_board
 from bevel_tui.cli.output.status import print_diagnosis, print_status
 from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.diagnosis.health.evaluate import EARLIER_STATUS_FACT
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.save import dump
@@ -23,7 +24,7 @@ from bevel_tui.records.invocation import Invocation, set_invocation
 from bevel_tui.text.display.state_labels import strip_styles
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.views.board.layout import draw_board, draw_mark
-from bevel_tui.views.board.model import CLIENTS, CellAddress
+from bevel_tui.views.board.model import CLIENTS, DNS, CellAddress
 from bevel_tui.views.board.running_network import build_board
 from bevel_tui.views.board.unknown_cells import explain_unknown_cells
 from bevel_tui.views.local_findings import adapt_findings
@@ -211,3 +212,21 @@ def test_other_operators_have_rows_and_their_clusters_are_no_mistake():
     assert_same_cells(snapshot, diagnosis, board, 80, unicode=True)
     text = run(print_status, snapshot, diagnosis)
     assert text.count("(theirs)") == 2 and "kubeconfig" not in text
+
+
+def test_a_lookup_that_failed_during_a_run_earns_no_tick():
+    snapshot = sample_snapshots.healthy()
+    lookup = next(check for check in snapshot.checks if (check.id, check.cluster) == ("dns-resolves", "west"))
+    set_aside = lookup.model_copy(update={"status": "skipped", "facts": {EARLIER_STATUS_FACT: "failed"}})
+    snapshot = replace(snapshot, checks=tuple(set_aside if check is lookup else check for check in snapshot.checks))
+    situation = next(iter(evaluate_situations(snapshot, api.diagnose(snapshot)).values()))
+    assert [row.cells[DNS].state for row in build_board(snapshot, situation).rows] == ["ok", "unknown"]
+
+
+def test_every_node_of_a_missing_context_is_unknown():
+    snapshot = api.load_snapshot(REAL / "fabric-tag-pushed-again.json.gz")
+    snapshot = replace(snapshot, clusters=tuple(one for one in snapshot.clusters if one.cluster != "north"))
+    snapshot = replace(snapshot, checks=tuple(check for check in snapshot.checks if check.cluster != "north"))
+    situation = next(iter(evaluate_situations(snapshot, api.diagnose(snapshot)).values()))
+    assert "north" in snapshot.unseen
+    assert build_board(snapshot, situation).find_cell(CellAddress("bank", "CA")).state == "unknown"

@@ -153,6 +153,7 @@ def _print_fixes(printer: TextStream, snapshot: Snapshot, explanation: CauseList
     from bevel_tui.views.board.fixes import list_fixes
 
     fixes = [fix for fix in list_fixes(snapshot, explanation) if set(fix.causes) & set(numbers)]
+    fixes = [fix._replace(causes=tuple(number for number in fix.causes if number in numbers)) for fix in fixes]
     if fixes:
         printer.line("")
     for line in draw_fixes(fixes, numbers, Canvas((printer.width or sys.maxsize) - 1)):

@@ -18,11 +18,12 @@ from bevel_tui.records.events import RunFinished
 from bevel_tui.records.open_items import OpenAction
 from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas, wrap_for_terminal
-from bevel_tui.views.board.deployment_result import ADDRESS, build_result_board
+from bevel_tui.views.board.deployment_result import build_result_board
 from bevel_tui.views.board.layout import draw_urgent_rows
 from bevel_tui.views.board.model import Board, BoardColumn, BoardVerdict
 from bevel_tui.views.board.run_cause_lines import draw_causes
 from bevel_tui.views.board.run_verdict import judge_run
+from bevel_tui.views.deployment.addresses import ADDRESS
 from bevel_tui.views.deployment.next_steps import NextStep
 from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes, has_surprises
 from bevel_tui.views.deployment.run_outcome import count_releases, describe_repairs, list_facts, list_risks

@@ -61,7 +61,7 @@ def make_link_result(link: Link, report: PodReport, working: Sequence[PodReport]
     if link.state == "starting":
         return result.model_copy(update={"facts": {"reason": "gateway is starting"}})
     if link.fault is None:
-        reason = "certificate not compared" if link.is_uncompared else "no nodes yet"
+        reason = "certificate not compared" if link.is_uncompared else "no node responds"
         return result.model_copy(update={"facts": {"reason": reason}}) if link.ports else result
     details = {"facts": {"reason": _describe_outcome(link)}, "trace": _build_trace(link, report, working)}
     return result.model_copy(update=details).with_advice(_advise([link], report, working))

@@ -85,6 +85,8 @@ def mark_step(view: RunView, step: StepView) -> MarkState:
         return "unknown"
     if is_untouched and (step.existed or is_removal):
         return "ok"
+    if step.state == "cancelled" and step.applied is not None:  # its pods go on starting
+        return "unknown"
     return "stopped" if step.state == "cancelled" and step.started is not None else "planned"
 
 

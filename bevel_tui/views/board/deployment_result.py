@@ -8,13 +8,13 @@ from typing import TYPE_CHECKING
 from bevel_tui.records.events import RunFinished
 from bevel_tui.views.board.deployment import build_run_board
 from bevel_tui.views.board.model import CLUSTER, ORGANIZATION, Board, BoardColumn, Cell
+from bevel_tui.views.deployment.addresses import ADDRESS, find_addresses
 from bevel_tui.views.state import RunView
 
 if TYPE_CHECKING:
     from bevel_tui.records.network import Network
 
 NODES = "NODES"
-ADDRESS = "CONNECT TO"
 
 
 def build_result_board(view: RunView, finished: RunFinished, network: Network | None = None) -> Board:
@@ -37,10 +37,3 @@ def build_result_board(view: RunView, finished: RunFinished, network: Network | 
     columns = [*(column for column in board.columns if column.title in faulty), BoardColumn(NODES)]
     columns += [BoardColumn(ADDRESS)] if addresses else []
     return replace(board, columns=tuple(columns), rows=tuple(rows))
-
-
-def find_addresses(view: RunView) -> dict[str, str]:
-    """Return the address for each organization's clients."""
-    absent = view.list_absent_clusters()
-    main = (endpoint for endpoint in view.endpoints if endpoint.is_main and endpoint.cluster not in absent)
-    return {one.organization: one.url if one.exposed else f"{one.url} (inside the cluster)" for one in main}

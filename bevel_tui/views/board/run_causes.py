@@ -61,7 +61,7 @@ def _merge_blocked_links(view: RunView, placed: Sequence[_PlacedProblem]) -> lis
         if not own or len({origin for origin, _ in directions}) < 2:
             continue
         cause = describe_fault(links)
-        remedy = merge_remedies(link.remedy or "" for link in links)
+        remedy = merge_remedies(links)
         problem = replace(own[0][0], cause=f"{cause[0].upper()}{cause[1:]}.", remedy=remedy, trace=None)
         merged[merged.index(own[0])] = (problem, {(cluster, LINKS) for cluster in locate_fault(directions)})
         merged = [pair for pair in merged if pair not in own]

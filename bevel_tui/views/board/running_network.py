@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.diagnosis.explanation.model import CauseLocation, ExplainedCause
-from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.evaluate import EARLIER_STATUS_FACT, evaluate_health
 from bevel_tui.diagnosis.health.model import VOTER_ROLES, Answer, Health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
 from bevel_tui.platforms.registry import PLATFORMS
@@ -273,7 +273,8 @@ def _lies_in_row(location: CauseLocation, cluster: str, organization: str) -> bo
 
 
 def _summarize_checks(checks: Iterable[CheckResult]) -> MarkState:
-    statuses = {check.status for check in checks}
+    """Return the state of a place. A failure that was set aside, as during a run, leaves it unknown."""
+    statuses = {"set aside" if check.facts.get(EARLIER_STATUS_FACT) == "failed" else check.status for check in checks}
     if "failed" in statuses:
         return "affected"
-    return "ok" if "ok" in statuses else "unknown"
+    return "ok" if "ok" in statuses and "set aside" not in statuses else "unknown"

@@ -16,8 +16,8 @@ from bevel_tui.text.display.state_labels import Line, glyph, plural, style, word
 from bevel_tui.text.display.text_width import Canvas, command, wrap, wrap_fact
 from bevel_tui.text.display.time_formats import clock, duration, time_of_day
 from bevel_tui.text.enumerations import join_names
-from bevel_tui.views.board.deployment_result import ADDRESS, find_addresses
 from bevel_tui.views.checks import choose_ledger_state
+from bevel_tui.views.deployment.addresses import ADDRESS, find_addresses
 from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
 from bevel_tui.views.deployment.run_outcome import list_facts, list_risks
 from bevel_tui.views.deployment.run_problems import list_step_problems
