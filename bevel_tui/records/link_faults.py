@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Sequence
 
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.text.enumerations import join_names
@@ -47,6 +47,10 @@ def describe_fault(links: Sequence[CheckResult]) -> str:
     return f"{', and '.join(clauses)}: {first.facts.get('reason', 'blocked')}"
 
 
-def merge_remedies(remedies: Iterable[str]) -> str:
-    """Join the remedies of a fault's links. Their firewall rules share an introduction, which appears once."""
-    return "\n".join(dict.fromkeys(line for remedy in remedies for line in remedy.splitlines()))
+def merge_remedies(links: Sequence[CheckResult]) -> str:
+    """Join the remedies of a fault's links. Lines that follow the same introduction are listed below it."""
+    groups: dict[str, dict[str, None]] = {}
+    for link in links:
+        introduction, *lines = (link.remedy or "").splitlines() or [""]
+        groups.setdefault(introduction, {}).update(dict.fromkeys(lines))
+    return "\n".join(line for introduction, lines in groups.items() for line in (introduction, *lines) if line)

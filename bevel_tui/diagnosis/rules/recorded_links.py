@@ -46,7 +46,7 @@ def _report_fault(snapshot: Snapshot, network: NetworkFacts, links: Sequence[Che
     finding = ClusterItem(first.vantage, "Path", "", first.target).report(
         LINK_FINDING,
         f"When the deployment last tested it, {age} ago, {describe_fault(links)}.",
-        merge_remedies(link.remedy or "" for link in links),
+        merge_remedies(links),
         command=bevel_tui_command(network.name, "check"),
         severity="error" if first.status == "failed" else "warning",
     )
