@@ -11,7 +11,7 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.output.text_stream import print_text
-from bevel_tui.records.commands import kubectl
+from bevel_tui.records.commands import kubectl, spell_preset
 from bevel_tui.text.display.state_labels import plural
 from bevel_tui.text.shell import quoted
 
@@ -98,7 +98,9 @@ def up(
     def ready(kubeconfig: Path) -> None:
         if not (sys.stdout.isatty() and sys.stderr.isatty()):  # scripts read the path from the first line
             click.echo(kubeconfig)
-        deploy = f"bevel-tui deploy {quoted(preset)}" if preset else "bevel-tui"  # the wizard
+        deploy = "bevel-tui"  # the wizard
+        if preset:
+            deploy = f"bevel-tui deploy {spell_preset(preset) if Path(preset).is_file() else quoted(preset)}"
         get_nodes = kubectl(None, "get nodes").for_context(contexts[0])
         print_text(
             f"The sandbox is running with {plural(len(contexts), 'context')}: {', '.join(map(quoted, contexts))}. Press Ctrl+C to stop.\n"

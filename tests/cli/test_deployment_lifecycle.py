@@ -174,7 +174,7 @@ def test_the_whole_life_of_a_network(bevel: Run, kubeconfig: str, tmp_path: Path
     assert [key for key in left if key[1] == "PersistentVolumeClaim"]
     assert ("bevel-east", "Secret", "alpha-bes", "besu-node-validator-1-keys") in left
     repeated = bevel("destroy", "--preset", PRESET, "--kubeconfig", kubeconfig, "--yes")
-    assert f"bevel-tui destroy --preset {PRESET} --kubeconfig {kubeconfig} --purge-data" in repeated.stdout
+    assert f"bevel-tui destroy {PRESET} --kubeconfig {kubeconfig} --purge-data" in repeated.stdout
     confirm_in_terminal("destroy", "--preset", PRESET, "--kubeconfig", kubeconfig, "--purge-data")
     left = asyncio.run(objects(kubeconfig))
     assert not [key for key in left if key[2] in {"alpha-bes", "beta-bes"}], left

@@ -20,5 +20,5 @@ def test_a_command_for_a_network_names_the_missing_kubeconfig(bevel, tmp_path, c
 def test_the_advice_names_no_preset():
     assert advise_missing_kubeconfig(()) == (
         "Specify a kubeconfig file with --kubeconfig or $KUBECONFIG. To try a deployment without clusters, run: "
-        "bevel-tui deploy --preset FILE --sandbox"
+        "bevel-tui deploy FILE --sandbox"
     )

@@ -25,7 +25,7 @@ from bevel_tui.records.invocation import KEPT_OPTIONS, RETRY_OPTIONS, Invocation
 from bevel_tui.records.remedy import advise
 from tests.cli.command_tree import COMMANDS
 
-TARGET = "--preset 'my net.yaml' --as bank --kubeconfig k"
+TARGET = "'my net.yaml' --as bank --kubeconfig k"
 DEPLOYMENT = f"deploy {TARGET} --charts c --allow-destructive shop --yes"
 
 
@@ -50,7 +50,7 @@ def test_each_command_keeps_exactly_the_shared_options_that_it_takes(name):
         (DEPLOY, f"bevel-tui deploy {TARGET} --charts c"),
         (CHECK, f"bevel-tui check {TARGET}"),
         (next_command("destroy --purge-data"), f"bevel-tui destroy {TARGET} --purge-data"),
-        (next_command("handoff export --for shop"), f"bevel-tui handoff export --for shop {TARGET}"),
+        (next_command("handoff export --for shop"), f"bevel-tui handoff export --for shop --preset {TARGET}"),
         (next_command("restore FILE --context new"), "bevel-tui restore FILE --context new --kubeconfig k"),
         (bevel_tui_command("pay", "backup --as shop"), "bevel-tui backup pay --kubeconfig k --as shop"),
         (bevel_tui_command("pay").without("--as"), "bevel-tui deploy pay --kubeconfig k --charts c"),
@@ -70,9 +70,10 @@ def test_a_suggested_command_keeps_options_but_no_consents(command, expected):
     "line",
     [
         DEPLOYMENT,
-        "deploy --preset a.yaml --sandbox",
-        "destroy --preset a.yaml --forget-cluster west --purge-data",
-        "renew --preset a.yaml --within 400d --ca --dry-run",
+        "deploy a.yaml --sandbox",
+        "deploy --preset besu-haproxy",
+        "destroy a.yaml --forget-cluster west --purge-data",
+        "renew a.yaml --within 400d --ca --dry-run",
         "cleanup pay --kubeconfig k --context spare",
         f"restore {__file__} --key {__file__} --without-volumes",
     ],
@@ -84,25 +85,25 @@ def test_an_interrupted_command_is_repeated_with_its_consents(line):
 
 def test_a_plan_is_applied_with_its_consents():
     with running("plan --preset a.yaml --diff --allow-destructive shop"):
-        assert retry_command("deploy").spell() == "bevel-tui deploy --preset a.yaml --allow-destructive shop"
+        assert retry_command("deploy").spell() == "bevel-tui deploy a.yaml --allow-destructive shop"
 
 
 def test_a_rehearsal_suggests_nothing_for_the_real_clusters():
     with running("deploy --preset a.yaml --sandbox"):
-        assert bevel_tui_command("pay").spell() == "bevel-tui deploy --preset a.yaml --sandbox"
-        assert bevel_tui_command(ANY_PRESET, "destroy").spell() == "bevel-tui destroy --preset FILE"
+        assert bevel_tui_command("pay").spell() == "bevel-tui deploy a.yaml --sandbox"
+        assert bevel_tui_command(ANY_PRESET, "destroy").spell() == "bevel-tui destroy FILE"
 
 
 @pytest.mark.parametrize("url", ["https://me:secret@charts.test/a.tgz", "https://charts.test/a.tgz?token=secret"])
 def test_a_url_with_a_secret_is_not_repeated(url):
     with running(f"deploy --preset a.yaml --charts {url}"):
-        assert DEPLOY.spell() == "bevel-tui deploy --preset a.yaml --charts URL"
+        assert DEPLOY.spell() == "bevel-tui deploy a.yaml --charts URL"
 
 
 def test_the_kubeconfigs_in_a_preset_are_used():
     invocation = Invocation("deploy", preset="a.yaml", cluster_kubeconfigs=(("east", "e"),))
     command = kubectl(None, "version").and_then(bevel_tui_command("pay")).for_context("east")
-    expected = "kubectl --kubeconfig e --context east version && bevel-tui deploy --preset a.yaml"
+    expected = "kubectl --kubeconfig e --context east version && bevel-tui deploy a.yaml"
     assert command.complete(invocation).complete(invocation).render() == expected
 
 

@@ -89,5 +89,5 @@ def test_unknown_ledger_is_not_reported_as_free_of_problems(tmp_path: Path, comm
 def test_status_of_an_unfinished_network_ends_with_the_command_to_resume(tmp_path: Path) -> None:
     result = run_status("--snapshot", save_snapshot(sample_snapshots.unfinished(), tmp_path))
     assert "Unfinished" in result.output.splitlines()[0]
-    assert result.output.splitlines()[-2] == "To deploy a corrected preset: bevel-tui deploy --preset FILE"
+    assert result.output.splitlines()[-2] == "To deploy a corrected preset: bevel-tui deploy FILE"
     assert result.output.splitlines()[-1].endswith("bevel-tui deploy besu-two-clusters")

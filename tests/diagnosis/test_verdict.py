@@ -153,7 +153,7 @@ def test_the_lines_remedy_keeps_the_users_options():
     snapshot = take_snapshot(describe_network(*TWO_CLUSTER_FABRIC), HEALTHY, hung=["maker/orderer2"])
     (line,) = list_ledger_lines(snapshot)
     invocation = Invocation("check", options=(("--kubeconfig", "k"),), preset="pay.yaml")
-    expected = "To find the cause, run bevel-tui diagnose --preset pay.yaml --kubeconfig k."
+    expected = "To find the cause, run bevel-tui diagnose pay.yaml --kubeconfig k."
     assert line.advice.complete(invocation).text == expected
 
 

@@ -79,7 +79,7 @@ def test_a_certificate_without_its_manager_is_the_cause(names: str, renews: bool
         id="tls-handshake", cluster="west", target=target, status="ok", summary="verified", facts={"names": names}
     )
     (found,) = tessera_peers_check.compare(reports, ENDPOINTS, "east", [shown])
-    assert (found.command == "bevel-tui renew --preset FILE") is renews
+    assert (found.command == "bevel-tui renew FILE") is renews
     assert ("To add the names, run `bevel-tui renew`" in str(found.remedy)) is renews
 
 

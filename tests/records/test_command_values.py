@@ -49,7 +49,7 @@ def test_a_withdrawn_remedy_has_no_value():
         "kubectl --context east -n org exec a -- tail -n 5 log",
         "helm --kubeconfig 'my config' --kube-context east history a || kubectl --context west get pods | wc -l",
         "kubectl --context 'unclosed get pods",
-        "bevel-tui close --preset FILE",
+        "bevel-tui close FILE",
         "bevel-tui restore FILE --key KEY-FILE --context east",
     ],
 )
@@ -98,3 +98,7 @@ def test_kubeconfig_of_the_run_takes_precedence_over_that_of_a_local_cluster(tmp
     local_file.touch()
     command = kubectl(None, "version").for_context("local.trade.east", "/copy")
     assert command.render() == "kubectl --kubeconfig /copy --context local.trade.east version"
+
+
+def test_the_placeholder_of_an_earlier_version_is_still_recognized():
+    assert parse_remedy("", "bevel-tui close --preset FILE --yes").render() == ("", "bevel-tui close FILE --yes")

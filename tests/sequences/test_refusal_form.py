@@ -25,6 +25,6 @@ async def test_a_refusal_leads_to_the_deployment(operator: Operator) -> None:
     assert "[destructive-change]\n  - " in refusal
     assert f"\n✗ {refusal}" in deployed.output
 
-    command = f"bevel-tui deploy --preset {PRESET} --allow-destructive beta"
+    command = f"bevel-tui deploy {PRESET} --allow-destructive beta"
     assert f"To apply: {command}\n" in await assert_succeeds(operator, f"{DIFF} --allow-destructive beta")
     await assert_succeeds(operator, f"{command} --yes")

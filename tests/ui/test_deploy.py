@@ -423,7 +423,7 @@ async def test_a_result_is_dated_after_the_dashboard_and_skipped_after_another_r
             network=api.load("besu-haproxy"), options=api.RunOptions(), watch=lambda app: app.push_screen(Dashboard())
         )
         await shown.press("w", "escape")
-        assert re.search(r"i Result of [\d:]+ The network is deployed", shown.text)
+        assert re.search(r"i Result of [\d:]+ besu-haproxy is deployed", shown.text)
 
         await shown.press("w")
         dashboard, later = app.screen, ReplayedSession(shown.events)

@@ -71,7 +71,7 @@ def break_and_repair(screen: Terminal) -> None:
     screen.keys("a")
     screen.wait("Repair release carrier/validator-carrier-2?")
     screen.keys("d")
-    screen.wait("The network is deployed and reachable")
+    screen.wait("is deployed and accepts transactions")
     screen.keys("Escape")
     screen.wait("resolved Service besu-node-validator-carrier-2")
     screen.keys("Escape", "Escape")
@@ -111,7 +111,7 @@ def test_the_wizard_from_start_to_a_reachable_network(tmp_path: Path) -> None:
         screen.wait("The simulated clusters will stop when you quit")
         screen.keys("q")
         shown = screen.wait("left with 0", "is deployed", "Preset", "Next")
-        assert "bevel-tui deploy --preset besu-network.yaml --sandbox" in shown
+        assert "bevel-tui deploy besu-network.yaml --sandbox" in shown
     assert not sandboxes(tmp_path)
     assert_runs_deployed(tmp_path, "besu-network.yaml")
 

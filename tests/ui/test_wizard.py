@@ -154,7 +154,7 @@ async def test_wizard_saves_and_deploys_a_new_preset(monkeypatch: pytest.MonkeyP
         assert not setup.dirty
         app.clear_notifications()
         await press(pilot, "1")  # the first tab of the review
-        assert_shows(pilot, "bevel-tui deploy --preset besu-network.yaml", api.plan(network).id)
+        assert_shows(pilot, "bevel-tui deploy besu-network.yaml", api.plan(network).id)
         # The start screen offers the saved preset next time.
         assert setup.recent is not None and setup.recent.paths() == (path.absolute(),)
 

@@ -108,7 +108,7 @@ def test_an_exposure_is_shown_and_leaves_the_board_green() -> None:
     )
     assert build_run_board(view).rows == build_run_board(RunView.of(events)).rows
     assert "admin is open" in plain(draw_action_items(view, Canvas(100)))[0]
-    assert after(view.finished, "a.yaml", checks=view.checks)[0].command == "bevel-tui close --preset a.yaml"
+    assert after(view.finished, "a.yaml", checks=view.checks)[0].command == "bevel-tui close a.yaml"
 
 
 def test_the_report_has_the_board_and_the_table() -> None:

@@ -18,10 +18,7 @@ def test_file_is_named_only_if_the_name_finds_nothing():
     clusters = tuple(replace(cluster, kubeconfig="/own.yaml") for cluster in healthy().clusters)
     with_own_kubeconfigs = replace(healthy(), clusters=clusters)
     assert use_own_preset(command, with_own_kubeconfigs, "").render() == "bevel-tui plan besu-two-clusters --diff"
-    assert (
-        use_own_preset(command, with_own_kubeconfigs, "--preset my.yaml").render()
-        == "bevel-tui plan --preset my.yaml --diff"
-    )
+    assert use_own_preset(command, with_own_kubeconfigs, "my.yaml").render() == "bevel-tui plan my.yaml --diff"
 
 
 def test_dialogs_show_one_short_command():

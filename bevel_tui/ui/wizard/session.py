@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from bevel_tui.deferred_dataclass import dataclass
+from bevel_tui.records.commands import spell_preset
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.text.display.state_labels import clean
 from bevel_tui.text.enumerations import join_names
@@ -569,7 +570,7 @@ class Setup:
 
     def command(self, consent: Iterable[str] = ()) -> str:
         """Return the equivalent `bevel-tui deploy` command. `consent` lists the names for `--allow-destructive`."""
-        arguments = ["bevel-tui", "deploy", str(self.default_path())]
+        arguments = []
         if self.source == "simulated" and not self.is_running:
             arguments.append("--sandbox")
         elif self.is_local:
@@ -578,7 +579,7 @@ class Setup:
             arguments += ["--kubeconfig", self.kubeconfig]
         for name in consent:
             arguments += ["--allow-destructive", name]
-        return " ".join(map(quoted, arguments))
+        return " ".join(("bevel-tui deploy", spell_preset(str(self.default_path())), *map(quoted, arguments)))
 
     async def close(self) -> None:
         """Stop the simulated clusters."""

@@ -71,8 +71,8 @@ def test_run_that_ends_without_records_repeats_them(sample_runs):
     missing = any(view.list_missing_domains())
     steps = after(view.finished, "besu.yaml", records_missing=missing)
     assert [step.command for step in steps] == [
-        "bevel-tui dns --preset besu.yaml",
-        "bevel-tui deploy --preset besu.yaml",
+        "bevel-tui dns besu.yaml",
+        "bevel-tui deploy besu.yaml",
     ]
     write(TextStream(out), view)
     assert "  *.east.example.com.  300  IN A  203.0.113.10\n" in out.getvalue()

@@ -424,8 +424,7 @@ def test_gateways_and_their_records_come_before_the_rest() -> None:
         files = export(name, ExportTarget(engine))
         readme = files["README.md"]
         places = [
-            readme.index(words)
-            for words in (first, "bevel-tui dns --preset", "## Remaining releases", "bevel-tui check")
+            readme.index(words) for words in (first, "bevel-tui dns FILE", "## Remaining releases", "bevel-tui check")
         ]
         assert places == sorted(places)
         named = re.findall(r" -f (\S+\.yaml)", readme)

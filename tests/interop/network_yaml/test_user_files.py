@@ -187,7 +187,7 @@ def test_an_empty_url_of_a_cordapp_means_none_yet() -> None:
 def test_a_preset_is_told_from_a_network_yaml() -> None:
     with pytest.raises(BevelError) as refused:
         read_network_yaml("apiVersion: bevel-tui/v1\nkind: Network\n", source="mine.yaml")
-    assert refused.value.remedy.endswith("bevel-tui plan --preset mine.yaml")
+    assert refused.value.remedy.endswith("bevel-tui plan mine.yaml")
 
 
 def test_a_part_of_a_fabric_network_is_one_obstacle() -> None:

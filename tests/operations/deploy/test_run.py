@@ -348,7 +348,7 @@ async def test_missing_rights_are_listed_with_a_role(harness: Any) -> None:
     assert "namespace alpha: create jobs.batch" in error
     assert "cluster-wide: create namespaces" in error
     assert "kind: Role" not in error
-    assert "bevel-tui doctor --preset FILE --roles east > east-roles.yaml" in events[-1].remedy
+    assert "bevel-tui doctor FILE --roles east > east-roles.yaml" in events[-1].remedy
     assert harness.writes() == []
 
 

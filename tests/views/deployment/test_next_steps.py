@@ -28,9 +28,7 @@ def test_interrupted_run_offers_no_search_for_its_cause() -> None:
 
 def test_no_command_needs_simulated_clusters_that_end() -> None:
     steps = after(finished("ok", 0), "my.yaml", rehearsal=True)
-    assert [step.command for step in steps if "deploy" in step.command] == [
-        "bevel-tui deploy --preset my.yaml --sandbox"
-    ]
+    assert [step.command for step in steps if "deploy" in step.command] == ["bevel-tui deploy my.yaml --sandbox"]
     assert "dashboard" not in commands("ok", 0, rehearsal=True)
 
 

@@ -101,7 +101,7 @@ async def test_a_ca_from_an_unfinished_deployment_cannot_change_its_hostname(tmp
         refused = await asyncio.to_thread(bevel, "deploy", str(file), "--kubeconfig", options.kubeconfig, "--yes")
         assert refused.returncode == 1, refused.stdout + refused.stderr
         arguments = shlex.split(refused.stdout.rpartition(": bevel-tui ")[2])
-        assert arguments == ["destroy", "--preset", str(file), "--kubeconfig", options.kubeconfig, "--purge-data"]
+        assert arguments == ["destroy", str(file), "--kubeconfig", options.kubeconfig, "--purge-data"]
         done = await asyncio.to_thread(bevel, *arguments, "--yes")
         assert done.returncode == 0, done.stdout + done.stderr
         assert await list_obstacles(without_gateway, options) == {SMALL}
