@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from typing import get_args
+
 from bevel_tui import api
 from bevel_tui.records.events import RunFinished
-from bevel_tui.views.deployment.next_steps import after
+from bevel_tui.records.open_items import OpenAction
+from bevel_tui.views.deployment.next_steps import after, suggest_for_open_items
 
 
 def finished(outcome: str, exit_code: int) -> RunFinished:
@@ -41,3 +44,9 @@ def test_a_deployment_with_failed_checks_has_to_be_repeated() -> None:
     assert commands("unreachable", 5) == ["check", "deploy", "report"]
     steps = after(finished("unreachable", 5), None, kubeconfig="k", network=api.load("besu-haproxy"))
     assert steps[1].command == "bevel-tui deploy besu-haproxy --kubeconfig k"
+
+
+def test_a_rehearsals_open_items_have_advice_but_no_commands():
+    steps = suggest_for_open_items(api.load("besu-haproxy"), "my.yaml", rehearsal=True)
+    assert steps.keys() == set(get_args(OpenAction))
+    assert [action for action, step in steps.items() if step.command or not step.purpose] == []
