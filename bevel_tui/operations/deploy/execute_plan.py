@@ -160,7 +160,9 @@ def _choose_parts(
 ) -> dict[str, Hashable]:
     if isinstance(step, CheckStep):
         return {release.id: BEGUN for release in needed if release.origin == "ledger"}
-    return {need: wait for need, wait in waits.items() if wait is not None}
+    # An export announces that `handoff export` will succeed, and that command only offers what finished steps have made.
+    must_finish = step.needs if isinstance(step, HandoffStep) and step.crossing == "export" else ()
+    return {need: wait for need, wait in waits.items() if wait is not None and need not in must_finish}
 
 
 def _make_task(ctx: RunContext, step: Step, needs: tuple[str, ...], parts: Mapping[str, Hashable]) -> Task:

@@ -8,10 +8,12 @@ from typing import Any
 import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
+from bevel_tui import api
+from bevel_tui.operations.deploy.execute_plan import list_needs_and_milestones
 from bevel_tui.operations.deploy.install.release_milestones import ReleaseMilestones
 from bevel_tui.operations.deploy.run.task_scheduler import TaskHold
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.steps import Expected, ObjectRef, StepNeed
+from bevel_tui.records.steps import Expected, HandoffStep, ObjectRef, StepNeed
 
 pytestmark = pytest.mark.looptime(start=0)
 
@@ -49,6 +51,15 @@ async def test_a_made_object_starts_its_reader_before_the_release_ends(harness: 
     # whatever did not say that a part is enough has waited for the end
     assert ended[VALIDATOR] == "skipped"
     assert GENESIS in (events[-1].error or "")
+
+
+@pytest.mark.parametrize(("crossing", "starts_early"), [(None, True), ("export", False)])
+def test_material_is_only_announced_once_it_can_be_exported(crossing: Any, starts_early: bool) -> None:
+    plan = api.plan(api.load("besu-two-clusters"))
+    early = next(step for step in plan.steps if isinstance(step, HandoffStep) and step.waits)
+    steps = tuple(replace(step, crossing=crossing) if step is early else step for step in plan.steps)
+    _, milestones = list_needs_and_milestones(steps)
+    assert bool(milestones[early.id].keys() & set(early.needs)) == starts_early
 
 
 async def test_whoever_builds_on_an_early_step_waits_for_the_rest(harness: Any) -> None:
