@@ -6,7 +6,7 @@ import contextlib
 import pytest
 
 from bevel_tui.reachability.protocols.dialer import Dialer
-from bevel_tui.reachability.protocols.peer_ports import probe_rlpx
+from bevel_tui.reachability.protocols.peer_ports import greet_peer, probe_rlpx
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from tests.virtual_clock import run_in_virtual_time
 
@@ -61,3 +61,22 @@ def test_only_a_node_passes(behave, failure):
         return None
 
     assert run_in_virtual_time(find_failure()) == failure
+
+
+def test_server_that_only_greets_the_idle_connection_passes():
+    """ZeroMQ, which Indy uses, closes a connection without its greeting if the invalid handshake has arrived first."""
+
+    async def serve(reader, writer):
+        with contextlib.closing(writer), contextlib.suppress(OSError):
+            try:
+                await asyncio.wait_for(reader.read(512), 0.2)
+            except TimeoutError:
+                writer.write(bytes.fromhex("ff00000000000000017f"))
+                await reader.read()
+
+    async def greet():
+        async with await asyncio.start_server(serve, "127.0.0.1", 0) as server:
+            target = Target("node.test", server.sockets[0].getsockname()[1], "127.0.0.1", Dialer(), 5.0)
+            return await greet_peer(target, {}, is_rlpx=False)
+
+    assert run_in_virtual_time(greet())

@@ -38,10 +38,13 @@ async def greet_peer(target: Target, phases: dict[str, float], *, is_rlpx: bool)
         if response is None and is_rlpx:
             summary = f"port {target.port} accepts the connection, but no node responds within {target.timeout:g} s"
             raise ProbeError("timeout", summary, evidence=target.route, phases=phases)
+        # A server that speaks first, as ZeroMQ does, may reject the handshake before it has sent its greeting.
+        greeting = await _read_start(idle, _IDLE_SECONDS) if response == b"" else None
+        response = greeting or response
         if response == b"HTTP" or (response and is_rlpx):
             server = "an HTTP server" if response == b"HTTP" else "a server that does not use RLPx"
             raise ProbeError("answer", f"port {target.port} leads to {server}", evidence=target.route, phases=phases)
-        if response == b"" and await _read_start(idle, _IDLE_SECONDS) is not None:
+        if greeting == b"":
             summary = f"port {target.port} accepts the connection, but closes it before a node responds"
             raise ProbeError("backend", summary, evidence=target.route, phases=phases)
     return response is not None
