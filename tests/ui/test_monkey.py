@@ -100,7 +100,7 @@ def at_changes(_monkeypatch, _folder):
         sample_snapshots.with_unreachable_cluster(),
     )
     screen = build_screen(watch, probe=None, setup=Setup(hooks=make_hooks()))
-    return BevelApp(screen, clock=lambda: T0), lambda: screen.action_tab("timeline")
+    return BevelApp(screen, clock=lambda: T0), lambda: screen.action_go_to("history")
 
 
 def at_failed_task(_monkeypatch, _folder):

@@ -2,8 +2,7 @@
 
 import pytest
 
-from bevel_tui import api
-from bevel_tui.platforms.common.versions.version_facts import describe_advisories
+from bevel_tui.platforms.common.versions.version_facts import read_current
 from tests.faults.first_runs import start_clusters
 from tests.virtual_clock import run_in_virtual_time
 
@@ -14,10 +13,13 @@ def test_a_first_deployment_names_the_advisories_of_its_version(tmp_path):
     async def deploy_twice():
         async with start_clusters(tmp_path, "node") as user:
             user.preset.write_text(user.preset.read_text().replace("type: besu", "type: besu\n  version: 26.8.0"))
-            return await user.deploy(), await user.deploy(), describe_advisories(api.load(str(user.preset)))
+            return await user.deploy(), await user.deploy()
 
-    first, second, advisories = run_in_virtual_time(deploy_twice())
-    assert advisories.startswith("Besu 26.8.0 has security advisories")
+    first, second = run_in_virtual_time(deploy_twice())
+    (advisories,) = (item.text for item in first.events[-1].open_items if item.topic == "advisories")
+    assert advisories == (
+        "Besu 26.8.0 has security advisories, such as GHSA-g5j7-4r2x-rx9j, GHSA-m886-r6ch-pjvr, GHSA-p4h2-gvh4-pv6j. "
+        f"Set platform.version to {read_current('besu')}, and deploy."
+    )
     assert f"! {advisories}" in first.output.splitlines()
-    assert [item.text for item in first.events[-1].open_items if item.topic == "advisories"] == [advisories]
     assert second.events[-1].open_items == ()
