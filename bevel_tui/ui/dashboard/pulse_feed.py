@@ -30,8 +30,6 @@ class PulseFeed:
         self.clock = clock
         self.chains: dict[ChainKey, PulseChainFacts] = {}
         self.usage = UsageHistory()
-        #: Increases whenever `usage` changes
-        self.usage_revision = 0
         self._histories: dict[ChainKey, PulseHistory] = {}
         self._is_probing = is_probing
         self._snapshot = Snapshot(0.0)
@@ -83,4 +81,3 @@ class PulseFeed:
         observed = self._snapshot.cluster(cluster)
         if observed is not None and observed.covers(namespace):
             self.usage.record(cluster, namespace, await watch.read_pod_metrics(cluster, namespace))
-            self.usage_revision += 1

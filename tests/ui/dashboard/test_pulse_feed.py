@@ -93,7 +93,7 @@ async def test_besu_pulse_only_reads_and_its_requests_do_not_grow_with_traffic(d
 async def test_without_probing_only_usage_is_read(deployed: DeployedNetwork) -> None:
     before = count_api_requests(deployed)
     async with follow_pulse(deployed, probe=None) as feed:
-        await wait_for_state(lambda: feed.usage_revision)
+        await wait_for_state(lambda: feed.usage.find("east", "supplychain-bes", "besu-node-validator-1-0"))
         await asyncio.sleep(3)
     assert not (count_api_requests(deployed) - before)["get", "pods/portforward"]
     assert [facts.obstacle for facts in feed.chains.values()] == ["The nodes are not sampled with --no-probe."]
