@@ -20,8 +20,10 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from bevel_tui.sandbox.workloads.watch_cache import build_object
+from bevel_tui.text.shell import split_sequence
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.deployment.run_screen import DeployScreen
+from bevel_tui.views.board.run_causes import list_run_causes
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.deployment.run_progress import summarize_result
 from bevel_tui.views.hosts.host_table import list_check_problems
@@ -202,10 +204,18 @@ def assert_failure_is_reported(run: RecordedRun, exit_code: int) -> None:
     reports = render_reports(events)
     stored = json.loads(reports.pop("json"))
     assert (stored["exit_code"], load_problem(stored["problems"][0])) == (exit_code, problem)
-    hops = "".join(text for text, _ in draw_hops(problem.trace)) if problem.trace else ""
+    # Beside a board, the links that one fault blocks are one cause, which has no single path.
+    on_board = list_run_causes(RunView.of(events))[0].problem
+    assert on_board.code == problem.code
+    assert set(problem.remedy.splitlines()) <= set(on_board.remedy.splitlines())
     for name, text in {**summaries, **reports, "screen": asyncio.run(draw_screen(events))}.items():
-        # The summary on a terminal gives a cause three lines, or two above a path.
-        for expected in (problem.cause[:120] if name == "terminal" else problem.cause, hops):
+        shown = problem if name == "plain" or name in reports else on_board
+        hops = "".join(text for text, _ in draw_hops(shown.trace)) if shown.trace else ""
+        # A terminal gives a cause three lines, or two above a path.
+        cause = shown.cause[: {"terminal": 120, "screen": 200}.get(name)]
+        command = shown.command if shown is on_board and shown.effect != "reads" else ""
+        arguments = [part.partition(" ")[2] for part in split_sequence(command)]  # a command adds its --kubeconfig
+        for expected in (cause, hops, *arguments):
             assert _keep_letters(expected) in _keep_letters(text), f"{name} does not show {expected!r}:\n{text}"
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 from functools import partial
 
 from textual.app import ComposeResult
@@ -18,9 +17,10 @@ from bevel_tui.ui.dashboard.log_pane import FollowedLog, LogPane
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.dashboard.suggested_fix import choose_fix, get_key, suggest_key
 from bevel_tui.ui.help import with_help
+from bevel_tui.views.board.fix_lines import Fix, draw_fix
 from bevel_tui.views.board.model import CLIENTS, CLUSTER, DNS, GATEWAY, LINKS, ORGANIZATION
 from bevel_tui.views.dashboard import place_lines
-from bevel_tui.views.dashboard.cause_lines import draw_cause, draw_differences, draw_effects, draw_fix
+from bevel_tui.views.dashboard.cause_lines import draw_cause, draw_differences, draw_effects
 from bevel_tui.views.dashboard.node_rows import find_main_container
 from bevel_tui.views.dashboard.node_table import collect_vitals, list_node_facts
 from bevel_tui.views.dashboard.pulse_chart import draw_pulse
@@ -94,11 +94,11 @@ class TopicPanel(Horizontal):
         fix, action, label = suggest_key(self, source, chain.roots, choose_fix(source, topic, chain))
         cause = draw_cause(chain, topic.number, source.situations.get(topic.network), canvas)
         keys = [(get_key(self, action), label)] if action else []
-        remedy = draw_fix(fix, keys, canvas)
+        remedy = draw_fix(Fix((), fix.remedy, fix.command, fix.effect), canvas, keys=keys, must_fit=True)
         summary, *steps = fix.remedy.splitlines() or [""]
         # Half of a procedure could do harm, so one that does not fit is left to the finding's screen.
         if steps and topic.finding and len(cause) + len(remedy) + _HEADING_LINES > self.size.height:
-            remedy = draw_fix(replace(fix, remedy=f"{summary}\n{_OPEN_STEPS}", command="", effect=""), keys, canvas)
+            remedy = draw_fix(Fix((), f"{summary}\n{_OPEN_STEPS}"), canvas, keys=keys, must_fit=True)
             action = action or "open"
         entries = [ClickableLine(line, partial(self._run_action, "open")) for line in (*cause, ())]
         entries += (ClickableLine(line, partial(self._run_action, action or "copy")) for line in remedy)

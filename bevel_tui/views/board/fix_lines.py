@@ -1,14 +1,17 @@
-"""Draw the fixes below a board's causes, in the same way for a run and for a running network."""
+"""Draw the fixes below a board's causes, in the same way for a run, for `status` and in the dashboard."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
+from functools import partial
 from typing import NamedTuple
 
 from bevel_tui.text.display.state_labels import Line
-from bevel_tui.text.display.text_width import Canvas, wrap_for_terminal
+from bevel_tui.text.display.text_width import Canvas, command, measure, wrap, wrap_for_terminal
 from bevel_tui.text.shell import split_sequence
 from bevel_tui.views.findings.problems import EFFECTS
+
+_LABEL = "Fix  "
 
 
 class Fix(NamedTuple):
@@ -22,17 +25,32 @@ class Fix(NamedTuple):
     effect: str = ""
 
 
-def draw_fixes(fixes: Sequence[Fix], numbers: Collection[int], canvas: Canvas) -> Iterator[Line]:
-    """Draw each fix in full, with a line for each of its commands. It names its causes, unless it repairs all of the `numbers`."""
+def draw_fixes(
+    fixes: Sequence[Fix], numbers: Collection[int], canvas: Canvas, *, must_fit: bool = False
+) -> Iterator[Line]:
+    """Draw each fix with `draw_fix`. It names its causes, unless it repairs all of the `numbers`."""
     for fix in fixes:
         is_for_all = len(fixes) == 1 and set(fix.causes) >= set(numbers)
-        label = "Fix  " if is_for_all else f"Fix {','.join(map(str, fix.causes))}  "
-        margin = " " * len(label)
-        for line in filter(None, fix.advice.splitlines()):
-            yield from wrap_for_terminal(canvas.width, (label, "bold"), line.strip(), hang=len(margin))
-            label = margin
-        for command in () if fix.command in fix.advice else split_sequence(fix.command):
-            yield (label, "bold"), ("Inspect: " if fix.effect == "reads" else "", ""), (command, "cyan")
-            label = margin
-        if fix.effect in EFFECTS:
-            yield from wrap_for_terminal(canvas.width, margin, (EFFECTS[fix.effect], "yellow"), hang=len(margin))
+        label = _LABEL if is_for_all else f"Fix {','.join(map(str, fix.causes))}  "
+        yield from draw_fix(fix, canvas, label=label, must_fit=must_fit)
+
+
+def draw_fix(
+    fix: Fix, canvas: Canvas, *, label: str = _LABEL, keys: Sequence[tuple[str, str]] = (), must_fit: bool = False
+) -> list[Line]:
+    """Draw the (key, title) that applies a fix, if it has one, and then its advice, its side effect and its commands.
+
+    A terminal folds a long command itself. A live view would cut it off, so set `must_fit` to break it with backslashes.
+    """
+    margin = (" " * len(label), "bold")
+    wrap_advice = partial(wrap, canvas) if must_fit else partial(wrap_for_terminal, canvas.width)
+    lines = [canvas.fit(margin, (f" {key} ", "reverse cyan"), (f" {title}", "bold")) for key, title in keys]
+    for paragraph in filter(None, fix.advice.splitlines()):
+        lines += wrap_advice(margin, paragraph.strip(), hang=len(label))
+    if fix.effect in EFFECTS:  # above the command, so that a small screen never shows the command without it
+        lines += wrap_advice(margin, (EFFECTS[fix.effect], "yellow"), hang=len(label))
+    head = margin, ("Inspect: " if fix.effect == "reads" else "", "")
+    for text in () if fix.command in fix.advice else split_sequence(fix.command):
+        first, *rest = command(canvas, text, indent=measure(head)) if must_fit else [((text, "cyan"),)]
+        lines += [(*head, first[-1]), *rest]
+    return [((label, "bold"), *lines[0][1:]), *lines[1:]] if lines else []

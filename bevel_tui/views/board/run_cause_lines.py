@@ -51,7 +51,7 @@ def draw_causes(view: RunView, canvas: Canvas, *, is_summary: bool = False) -> l
     lines = [line for problem, numbers in groups.values() for line in _draw_cause(problem, numbers, canvas)]
     if hidden := sum(one.severity == "error" and (one.cause, one.remedy) not in groups for one in of_checks):
         lines.append(((f"{_INDENT}and {hidden} more: bevel-tui report", "dim"),))
-    fixes = list(draw_fixes(_list_fixes(groups.values()), (), canvas))
+    fixes = list(draw_fixes(_list_fixes(groups.values()), (), canvas, must_fit=not is_summary))
     return [*lines, (), *fixes] if fixes else lines
 
 

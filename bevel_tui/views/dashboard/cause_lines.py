@@ -1,18 +1,18 @@
-"""Draw a cause and its fix for the dashboard. The evidence and the effects are on the finding's own screen."""
+"""Draw a cause for the dashboard. The evidence and the effects are on the finding's own screen."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import replace
 
 from bevel_tui.diagnosis.health.summary import describe_next_failure
 from bevel_tui.records.problem import Problem
 from bevel_tui.text.display.state_labels import Line, glyph, style
-from bevel_tui.text.display.text_width import Canvas, command, wrap, wrap_briefly, wrap_fact
+from bevel_tui.text.display.text_width import Canvas, wrap, wrap_briefly, wrap_fact
 from bevel_tui.text.display.time_formats import format_moment
 from bevel_tui.views.board.layout import draw_mark
 from bevel_tui.views.board.model import MarkState
-from bevel_tui.views.findings.problems import EFFECTS, draw_difference_table, has_separate_command
+from bevel_tui.views.findings.problems import draw_difference_table
 from bevel_tui.views.situation.model import CausalChain, Situation
 
 _CAUSE_LINES = 3
@@ -52,18 +52,6 @@ def draw_differences(fix: Problem, canvas: Canvas) -> list[Line]:
     lines = draw_difference_table(replace(fix, differences=fix.differences[:_MAX_DIFFERENCES]), canvas)
     hidden = len(fix.differences) - _MAX_DIFFERENCES
     return [*lines, canvas.fit((f"{_MARGIN}and {hidden} more in the details", "dim"))] if hidden > 0 else lines
-
-
-def draw_fix(fix: Problem, keys: Sequence[tuple[str, str]], canvas: Canvas) -> list[Line]:
-    """Draw the (key, label) that applies a fix, if it has one, and then its remedy and its command in full."""
-    lines = [canvas.fit(_MARGIN, (f" {key} ", "reverse cyan"), (f" {label}", "bold")) for key, label in keys]
-    for paragraph in fix.remedy.splitlines():
-        lines += wrap_fact(canvas, _MARGIN, paragraph.strip())
-    lines += wrap_fact(canvas, _MARGIN, EFFECTS.get(fix.effect, ""), "yellow")
-    if has_separate_command(fix):
-        first, *rest = command(canvas, fix.command, indent=len(_MARGIN))
-        lines += [(("See  " if fix.effect == "reads" else _MARGIN, "dim"), *first[1:]), *rest]
-    return [(("Fix  ", "dim"), *lines[0][1:]), *lines[1:]] if lines else []
 
 
 def draw_effects(chain: CausalChain, now: float, canvas: Canvas) -> list[Line]:

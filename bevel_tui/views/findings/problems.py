@@ -182,7 +182,7 @@ def list_paragraphs(
         label = " " * hang
     if problem.effect in EFFECTS:
         paragraphs.append(Paragraph(((label, "dim"), (EFFECTS[problem.effect], "yellow")), hang))
-    if has_separate_command(problem):
+    if problem.command not in problem.remedy:
         prompt = margin + ("Inspect  " if problem.effect == "reads" else "Run      ")
         paragraphs.append(Paragraph(((prompt, "dim"), (problem.command, "cyan")), len(prompt), is_command=True))
     if evidence:
@@ -199,11 +199,6 @@ def list_difference_paragraphs(
     from bevel_tui.views.findings.difference_table import draw_differences
 
     return list(starmap(Paragraph, draw_differences(differences, label, is_brief=is_brief)))
-
-
-def has_separate_command(problem: Problem) -> bool:
-    """Return whether a problem has a command that its remedy does not already quote."""
-    return bool(problem.command) and problem.command not in problem.remedy
 
 
 def _list_trace_paragraphs(problem: Problem, label: str, *, unicode: bool) -> list[Paragraph]:
