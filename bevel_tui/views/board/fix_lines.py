@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
-from functools import partial
 from typing import NamedTuple
 
-from bevel_tui.text.display.state_labels import Line
+from bevel_tui.text.display.state_labels import Line, strip_styles
 from bevel_tui.text.display.text_width import Canvas, command, measure, wrap, wrap_for_terminal
 from bevel_tui.text.shell import split_sequence
 from bevel_tui.views.findings.problems import EFFECTS
@@ -43,14 +42,21 @@ def draw_fix(
     A terminal folds a long command itself. A live view would cut it off, so set `must_fit` to break it with backslashes.
     """
     margin = (" " * len(label), "bold")
-    wrap_advice = partial(wrap, canvas) if must_fit else partial(wrap_for_terminal, canvas.width)
     lines = [canvas.fit(margin, (f" {key} ", "reverse cyan"), (f" {title}", "bold")) for key, title in keys]
     for paragraph in filter(None, fix.advice.splitlines()):
-        lines += wrap_advice(margin, paragraph.strip(), hang=len(label))
+        lines += wrap_for_terminal(canvas.width, margin, paragraph.strip(), hang=len(label))
     if fix.effect in EFFECTS:  # above the command, so that a small screen never shows the command without it
-        lines += wrap_advice(margin, (EFFECTS[fix.effect], "yellow"), hang=len(label))
-    head = margin, ("Inspect: " if fix.effect == "reads" else "", "")
+        lines += wrap_for_terminal(canvas.width, margin, (EFFECTS[fix.effect], "yellow"), hang=len(label))
     for text in () if fix.command in fix.advice else split_sequence(fix.command):
-        first, *rest = command(canvas, text, indent=measure(head)) if must_fit else [((text, "cyan"),)]
-        lines += [(*head, first[-1]), *rest]
+        lines.append((margin, ("Inspect: " if fix.effect == "reads" else "", ""), (text, "cyan")))
+    if must_fit:
+        lines = [part for line in lines for part in _break_command(line, canvas, len(label))]
     return [((label, "bold"), *lines[0][1:]), *lines[1:]] if lines else []
+
+
+def _break_command(line: Line, canvas: Canvas, indent: int) -> list[Line]:
+    """Break a line that is too wide. A quoted argument cannot take a backslash, so it is wrapped without one."""
+    if measure(line) <= canvas.width:
+        return [line]
+    parts = command(canvas, strip_styles(line).strip(), indent=indent)
+    return [row for part in parts for row in wrap(canvas, *part, hang=indent + 2)]
