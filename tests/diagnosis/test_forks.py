@@ -276,6 +276,17 @@ def test_commit_hashes_prove_nothing_if_the_validation_codes_are_equal(hashes):
     )
 
 
+def test_two_reasons_for_rejecting_a_transaction_prove_nothing():
+    snapshot = change(compare_peers(**OTHER_CODES), "maker/peer", validation_codes={7: (0,), 8: (0, 25)})
+    assert not read_health(snapshot).broken_links
+
+
+def test_evidence_names_the_transaction_that_only_one_peer_has_accepted():
+    snapshot = compare_peers(**OTHER_CODES | {"validation_codes": {8: (10, 11)}})
+    (link,) = read_health(change(snapshot, "maker/peer", validation_codes={8: (25, 0)})).broken_links
+    assert link.error == "transaction 1 of block 8 is MVCC_READ_CONFLICT on carrier/peer0, but VALID on maker/peer0"
+
+
 def test_uncompared_node_is_named_but_is_no_fault():
     besu = take_snapshot(describe_network(*BESU), besu_pages(per_cluster(5, 5), per_cluster(1, 1)))
     for snapshot in (compare_peers(), change(besu, "", hashes={23: "aa"})):
@@ -326,7 +337,8 @@ def search_states(*, other_hash, other_codes, oldest=0):
             for number in (number for number in numbers if name != "bank" or number >= oldest):
                 readings[node].hashes[number] = "aa"
                 readings[node].commit_hashes[number] = name if number >= first else "bb"
-                readings[node].validation_codes[number] = (11 if number in wrong_blocks else 0,)
+                reason = 25 if number == other_hash.get(name) else 10
+                readings[node].validation_codes[number] = (11 if number in wrong_blocks else 0, reason)
         queries = {node: numbers - asked[node] for node, numbers in list_state_queries(readings, asked).items()}
     differences = find_state_differences(readings, 3)
     found = [(one.node.organization, one.number, one.is_first, one.is_wrong) for one in differences]

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from itertools import zip_longest
 
 from bevel_tui.diagnosis.health.model import BrokenLink, join_node_names
 from bevel_tui.diagnosis.object_fields import read_log
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods, read_shape
 from bevel_tui.network.ledger.ledger_forks import VOTER_ROLES, ChannelReadings
-from bevel_tui.network.ledger.peer_states import StateDifference, find_state_differences, has_same_state
+from bevel_tui.network.ledger.peer_states import (
+    StateDifference,
+    find_disputed_transaction,
+    find_state_differences,
+    has_same_state,
+)
 from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.platforms.common.quorums import LedgerNode, count_majority
 from bevel_tui.platforms.registry import log_patterns, platform
@@ -106,9 +110,9 @@ def _describe_evidence(difference: StateDifference, readings: ChannelReadings, m
     number = difference.number
     node = difference.node
     other = difference.others[0]
-    pairs = enumerate(zip_longest(readings[node].validation_codes[number], readings[other].validation_codes[number]))
-    index, codes = next((index, codes) for index, codes in pairs if codes[0] != codes[1])
-    own_name, other_name = ("missing" if code is None else metrics.name_validation_code(code) for code in codes)
+    index = find_disputed_transaction(readings[node], readings[other], number) or 0
+    own_name = metrics.name_validation_code(readings[node].validation_codes[number][index])
+    other_name = metrics.name_validation_code(readings[other].validation_codes[number][index])
     return f"transaction {index} of block {number} is {own_name} on {node}, but {other_name} on {other}"
 
 

@@ -1,12 +1,15 @@
 """Find the Fabric peers that have the same blocks but different states. The diagnosis and backups share this.
 
 Each peer validates a block by itself, and stores a code for each transaction and a commit hash in the block's metadata.
-Only different codes prove that states differ, but they say nothing about other blocks.
+Only a transaction that one peer accepts and another rejects proves that states differ, but it says nothing about other
+blocks. The reason for a rejection proves nothing, because a peer checks a transaction's chaincodes in random order, and
+stops at the first failure [fabric: core/committer/txvalidator/v20/plugindispatcher/dispatcher.go].
 
 The commit hash covers the codes, the public and hashed writes, and the previous commit hash, so equal hashes vouch for
-all earlier blocks. Different hashes only show where to look, because healthy peers can have them for good. A peer that
-joined from a snapshot may have another start [fabric: core/ledger/kvledger/kv_ledger.go]. And if a transaction sets a
-key's endorsement policy without writing its value, one peer hashes its cached JSON, and another CouchDB's reordered copy
+all earlier blocks. Different hashes only show where to look, because healthy peers can have them for good. They cover
+the reasons for rejections. A peer that joined from a snapshot may have another start
+[fabric: core/ledger/kvledger/kv_ledger.go]. And if a transaction sets a key's endorsement policy without writing its
+value, one peer hashes its cached JSON, and another CouchDB's reordered copy
 [fabric: core/ledger/kvledger/txmgmt/validation/tx_ops.go].
 """
 
@@ -28,6 +31,8 @@ StateOutcome = Literal["wrong", "differs", "unknown", "same"]
 _TOLERATED_LAG = 8
 #: how many of the newest blocks are compared if the commit hashes cannot tell. Each is downloaded from every peer
 _RECENT_BLOCKS = 32
+#: the validation code of a transaction that has changed the state
+_VALID = 0
 #: the lowest block at which each ordered pair of peers is known to differ
 _Conflicts = Mapping[tuple[LedgerNode, LedgerNode], int]
 
@@ -132,7 +137,7 @@ def list_state_queries(
 
 
 def _choose_blocks(one: LedgerMetrics, other: LedgerMetrics, asked: Collection[int]) -> range:
-    """Search for two peers' first difference. If the codes are equal there, go on to the newest blocks."""
+    """Search for two peers' first difference. If the results are equal there, go on to the newest blocks."""
     codes = _compare_codes(one, other)
     first = min(_list_mismatches(_compare_hashes(one, other)) + _list_mismatches(codes), default=0)
     # A block that was not delivered is a lower bound too, because a peer has none before its snapshot.
@@ -169,7 +174,13 @@ def _compare_hashes(one: LedgerMetrics, other: LedgerMetrics) -> dict[int, bool]
 
 def _compare_codes(one: LedgerMetrics, other: LedgerMetrics) -> dict[int, bool]:
     numbers = _list_same_blocks(one, other).intersection(one.validation_codes, other.validation_codes)
-    return {number: one.validation_codes[number] == other.validation_codes[number] for number in numbers}
+    return {number: find_disputed_transaction(one, other, number) is None for number in numbers}
+
+
+def find_disputed_transaction(one: LedgerMetrics, other: LedgerMetrics, number: int) -> int | None:
+    """Return the index of the first transaction in a block that only one of two peers has accepted."""
+    pairs = enumerate(zip(one.validation_codes[number], other.validation_codes[number], strict=False))
+    return next((index for index, (own, others) in pairs if (own == _VALID) != (others == _VALID)), None)
 
 
 def _list_same_blocks(one: LedgerMetrics, other: LedgerMetrics) -> set[int]:
