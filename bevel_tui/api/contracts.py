@@ -26,7 +26,7 @@ async def deploy_contract(
 
     On some platforms, such as Fabric, contracts are part of the preset. For those, this function adds the contract with
     `add_contract` and deploys the resulting network. `show` receives the events of that deployment, and must consume
-    all of them.
+    all of them. Moving a contract's name to another address needs ``address/NAME`` in `options.allow_destructive`.
     """
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.explorer import contracts
@@ -43,6 +43,13 @@ def add_contract(network: Network, source: ContractSource, preset_folder: Path |
     from bevel_tui.explorer import contracts
 
     return contracts.add_to_preset(network, source, preset_folder)
+
+
+def name_preset_entry(network: Network, source: ContractSource) -> str:
+    """Return the entry that `add_contract` has given the contract, such as ``platform.chaincodes.assets``."""
+    from bevel_tui.explorer import contracts
+
+    return contracts.name_preset_entry(network, source)
 
 
 async def invoke_contract(network: Network, call: ContractCall, *, kubeconfig: str | None = None) -> ContractResult:

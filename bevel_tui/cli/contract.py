@@ -6,7 +6,6 @@ import asyncio
 import re
 import sys
 from collections.abc import AsyncIterator
-from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -16,7 +15,7 @@ import click
 from bevel_tui import api
 from bevel_tui.api import contracts
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.cli.common.confirmation import can_prompt, confirm, describe_contexts
+from bevel_tui.cli.common.confirmation import describe_contexts
 from bevel_tui.cli.common.effects_prompt import confirm_effects
 from bevel_tui.cli.common.output_file import write_output
 from bevel_tui.cli.common.run_output import show_run, write_summary
@@ -120,6 +119,10 @@ _call = options.options(
     metavar="ADDRESS",
     help="Record the name and ABI of the existing contract at this address instead of deploying. An interface's ABI is enough.",
 )
+@click.option(
+    "--no-init", is_flag=True, help="Remove a chaincode's `init` from the preset, to upgrade without that call."
+)
+@options.allow
 @options.charts
 @options.timeout
 @options.yes
@@ -127,7 +130,8 @@ def contract_deploy(**given: Any) -> None:
     """Deploy chaincode from a source folder, or a contract compiled with solc, Foundry or Hardhat.
 
     The arguments are passed to the contract's constructor, or to the chaincode's first call. For chaincode, bevel-tui
-    adds it to the preset and then deploys the preset. If the contract is unchanged, the command does nothing.
+    adds it to the preset and then deploys the preset. If that would change anything else, it asks for confirmation. If
+    the contract is unchanged, the command does nothing.
 
     \b
     Examples:
@@ -136,7 +140,7 @@ def contract_deploy(**given: Any) -> None:
     from bevel_tui.clusters.local_networks import find_local_network
     from bevel_tui.records.contracts import ContractSource
 
-    fields = {name: given[name] for name in ("path", "name", "address", "registry", "collections", "policy")}
+    fields = {name: given[name] for name in ("path", "name", "address", "registry", "collections", "policy", "no_init")}
     source = ContractSource(**fields, **_read_request(given))
     preset = options.require_preset(given["preset"])
     network = options.load_network(preset, decide=False)
@@ -144,7 +148,9 @@ def contract_deploy(**given: Any) -> None:
     if local:
         source = replace(source, default_registry=local.registry)
     preset_text = None
-    run_fields = {name: given[name] for name in ("kubeconfig", "charts", "gateway_charts", "timeout")}
+    run_fields = {
+        name: given[name] for name in ("kubeconfig", "charts", "gateway_charts", "timeout", "allow_destructive")
+    }
     run_options = api.RunOptions(**run_fields, left_alone=options.get_left_alone())
     # `deploy --local NAME` deploys the stored preset, so a local network retains the contract without a file.
     if (local and options.is_name(preset, network)) or contracts.add_contract(network, source) is None:
@@ -152,7 +158,8 @@ def contract_deploy(**given: Any) -> None:
     else:
         preset_text = _edit_preset(preset, source)
         source = replace(source, preset_folder=Path(preset).absolute().parent)
-        run_options = _confirm_run(network, source, run_options, given["yes"])
+    if not given["yes"]:
+        run_options = _confirm_run(network, source, run_options)
     result = asyncio.run(_deploy_contract(network, source, given, run_options))
     if preset_text is not None:
         write_output(preset_text, Path(given["preset"]))
@@ -272,42 +279,22 @@ def _edit_preset(preset: str, source: ContractSource) -> str | None:
     return None if new_text == text else new_text
 
 
-def _confirm_run(network: Network, source: ContractSource, run_options: api.RunOptions, yes: bool) -> api.RunOptions:
-    """Ask for confirmation if deploying the contract would also deploy the network or apply other preset edits.
+def _confirm_run(network: Network, source: ContractSource, run_options: api.RunOptions) -> api.RunOptions:
+    """Ask for confirmation, as `deploy` does, if deploying the contract would change anything else in the network.
 
-    Returns options that limit the run to the changes that the user has seen. Raises BevelError.
+    Returns options that limit the run to the changes that the user has requested or seen. Raises BevelError.
     """
-    from bevel_tui.api.inventory import read_deployed
-    from bevel_tui.network.context_option import has_edits
-
-    deployed = asyncio.run(read_deployed(network, kubeconfig=run_options.kubeconfig))
-    if deployed is None:
-        question = (
-            f"Network {network.name} is not running. Deploy it with the contract to {describe_contexts(network)}?"
-        )
-        confirm(question, yes=yes, remedy="Deploy the network first, or add --yes to deploy it with the contract.")
+    wanted = contracts.add_contract(network, source, source.preset_folder)
+    if wanted is None:
         return run_options
-    if yes:
-        return run_options
-    wanted = contracts.add_contract(network, source, source.preset_folder) or network
-    if not source.arguments:
-        _confirm_repeated_call(wanted, run_options)
-    with suppress(BevelError):  # the contract may depend on undeployed edits, such as its channel
-        deployed = contracts.add_contract(deployed, source, source.preset_folder) or deployed
-    if not can_prompt() or not has_edits(wanted, deployed, assume_folders_changed=True):
-        return run_options
-    question = (
-        f"The preset also has other changes. Deploy them to network {network.name} in {describe_contexts(network)}?"
+    confirmation = confirm_effects(
+        f"This changes more than the contract. Deploy network {network.name} to {describe_contexts(network)}?",
+        wanted,
+        run_options,
+        requested_entry=contracts.name_preset_entry(wanted, source),
+        remedy="The run would change more than the contract. Use the current preset of a running network, or add --yes to apply all these changes.",
     )
-    return asyncio.run(confirm_effects(question, wanted, run_options))
-
-
-def _confirm_repeated_call(network: Network, run_options: api.RunOptions) -> None:
-    effects = asyncio.run(api.preview(network, run_options)).effects
-    repeated = "; ".join(effect.reason for effect in effects if effect.code == "first-call-repeated")
-    if repeated:
-        remedy = f"{repeated}. To confirm the call, pass its arguments again or add --yes."
-        confirm("Make this call again?", yes=False, details=(repeated,), remedy=remedy)
+    return asyncio.run(confirmation)
 
 
 async def _deploy_contract(

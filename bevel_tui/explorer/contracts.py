@@ -20,6 +20,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy.entry_points import deploy
 from bevel_tui.operations.watch.run_diagnosis import BACKENDS
+from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.platforms.common.explorer.module_protocols import Contracts, load_contracts, load_tool_files
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.commands import next_command
@@ -31,6 +32,7 @@ from bevel_tui.records.contracts import (
     ContractResult,
     ContractSource,
 )
+from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import AnyEvent, ReleaseApplied, RunFinished
 from bevel_tui.records.preset_problem import format_path
@@ -49,6 +51,7 @@ _OPTIONS = {
     "registry": "--registry",
     "collections": "--collections",
     "policy": "--policy",
+    "no_init": "--no-init",
 }
 _OUTCOME_CODES = {"timed-out": Code.TIMEOUT, "interrupted": Code.INTERRUPTED, "unusable": Code.CLUSTER_UNREACHABLE}
 
@@ -65,6 +68,11 @@ def add_to_preset(network: Network, source: ContractSource, preset_folder: Path 
         _refuse_new_errors(network, changed)
         load.parse(dump(changed), source="the preset with this contract")
     return changed
+
+
+def name_preset_entry(network: Network, source: ContractSource) -> str:
+    """Return the name of the contract's entry in the preset, or "" if the platform's presets have none."""
+    return _find_module(network, source).name_preset_entry(network, source)
 
 
 def _refuse_new_errors(network: Network, changed: Network) -> None:
@@ -91,11 +99,15 @@ async def deploy_contract(
     network: Network, source: ContractSource, options: RunOptions, cancel: Cancellation | None, show: ShowRun | None
 ) -> ContractResult:
     """Deploy a contract. If this requires a deployment run, `show` receives its events. Raises BevelError."""
+
+    def guard(effects: Sequence[Effect]) -> None:
+        loss_gate.enforce(loss_gate.evaluate(effects, options.allow_destructive))
+
     module = _find_module(network, source)
     wanted = add_to_preset(network, source, source.preset_folder)
     has_changed = None if wanted is None else await _deploy_network(wanted, options, cancel, show)
     async with _open_contracts(wanted or network, options.kubeconfig, changes=True) as access:
-        result = await module.deploy(access.network, access, source)
+        result = await module.deploy(access.network, access, source, guard)
     return result if has_changed is None else replace(result, changed=has_changed)
 
 

@@ -206,6 +206,7 @@ def list_contract_result(result: ContractResult) -> list[Line]:
             ("contract", result.contract),
             ("function", result.function),
             *result.details.items(),
+            *([("earlier addresses", result.earlier_addresses)] if result.earlier_addresses else []),
             ("channel", result.channel),
             ("transaction", result.transaction),
             ("block", "" if result.block is None else str(result.block)),

@@ -71,14 +71,14 @@ def use_operator_settings(preset: Network, deployed: Network) -> Network:
     )
 
 
-def has_edits(preset: Network, deployed: Network, *, assume_folders_changed: bool = False) -> bool:
+def has_edits(preset: Network, deployed: Network) -> bool:
     """Return whether a preset has changes that are not deployed yet. Omitted settings do not count as changes.
 
-    Source code folders are not read. If `assume_folders_changed` is true, they are assumed to have changed.
+    Source code folders are not read.
     """
     deployed = resolve_defaults(deployed)
     wanted = resolve_defaults(use_recorded_domains(preset, (deployed,)), deployed)
-    sources = None if assume_folders_changed else platform(wanted.platform.type).sources()
+    sources = platform(wanted.platform.type).sources()
     if sources:
         wanted = sources.forget_versions(wanted)
         deployed = sources.forget_versions(deployed)

@@ -47,6 +47,8 @@ class ContractSource(ContractRequest):
     """A file that defines private data collections."""
     policy: str = ""
     """The organizations that must endorse a transaction, as a signature policy."""
+    no_init: bool = False
+    """Remove the first call from the contract's entry in the preset, so that an upgrade does not repeat it."""
     preset_folder: Path | None = None
     """The folder that contains the preset file.
 
@@ -102,6 +104,8 @@ class ContractResult:
     """False for a query, or if the contract to deploy already existed."""
     note: str = ""
     """An important note for the user, for example that a simulated cluster did not run the code."""
+    earlier_addresses: tuple[str, ...] = ()
+    """The addresses that a deployed contract's name had before, oldest first. Their contracts and data remain."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -31,6 +31,9 @@ Kind = Guarded | Announced
 GENESIS = "genesis"
 #: prefix of the names that override a rule for one contract
 CONTRACT = "contract/"
+#: prefixes of the names that allow a contract's name to leave its address, and its `init` function to be called again
+ADDRESS = "address/"
+INIT = "init/"
 #: prefix of the names that override the record of one channel
 CHANNEL = "channel/"
 #: prefixes of the names that allow a revocation; they are followed by the organization, then a name or serial number

@@ -34,7 +34,8 @@ def deploy_as_carrier(preset: str, source: Path, monkeypatch: pytest.MonkeyPatch
     monkeypatch.setattr(deployed_network, "find_networks", AsyncMock(return_value=search))
     deploy = AsyncMock(return_value=ContractResult(contract="asset"))
     monkeypatch.setattr(contracts, "deploy_contract", deploy)
-    done = CliRunner().invoke(cli, ["contract", "deploy", str(source), "--preset", stored.name, "--as", "carrier"])
+    arguments = ["contract", "deploy", str(source), "--preset", stored.name, "--as", "carrier", "--yes"]
+    done = CliRunner().invoke(cli, arguments)
     assert done.exit_code == 0, done.exception
     network, _, run_options = deploy.call_args.args
     return network, run_options

@@ -20,7 +20,6 @@ def test_the_stored_preset_does_not_differ_from_the_file(tmp_path, monkeypatch):
         yield RunFinished(time=0, outcome="failed", exit_code=1, duration=0, critical_path=0, steps={})
 
     monkeypatch.setattr(contracts, "deploy", deploy)
-    monkeypatch.setattr("bevel_tui.cli.contract._confirm_run", lambda *_: None)
     preset = write_preset(tmp_path, GO)
     CliRunner().invoke(cli, ["contract", "deploy", str(tmp_path / "code"), "--preset", preset, "--yes"])
     assert not has_edits(load.load(preset), load.parse(deployed[0]))

@@ -37,23 +37,29 @@ async def confirm_effects(
     list_notes: Callable[[], Sequence[str]] = tuple,
     remedy: str | None = None,
     is_wide: bool = False,
+    requested_entry: str = "",
 ) -> RunOptions:
     """Show a deployment's effects, ask for confirmation, and return options that limit the run to those effects.
 
     There is no prompt if the network is up to date, and `list_notes` is only called for a prompt. Only `is_wide` repeats
-    the deployed preset's harmless warnings.
+    the deployed preset's harmless warnings. `requested_entry` is an entry of the preset that the command line itself asks
+    to deploy, so a run that changes nothing else needs no confirmation.
     Raises BevelError if the deployment would be refused, in addition to the errors of `confirm` and `api.preview`.
     """
     from bevel_tui.cli.output.changes import print_changes
 
+    preview = await _preview_accepted(network, options) if requested_entry else None
+    if preview is not None and preview.is_limited_to(requested_entry):
+        return replace(options, shown=preview.shown)
+    printer = TextStream(sys.stderr)
     if not can_prompt():
+        if preview is not None:
+            print_changes(printer, network.name, preview)
         notes = list_notes()
     else:
-        printer = TextStream(sys.stderr)
-        printer.line(f"Comparing network {network.name} with the clusters...")
-        preview = await api.preview(network, options)
-        if preview.error is not None:
-            raise preview.error
+        if preview is None:
+            printer.line(f"Comparing network {network.name} with the clusters...")
+            preview = await _preview_accepted(network, options)
         if preview.changes or preview.unready_nodes or preview.effects or options.close:
             print_changes(printer, network.name, preview)
             printer.line("")
@@ -68,6 +74,14 @@ async def confirm_effects(
     end_observation()  # the clusters may change while the user thinks
     confirm(question, yes=False, details=tuple(dict.fromkeys(notes)), remedy=remedy)
     return options
+
+
+async def _preview_accepted(network: Network, options: RunOptions) -> Preview:
+    """Return the preview of a deployment. Raises the BevelError with which it would be refused."""
+    preview = await api.preview(network, options)
+    if preview.error is not None:
+        raise preview.error
+    return preview
 
 
 def list_known_quirks(shown: ShownEffects | None) -> set[str]:

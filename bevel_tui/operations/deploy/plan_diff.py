@@ -32,7 +32,7 @@ from bevel_tui.plan.change_list.downtime import avoids_downtime
 from bevel_tui.plan.change_list.preset_rows import list_secret_values
 from bevel_tui.plan.change_list.proposal_rows import list_change_rows
 from bevel_tui.plan.corrections import AvailableCorrection
-from bevel_tui.plan.decide.consent import describe_shown
+from bevel_tui.plan.decide.consent import describe_shown, find_edited_fields
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.decision import Action, Decision, list_available_corrections, may_change
 from bevel_tui.plan.decide.effects.removed_objects import add_removal_effects
@@ -250,6 +250,8 @@ class Preview:
     unready_nodes: tuple[str, ...] = field(default=(), kw_only=True)
     #: The IDs of the steps that each absent organization would still have to perform after the deployment.
     pending: Mapping[str, tuple[str, ...]] = field(default_factory=dict, hash=False, kw_only=True)
+    #: The preset's edited fields, such as ``platform.chaincodes.assets.version``. None if the run does more than apply them.
+    edited_fields: frozenset[str] | None = field(default=None, compare=False, repr=False, kw_only=True)
     #: The value to pass as `RunOptions.shown` once the user has confirmed this preview.
     shown: ShownEffects | None = field(default=None, compare=False, repr=False, kw_only=True)
     #: The error with which a deployment would refuse the preset's changes, with its remedies.
@@ -261,6 +263,12 @@ class Preview:
     def is_refused(self) -> bool:
         """Whether the deployment would be refused even with the user's consent."""
         return any(change.group == "refuse" and not change.needs for change in self.changes)
+
+    def is_limited_to(self, entry: str) -> bool:
+        """Return whether the deployment only applies edits to one entry, such as ``platform.chaincodes.assets``."""
+        if self.edited_fields is None or self.unready_nodes:
+            return False
+        return all(f"{name}.".startswith(f"{entry}.") for name in self.edited_fields)
 
 
 @contextlib.asynccontextmanager
@@ -332,6 +340,7 @@ async def preview_deployment(
         avoids_downtime=bool(rows) and not unready_nodes and avoids_downtime(proposal),
         unready_nodes=unready_nodes,
         pending=proposal.pending,
+        edited_fields=find_edited_fields(proposal),
         shown=describe_shown(proposal),
         refusal=loss_gate.make_error(refusal for refusal in proposal.refusals if not refusal.is_about_state),
         error=proposal.error,

@@ -7,8 +7,9 @@ that restarts the same nodes.
 
 from __future__ import annotations
 
+from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.decide.effects.permanence.way_back import mark_lasting
-from bevel_tui.plan.decide.proposal import PlannedProposal
+from bevel_tui.plan.decide.proposal import PlannedProposal, Proposal
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.records.effects import PERMANENT_CHANGE, Effect, ShownEffects
 from bevel_tui.records.errors import BevelError, Code
@@ -27,6 +28,19 @@ def read_stored_preset(proposal: PlannedProposal) -> str:
 def describe_shown(proposal: PlannedProposal) -> ShownEffects:
     """Return the effects and the stored preset that a user agrees to by confirming this proposal."""
     return ShownEffects(frozenset(proposal.effects), read_stored_preset(proposal))
+
+
+def find_edited_fields(proposal: Proposal) -> frozenset[str] | None:
+    """Return the names of the preset's edited fields, or None if the deployment does more than apply them.
+
+    It does more if it creates or resumes the network, or if it changes a step that is planned as before.
+    """
+    changes = proposal.changes
+    changing_ids = {step_id for step_id, decision in proposal.decisions.items() if may_change(decision)}
+    changing_ids |= proposal.repairs.keys()
+    if proposal.former_state is None or proposal.nodes.revoking or not changing_ids <= changes.step_ids:
+        return None
+    return frozenset(field.name for field in (*changes.edits, *changes.unstored_edits))
 
 
 def require_consent(proposal: PlannedProposal) -> None:

@@ -8,6 +8,9 @@ from pathlib import Path
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.records.steps import ObjectRef
 
+#: the entry of a network's record that lists the files in the source folders. Other operators do not get it
+SOURCES_KEY = "sources.json"
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ImageBuild:

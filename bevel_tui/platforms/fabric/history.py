@@ -14,6 +14,7 @@ from typing import Any
 
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.platforms.common.history_hooks import CompletedJobs, HistoryHooks
+from bevel_tui.platforms.common.image_build import SOURCES_KEY
 from bevel_tui.platforms.common.organizations import founder, identify_release
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
@@ -44,6 +45,7 @@ from bevel_tui.platforms.fabric.definitions import committed
 from bevel_tui.platforms.fabric.definitions.committed import Definitions, State
 from bevel_tui.platforms.fabric.definitions.policies import DEFAULT_POLICIES
 from bevel_tui.platforms.fabric.definitions.settling import settle_definitions
+from bevel_tui.platforms.fabric.definitions.source_versions import SourceSummaries, plan_summaries
 from bevel_tui.platforms.fabric.names import (
     channels,
     find_msp_id,
@@ -52,7 +54,7 @@ from bevel_tui.platforms.fabric.names import (
     list_partners,
     releases_by_role,
 )
-from bevel_tui.platforms.fabric.settings import Batch
+from bevel_tui.platforms.fabric.settings import Batch, SourceSummary
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import ReleaseStep
 
@@ -85,6 +87,8 @@ class ChannelHistory:
     restored: Mapping[str, int | str] = field(default_factory=dict)
     #: the signers of each channel's batch settings, if they differ from `list_batch_signers`
     batch_signers: NamesByChannel = field(default_factory=dict)
+    #: the folders from which the versions in `definitions` were built. They don't affect the plan
+    sources: SourceSummaries = field(default_factory=dict, compare=False)
 
     def list_members(self, channel: str) -> tuple[str, ...]:
         """Return the organizations in a channel's configuration."""
@@ -179,18 +183,20 @@ def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[Chan
     new_channels: dict[str, State] = {name: "planned" for name in wanted if name not in facts.participants}
     lifecycles = {name: read_policies(recorded_state, name)["LifecycleEndorsement"] for name in wanted}
     customized = {name for name, policy in lifecycles.items() if policy != DEFAULT_POLICIES["LifecycleEndorsement"]}
+    definitions = committed.plan_definitions(
+        facts.definitions, network, outside_changes.sequences, recorded_state.absent, customized
+    )
     ledger = ChannelHistory(
         {**wanted, **facts.participants},
         {**dict.fromkeys(wanted, list_orderers(network)), **facts.consenters},
         tuple(planner.updates),
-        committed.plan_definitions(
-            facts.definitions, network, outside_changes.sequences, recorded_state.absent, customized
-        ),
+        definitions,
         {**facts.new_channels, **new_channels},
         used_numbers,
         msp_ids=msp_ids,
         restored={**dict.fromkeys(sorted(outside_changes.restored), ""), **facts.restored},
         batch_signers=_plan_batch_signers(recorded_state, network, planner, outside_changes),
+        sources=plan_summaries(facts.sources, definitions, network),
     )
     return ledger, planner
 
@@ -532,6 +538,7 @@ def to_data(ledger: ChannelHistory) -> dict[str, str]:
     shared = sorted(update.release for update in updates if update.shares_definition)
     restarts = sorted(update.release for update in updates if update.restarts_peers)
     partners = {update.release: update.partner for update in updates if update.partner}
+    sources = {key: {"version": one.version, "files": one.files} for key, one in ledger.sources.items()}
     facts = {
         "definitions": {place: committed.dump_definition(one) for place, one in ledger.definitions.items()},
         "open_updates": {update.release: _dump_state(update) for update in ledger.updates if update.state != "done"},
@@ -548,6 +555,7 @@ def to_data(ledger: ChannelHistory) -> dict[str, str]:
         "channels.json": _to_json(ledger.participants),
         "consenters.json": _to_json(ledger.consenters),
         "updates.json": _to_json([_dump_update(update) for update in ledger.updates]),
+        **({SOURCES_KEY: json.dumps(sources, sort_keys=True)} if sources else {}),
         **({"sequences.json": _to_json(sequences)} if sequences else {}),
         **({} if ledger.is_presumed else {"facts.json": json.dumps(facts, sort_keys=True)}),
     }
@@ -603,6 +611,7 @@ def of_data(data: Mapping[str, str], founding: Network) -> ChannelHistory:
             is_presumed=True,
         )
     facts = json.loads(data["facts.json"])
+    sources = json.loads(data.get(SOURCES_KEY) or "{}")
     states = (facts["open_updates"].get(_load_update(entry, facts).release, {"state": "done"}) for entry in entries)
     return ChannelHistory(
         participants,
@@ -614,6 +623,7 @@ def of_data(data: Mapping[str, str], founding: Network) -> ChannelHistory:
         msp_ids=facts.get("msp_ids", {}),
         restored=facts.get("restored", {}),
         batch_signers={channel: tuple(names) for channel, names in facts.get("batch_signers", {}).items()},
+        sources={key: SourceSummary(one["version"], one["files"]) for key, one in sources.items()},
     )
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import pathlib
 import re
+from collections.abc import Mapping
 from dataclasses import field
 from typing import Annotated, ClassVar, Literal
 
@@ -151,10 +152,26 @@ class Collection(Model):
 
 
 @dataclass(frozen=True, slots=True)
+class SourceSummary:
+    """What a chaincode's folder contains. See `definitions.source_versions`."""
+
+    #: the version that a new network gives to these files
+    version: str
+    #: a short hash of each file, or of each subfolder if there are many files
+    files: Mapping[str, str]
+    #: the hashes of other checkouts of the same code, which are not recorded
+    aliases: frozenset[str] = field(default=frozenset(), compare=False)
+
+
+@dataclass(frozen=True, slots=True)
 class _Origin:
-    """The folder that a preset was loaded from. It is ignored in comparisons, so identical presets remain equal."""
+    """The folder that a preset was loaded from, and what was read from `source`.
+
+    It is ignored in comparisons, so identical presets remain equal.
+    """
 
     folder: pathlib.Path | None = field(default=None, compare=False)
+    summary: SourceSummary | None = field(default=None, compare=False)
 
 
 class Chaincode(Model):
@@ -247,13 +264,20 @@ class Chaincode(Model):
         """The folder of the preset that defines the chaincode, or None if it came from a record or was built in code."""
         return self._origin.folder
 
-    def with_source_version(self, version: str, indexes: dict[str, str]) -> Chaincode:
+    @property
+    def source_summary(self) -> SourceSummary | None:
+        """What the folder in `source` contains, or None if it has not been read."""
+        return self._origin.summary
+
+    def with_source_version(
+        self, version: str, indexes: dict[str, str], summary: SourceSummary | None = None
+    ) -> Chaincode:
         """Return a copy with the given version and indexes from the source folder.
 
         The copy always has a `preset_folder`, so that it is not mistaken for a chaincode loaded from a record.
         """
         chaincode = self.model_copy(update={"version": version, "indexes": indexes})
-        chaincode._origin = _Origin(self.preset_folder or pathlib.Path())
+        chaincode._origin = _Origin(self.preset_folder or pathlib.Path(), summary)
         return chaincode
 
     @property

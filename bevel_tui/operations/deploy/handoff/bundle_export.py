@@ -33,6 +33,7 @@ from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.questions import ReleaseValues
 from bevel_tui.plan.ownership import facts_of, list_own_clusters, list_required_clusters, owed_steps, owners_of
 from bevel_tui.plan.step_queries import get_gateway_of
+from bevel_tui.platforms.common.image_build import SOURCES_KEY
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code
@@ -180,9 +181,9 @@ def _recorded_state_for(recorded_state: RecordedState | None, receivers: set[str
     founders = {organization.name for organization in recorded_state.founding.organizations}
     history = platform(recorded_state.founding.platform.type).history()
     grew = history is not None and history.grew(recorded_state)
-    # This operator's deployment progress does not apply to the receivers' clusters.
-    progress_keys = (STAGE_KEY, COMPLETED_KEY, PRESUMED_KEY)
-    shared = {key: text for key, text in to_data(recorded_state).items() if key not in progress_keys}
+    # This operator's deployment progress does not apply to the receivers' clusters, and its files are not public.
+    own_keys = (STAGE_KEY, COMPLETED_KEY, PRESUMED_KEY, SOURCES_KEY)
+    shared = {key: text for key, text in to_data(recorded_state).items() if key not in own_keys}
     shared["running.yaml"] = dump_record(
         recorded_state.deployed
     )  # new members need the current version, not the founding one

@@ -5,10 +5,12 @@ It extends `LedgerAccess` with access to Kubernetes objects.
 
 from __future__ import annotations
 
+from collections.abc import Callable, Sequence
 from contextlib import AbstractAsyncContextManager
 from typing import TYPE_CHECKING, Protocol
 
 from bevel_tui.platforms.common.access.ledger_access import LedgerAccess
+from bevel_tui.records.effects import Effect
 from bevel_tui.records.objects import MutableObject
 
 if TYPE_CHECKING:
@@ -16,6 +18,9 @@ if TYPE_CHECKING:
     from bevel_tui.records.fields import SecretRef
     from bevel_tui.records.objects import Object
     from bevel_tui.records.steps import Endpoint, ObjectRef
+
+#: passes effects through the loss gate, and raises BevelError if it refuses one
+Guard = Callable[[Sequence[Effect]], None]
 
 
 class ContractAccess(LedgerAccess, Protocol):

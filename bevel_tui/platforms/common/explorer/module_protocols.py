@@ -10,7 +10,7 @@ from bevel_tui.platforms.common.naming import import_optional
 from bevel_tui.records.steps import ObjectRef
 
 if TYPE_CHECKING:
-    from bevel_tui.platforms.common.access.contract_access import ContractAccess
+    from bevel_tui.platforms.common.access.contract_access import ContractAccess, Guard
     from bevel_tui.platforms.common.access.ledger_access import LedgerAccess
     from bevel_tui.platforms.common.platform import Platform
     from bevel_tui.records.contracts import ClientIdentity, Contract, ContractCall, ContractResult, ContractSource
@@ -109,8 +109,14 @@ class Contracts(Protocol):
         """
         ...
 
-    async def deploy(self, network: Network, access: ContractAccess, source: ContractSource) -> ContractResult:
-        """Deploy a contract.
+    def name_preset_entry(self, network: Network, source: ContractSource) -> str:
+        """Return the contract's entry in the result of `add_to_preset`, in the form of `ChangedField.name`."""
+        ...
+
+    async def deploy(
+        self, network: Network, access: ContractAccess, source: ContractSource, guard: Guard
+    ) -> ContractResult:
+        """Deploy a contract, after passing its effects to `guard`.
 
         A contract that is part of the preset has just been deployed with the network, so only its result is reported.
         """

@@ -34,6 +34,10 @@ class ContractRecord:
     """The block in which the contract was deployed. If two records have the same name, the later one wins."""
     digest: str
     """A hash of the bytecode and the constructor arguments."""
+    behaviour: str = ""
+    """Like `digest`, but without the hashes of the compiler's metadata. Empty if unknown."""
+    earlier_addresses: tuple[str, ...] = ()
+    """The addresses that the name had before, oldest first."""
 
 
 def build_config_map(record: ContractRecord, namespace: str) -> Object:
@@ -48,6 +52,8 @@ def build_config_map(record: ContractRecord, namespace: str) -> Object:
             "genesis": record.genesis,
             "block": str(record.block),
             "digest": record.digest,
+            "behaviour": record.behaviour,
+            "earlier-addresses": " ".join(record.earlier_addresses),
         },
     }
 
@@ -66,6 +72,8 @@ def _parse_config_map(config_map: Object) -> ContractRecord | None:
             genesis=data["genesis"],
             block=int(data["block"]),
             digest=data["digest"],
+            behaviour=data.get("behaviour", ""),
+            earlier_addresses=tuple(data.get("earlier-addresses", "").split()),
         )
     except (KeyError, ValueError, TypeError, AttributeError):
         return None

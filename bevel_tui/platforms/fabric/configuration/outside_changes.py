@@ -22,7 +22,7 @@ from bevel_tui.platforms.fabric.configuration.preset_differences import (
 from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions, define, list_places
 from bevel_tui.platforms.fabric.names import channels, list_custom_msp_ids
 from bevel_tui.platforms.fabric.settings import Chaincode
-from bevel_tui.records.effects import SETTING_DIFFERS, SETTING_REVERTED, Effect, make_effect
+from bevel_tui.records.effects import INIT, SETTING_DIFFERS, SETTING_REVERTED, Effect, make_effect
 from bevel_tui.records.ledger_configuration import PresetDifference
 from bevel_tui.records.network import Network
 
@@ -123,7 +123,8 @@ def _add_definition(
                 f"{chaincode.init[0]} is called again on the existing data of {chaincode.name} on channel "
                 f"{chaincode.channel} if version {values['version']} was initialized"
             )
-            changes.effects.append(make_effect("first-call-repeated", chaincode.name, sentence, "warning"))
+            consent = f"{INIT}{chaincode.name}"
+            changes.effects.append(make_effect("first-call-repeated", chaincode.name, sentence, "risk", consent))
 
 
 def _describe_difference(

@@ -1,8 +1,6 @@
 """Read chaincodes from local folders, compute their versions, and prepare the build context for their images.
 
-The version is a hash of the files and the definition. Operators with identical files therefore approve the same version
-without having to coordinate, and no version counter has to be stored. The image is built from a copy of exactly the
-files that were hashed.
+`source_versions` decides which files count. The image is built from a copy of exactly those files.
 """
 
 from __future__ import annotations
@@ -15,17 +13,22 @@ from collections.abc import Iterator, Mapping
 from functools import partial
 from pathlib import Path
 
-from bevel_tui.charts import chart_files
 from bevel_tui.locations import expand_home
 from bevel_tui.platforms.common.image_build import ImageBuild
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.fabric.definitions.collections import format_collections
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric.definitions.dockerfiles import (
     BUILD_ARGUMENTS,
     SERVER_PORT,
     TRIAL_VARIABLES,
     make_dockerfile,
 )
+from bevel_tui.platforms.fabric.definitions.source_versions import (
+    keep_running_version,
+    select_build_files,
+    summarize_source,
+)
+from bevel_tui.platforms.fabric.history import read_facts
 from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.platforms.fabric.settings import INDEX_FOLDER, INDEX_PATH, Chaincode, Fabric
 from bevel_tui.records.errors import BevelError, Code
@@ -54,6 +57,15 @@ def read_versions(network: Network) -> Network:
     return network.model_copy(update={"platform": network.platform.model_copy(update={"chaincodes": versioned})})
 
 
+def keep_versions(network: Network, recorded_state: PermanentFacts) -> Network:
+    """Return a copy of the network in which each chaincode whose code is unchanged has its running version. No I/O."""
+    if not isinstance(network.platform, Fabric) or not any(one.source_summary for one in network.platform.chaincodes):
+        return network
+    facts = read_facts(recorded_state)
+    kept = tuple(keep_running_version(one, facts.definitions, facts.sources) for one in network.platform.chaincodes)
+    return network.model_copy(update={"platform": network.platform.model_copy(update={"chaincodes": kept})})
+
+
 def forget_versions(network: Network) -> Network:
     """Return a copy of the network without the versions and indexes that `read_versions` adds."""
     if not isinstance(network.platform, Fabric):
@@ -68,7 +80,8 @@ def _read_version(chaincode: Chaincode) -> Chaincode:
     The indexes affect the package ID, so they are recorded for planning on machines that don't have the folder.
     """
     files = read_source(chaincode)
-    return chaincode.with_source_version(_compute_version(chaincode, files), _select_indexes(files))
+    summary = summarize_source(chaincode, files)
+    return chaincode.with_source_version(summary.version, _select_indexes(files), summary)
 
 
 def _select_indexes(files: Mapping[str, bytes]) -> dict[str, str]:
@@ -180,25 +193,10 @@ def _is_unneeded(name: str) -> bool:
     return name == "node_modules" or (name.startswith(".") and name not in _NEEDED_HIDDEN)
 
 
-def _compute_version(chaincode: Chaincode, files: Mapping[str, bytes]) -> str:
-    """Hash the chaincode's files and definition into a version.
-
-    The generated Dockerfile is left out, so that upgrading bevel-tui doesn't restart any chaincode.
-    """
-    definition = [
-        chaincode.endorsement,
-        format_collections(chaincode.collections),
-        bool(chaincode.init),
-        chaincode.main_directory,
-    ]
-    digest = chart_files.digest({**files, "": json.dumps(definition).encode()})
-    return f"h{digest.removeprefix('sha256:')[:9]}"
-
-
 def _write_context(chaincode: Chaincode, target: Path, architecture: str) -> None:
-    files = read_source(chaincode)
+    files = select_build_files(chaincode, read_source(chaincode))
     folder = locate_source(chaincode)
-    if _compute_version(chaincode, files) != chaincode.version:
+    if files is None:
         raise BevelError(
             Code.BUILD_FAILED, f"{folder} has changed since this run started.", remedy="Run the same command again."
         )

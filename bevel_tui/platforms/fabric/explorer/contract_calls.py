@@ -7,10 +7,10 @@ import json
 from collections.abc import Sequence
 from dataclasses import replace
 
-from bevel_tui.platforms.common.access.contract_access import ContractAccess
+from bevel_tui.platforms.common.access.contract_access import ContractAccess, Guard
 from bevel_tui.platforms.fabric.definitions.sources import read_versions
 from bevel_tui.platforms.fabric.explorer.client_files import RUN_CLIENT, read_client_files
-from bevel_tui.platforms.fabric.explorer.preset_entry import add_to_preset, choose_name
+from bevel_tui.platforms.fabric.explorer.preset_entry import add_to_preset, choose_name, name_preset_entry
 from bevel_tui.platforms.fabric.messages.gateway_messages import ChaincodeProposal
 from bevel_tui.platforms.fabric.names import (
     chaincodes,
@@ -34,9 +34,19 @@ from bevel_tui.records.remedy import advise
 from bevel_tui.text.printable import printable
 from bevel_tui.text.spelling_suggestions import suggest_word
 
-__all__ = ["OPTIONS", "RUN_CLIENT", "add_to_preset", "deploy", "invoke", "list_contracts", "query", "read_client_files"]
+__all__ = [
+    "OPTIONS",
+    "RUN_CLIENT",
+    "add_to_preset",
+    "deploy",
+    "invoke",
+    "list_contracts",
+    "name_preset_entry",
+    "query",
+    "read_client_files",
+]
 
-OPTIONS = frozenset({"channel", "user", "transient", "endorsers", "registry", "collections", "policy"})
+OPTIONS = frozenset({"channel", "user", "transient", "endorsers", "registry", "collections", "policy", "no_init"})
 #: the system chaincode that stores chaincode definitions, and a function that the contract API provides in every
 #: language
 LIFECYCLE = "_lifecycle"
@@ -56,7 +66,7 @@ async def list_contracts(network: Network, access: ContractAccess) -> Sequence[C
     ]
 
 
-async def deploy(network: Network, access: ContractAccess, source: ContractSource) -> ContractResult:
+async def deploy(network: Network, access: ContractAccess, source: ContractSource, guard: Guard) -> ContractResult:
     """Report the chaincode definition that is committed on the channel after a deployment."""
     name = choose_name(network, source)
     chaincode = next(one for one in chaincodes(read_versions(network)) if one.name == name)
@@ -70,7 +80,9 @@ async def deploy(network: Network, access: ContractAccess, source: ContractSourc
             definitions = await query_definitions(gateway, channel.name)
         for definition in definitions:
             if definition.name == name:
-                details = {"version": definition.version, "sequence": str(definition.sequence), **details}
+                # a running chaincode may have kept a version that differs from the folder's
+                image = f"{chaincode.registry}/{name}:{definition.version}"
+                details = {"version": definition.version, "sequence": str(definition.sequence), "image": image}
     except BevelError as error:
         note = f"The chaincode is deployed, but this machine cannot call it yet. {error.message}"
     return ContractResult(

@@ -40,6 +40,11 @@ def choose_name(network: Network, source: ContractSource, preset_folder: Path | 
     return source.name or next(same, "") or re.sub(r"[^a-z0-9]+", "-", folder.name.lower()).strip("-")
 
 
+def name_preset_entry(network: Network, source: ContractSource) -> str:
+    """Return the name of the chaincode's entry in the preset."""
+    return f"platform.chaincodes.{choose_name(network, source, source.preset_folder)}"
+
+
 def add_to_preset(network: Network, source: ContractSource, preset_folder: Path | None) -> Network:
     """Return a copy of the network with the chaincode added or updated, keeping settings that `source` doesn't specify.
 
@@ -104,6 +109,12 @@ def _read_request(network: Network, source: ContractSource, name: str) -> dict[s
     """Return the preset fields that the request sets. A requested channel is added to the chaincode's existing ones."""
     requested = {"registry": source.registry.rstrip("/"), "endorsement": source.policy, "init": source.arguments}
     fields: dict[str, object] = {key: value for key, value in requested.items() if value}
+    if source.no_init:
+        if source.arguments:
+            raise BevelError(
+                Code.USAGE, "--no-init makes no call, so it takes no arguments.", remedy="Omit the arguments."
+            )
+        fields["init"] = None
     channels = next((chaincode.channels for chaincode in chaincodes(network) if chaincode.name == name), ())
     if source.channel and source.channel not in channels:
         if channels:

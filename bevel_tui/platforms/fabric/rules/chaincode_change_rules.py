@@ -12,13 +12,18 @@ from dataclasses import replace
 
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions, define, list_places
+from bevel_tui.platforms.fabric.definitions.source_versions import list_changed_files
+from bevel_tui.platforms.fabric.history import get_channel_history
 from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.platforms.fabric.rules.chaincode_rules import KEEP_COLLECTION, find_policy_problems
 from bevel_tui.platforms.fabric.settings import Chaincode
-from bevel_tui.records.effects import CONTRACT, Effect, make_effect
+from bevel_tui.records.effects import CONTRACT, INIT, Effect, make_effect
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import format_path
 from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.printable import printable
+
+_MAX_NAMED_FILES = 10
 
 
 def list_chaincode_effects(recorded_state: PermanentFacts, recorded: Definitions, wanted: Network) -> Iterator[Effect]:
@@ -39,6 +44,11 @@ def list_chaincode_effects(recorded_state: PermanentFacts, recorded: Definitions
             refusals += _check_package(chaincode, committed, f"platform.chaincodes[{index}].version")
             refusals += _check_collections(chaincode, committed, f"platform.chaincodes[{index}].collections")
         effects += refusals or _describe_commit(chaincode, committed)
+        if committed is not None:
+            files = list_changed_files(chaincode, committed.version, get_channel_history(recorded_state).sources)
+            changed_files = printable(join_names(files, most=_MAX_NAMED_FILES), 2000)
+            effects += _describe_source(chaincode, changed_files)
+            effects += _check_repeated_init(chaincode, committed, changed_files)
     yield from dict.fromkeys(effects)
     yield from _find_removed_servers(recorded_state, recorded, wanted)
     yield from _find_remaining_definitions(recorded_state, recorded, wanted)
@@ -100,6 +110,26 @@ def _check_init(chaincode: Chaincode, committed: Definition, path: str) -> Itera
         yield _make_risk(chaincode, path, committed.init[0], chaincode.init[0], reason)
 
 
+def _check_repeated_init(chaincode: Chaincode, committed: Definition, changed_files: str) -> Iterator[Effect]:
+    """Ask for consent before `init` is called on a channel on which the chaincode may have data."""
+    if chaincode.init and (chaincode.version != committed.version or not committed.needs_init):
+        data = f"the existing data of {chaincode.name} on channel {chaincode.channel}"
+        sentence = f"{chaincode.init[0]} is called again on {data}"
+        if changed_files:
+            sentence += f", because of the changes in {changed_files}"
+        result = f"{chaincode.init[0]} was called again on {data}"
+        yield make_effect(
+            "first-call-repeated", chaincode.name, sentence, "risk", f"{INIT}{chaincode.name}", result=result
+        )
+
+
+def _describe_source(chaincode: Chaincode, changed_files: str) -> Iterator[Effect]:
+    if changed_files:
+        yield make_effect(
+            "source-changed", chaincode.name, f"the code of {chaincode.name} has changes in {changed_files}"
+        )
+
+
 def _check_package(chaincode: Chaincode, committed: Definition, path: str) -> Iterator[Effect]:
     """Refuse a changed package with an unchanged version, because the install Job would skip it."""
     if chaincode.version == committed.version and committed.package not in {"", define(chaincode).package}:
@@ -158,15 +188,7 @@ def _describe_commit(chaincode: Chaincode, committed: Definition | None) -> Iter
 
 def _describe_upgrade(chaincode: Chaincode, committed: Definition) -> Iterator[Effect]:
     name = chaincode.name
-    channel = chaincode.channel
     is_new_version = chaincode.version != committed.version
-    if chaincode.init and (is_new_version or not committed.needs_init):
-        sentence = (
-            f"{chaincode.init[0]} is called again on the existing data of {name} on channel {channel}; "
-            "to prevent this, remove `init` from the preset"
-        )
-        result = f"{chaincode.init[0]} was called again on the existing data of {name} on channel {channel}"
-        yield make_effect("first-call-repeated", name, sentence, "warning", result=result)
     if is_new_version and chaincode.external and chaincode.external.address:
         sentence = f"calls to {name} will fail unless the server at {chaincode.external.address} serves the new package"
         yield make_effect("server-unchecked", name, sentence, "warning")

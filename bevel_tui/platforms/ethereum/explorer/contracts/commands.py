@@ -14,7 +14,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from bevel_tui.platforms.common.access.contract_access import ContractAccess
+from bevel_tui.platforms.common.access.contract_access import ContractAccess, Guard
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.ethereum.explorer import abi
 from bevel_tui.platforms.ethereum.explorer.contract_records import (
@@ -44,6 +44,7 @@ from bevel_tui.records.contracts import (
     ContractResult,
     ContractSource,
 )
+from bevel_tui.records.effects import ADDRESS
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import JsonView
@@ -65,18 +66,24 @@ def add_to_preset(network: Network, source: ContractSource, preset_folder: Path 
     """Return None, because contracts are ledger data and are not part of the preset."""
 
 
-async def deploy(network: Network, access: ContractAccess, source: ContractSource) -> ContractResult:
+def name_preset_entry(network: Network, source: ContractSource) -> str:
+    """Return "", because contracts have no entry in the preset."""
+    return ""
+
+
+async def deploy(network: Network, access: ContractAccess, source: ContractSource, guard: Guard) -> ContractResult:
     """Deploy a contract and record its name, unless it is already deployed with the same code and arguments."""
     artifact = read_artifact(source.path, source.name, needs_code=not source.address)
     if source.address and (source.arguments or source.value or not re.fullmatch(r"0x[0-9a-fA-F]{40}", source.address)):
         remedy = "Specify 0x followed by 40 hexadecimal digits, and omit the constructor arguments and --value."
         raise BevelError(Code.USAGE, "--address only registers a contract that is already deployed.", remedy=remedy)
-    data = artifact.code + ("" if source.address else _encode_arguments(artifact.constructor, source).hex())
-    wanted = WantedContract(artifact.name, artifact.abi, data, source.address.lower())
+    arguments = "" if source.address else _encode_arguments(artifact.constructor, source).hex()
+    wanted = WantedContract(artifact.name, artifact.abi, artifact.code, source.address.lower(), arguments)
     organization = _choose_organization(network, access, source.organization)
     async with open_session(network, access, organization) as session:
         running = await _observe(session, wanted)
         proposal = decide_contract(wanted, running)
+        guard(proposal.effects)
         return await _execute(session, proposal, organization, source)
 
 
@@ -103,7 +110,8 @@ async def _execute(
         record = replace(record, address=receipt["contractAddress"].lower(), block=int(receipt["blockNumber"], 16))
         result = _add_receipt(result, receipt, KnownContracts([*proposal.known, record]))
     await _write_record(session, record, source)
-    return replace(result, note=result.note or proposal.note, details={"address": record.address, **result.details})
+    details = {"address": record.address, **result.details}
+    return replace(result, details=details, earlier_addresses=record.earlier_addresses)
 
 
 async def invoke(network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:
@@ -228,8 +236,9 @@ async def _write_record(session: NodeSession, record: ContractRecord, source: Co
         except BevelError as error:
             failures.append(error)
     if len(failures) == len(organizations):
+        consent = f" --allow-destructive {ADDRESS}{record.name}" if record.earlier_addresses else ""
         command = next_command(
-            f"contract deploy {quoted(source.path)} --name {record.name} --address {record.address}"
+            f"contract deploy {quoted(source.path)} --name {record.name} --address {record.address}{consent}"
         ).spell()
         message = f"The contract is deployed at {record.address}, but its name was not recorded."
         raise BevelError(failures[0].code, message, details=(failures[0].message,), remedy=f"Record it with: {command}")
