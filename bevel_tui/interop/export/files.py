@@ -86,7 +86,7 @@ def write_export(
             is_secret = path.endswith((".token", ".key", ".private.json"))
             _write_file(folder / path, text.encode(), executable=path.endswith(".sh"), secret=is_secret)
         for chart, tree in charts.items():
-            for path, content in omit_aggregated_rules(enable_hooks_on_upgrade(tree)).items():
+            for path, content in omit_aggregated_rules(enable_hooks_on_upgrade(omit_delete_hooks(tree))).items():
                 _write_file(folder / chart / path, content)
                 count += 1
     except OSError as exc:
@@ -108,6 +108,18 @@ def _write_file(path: Path, content: bytes, *, executable: bool = False, secret:
 
 
 _INSTALL_HOOK = re.compile(r"""(helm\.sh/hook["']?\s*:\s*["']?)(pre|post)-install(?![\w,-])""")
+_DELETE_HOOK = re.compile(r"""helm\.sh/hook["']?\s*:\s*["']?(pre|post)-delete(?![\w,-])""")
+
+
+def omit_delete_hooks(chart: Mapping[str, bytes]) -> Tree:
+    """Return the chart with empty templates for its uninstall hooks, each of which is a single Job.
+
+    Some of Bevel's hooks delete keys whatever the values say [besu-tlscert-gen/templates/job-cleanup.yaml]. bevel-tui
+    never runs them, but a GitOps tool would when a release leaves the repository. The files stay, so that they replace
+    those of an earlier export.
+    """
+    hooks = (path for path, text in templates(chart).items() if _DELETE_HOOK.search(text))
+    return {**chart, **dict.fromkeys(hooks, b"")}
 
 
 def enable_hooks_on_upgrade(chart: Mapping[str, bytes]) -> Tree:

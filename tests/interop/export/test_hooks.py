@@ -1,4 +1,4 @@
-"""Install hooks of exported charts: a retry of Flux or helmfile is an upgrade, which must run them."""
+"""Hooks of exported charts: a retry of Flux or helmfile must run the install hooks, and nothing may delete keys."""
 
 from __future__ import annotations
 
@@ -29,3 +29,16 @@ def test_an_export_has_hooks_that_run_again(tmp_path: Path) -> None:
     chart = {"templates/job.yaml": b"metadata:\n  annotations:\n    helm.sh/hook: pre-install\n"}
     write_export(tmp_path / "out", {}, {"charts/east/a/b": chart})
     assert "pre-install,pre-upgrade\n" in (tmp_path / "out/charts/east/a/b/templates/job.yaml").read_text()
+
+
+@pytest.mark.parametrize("annotation", ["helm.sh/hook: pre-delete", '"helm.sh/hook": "pre-delete"'])
+def test_an_export_has_no_uninstall_hooks(tmp_path: Path, annotation: str) -> None:
+    chart = {
+        "templates/keys.yaml": b"helm.sh/hook: pre-install\nhelm.sh/hook-delete-policy: hook-succeeded\n",
+        "charts/tls/templates/cleanup.yaml": annotation.encode(),
+    }
+    write_export(tmp_path, {}, {"node": chart})
+    assert {path.name: bool(path.read_text()) for path in tmp_path.rglob("*.yaml")} == {
+        "keys.yaml": True,
+        "cleanup.yaml": False,
+    }
