@@ -105,6 +105,25 @@ async def compare_export(network: Network) -> list[str]:
         return list_differing_releases(proposal)
 
 
+async def check_exported_preset(network: Network) -> None:
+    """Raise BevelError if the preset's clusters run a ledger that nodes from its exported files could not follow.
+
+    The clusters need not respond, because the users of a GitOps tool often have no access to them.
+    """
+    from bevel_tui.interop.export.export_rules import refuse_own_rules
+    from bevel_tui.operations.deploy.inspection.stored_preset import read_histories
+    from bevel_tui.plan.observed import stored_records
+
+    founding = stored_records.select_founding(await read_histories(network, None))
+    if not founding:
+        return
+    try:
+        recorded_state = stored_records.parse_founding(founding)
+    except stored_records.UNREADABLE as error:
+        raise stored_records.describe_unreadable(network.name, error) from None
+    refuse_own_rules(recorded_state)
+
+
 async def missing_roles(network: Network, options: RunOptions | None = None) -> Mapping[str, str]:
     """Return a YAML stream per cluster that grants the permissions the user is missing for a deployment.
 

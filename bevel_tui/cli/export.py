@@ -160,10 +160,9 @@ def _keep_older_defaults(network: Network, form: str) -> Network:
 def _compare_with_clusters(network: Network) -> None:
     """If the network was found in the clusters, warn about the releases that the exported files would change.
 
-    For a preset file, the clusters are only read if `--context` names them, and need not respond. Raises BevelError if
-    the files would break the network.
+    The clusters of a preset file need not respond. Raises BevelError if the files would break the network.
     """
-    from bevel_tui.api.previews import compare_export
+    from bevel_tui.api.previews import check_exported_preset, compare_export
     from bevel_tui.network.recorded_domains import refuse_other_domains
 
     deployed = options.get_found_network()
@@ -171,6 +170,7 @@ def _compare_with_clusters(network: Network) -> None:
         recorded = asyncio.run(api.read_deployed(network)) if options.get_context_options() else None
         if recorded is not None:
             refuse_other_domains(network, recorded)
+        asyncio.run(check_exported_preset(network))
         return
     names = asyncio.run(compare_export(deployed.network))
     if names:

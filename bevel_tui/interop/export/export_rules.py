@@ -5,11 +5,28 @@ An export is generated from the preset alone, so it does not reflect the network
 
 from __future__ import annotations
 
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ReleaseStep
+
+
+def refuse_own_rules(recorded_state: RecordedState) -> None:
+    """Raise BevelError(DESTRUCTIVE) if nodes with the exported values could no longer follow the recorded ledger."""
+    rules = recorded_state.describe_own_rules()
+    if rules:
+        name = recorded_state.applied.name
+        raise BevelError(
+            Code.DESTRUCTIVE,
+            f"An export cannot include the {rules}, so nodes deployed from it could not follow the ledger of {name}.",
+            remedy=advise(
+                "Keep managing this network with `",
+                next_command("deploy"),
+                "`. For a new network, give the preset another `name`, or other contexts.",
+            ),
+        )
 
 
 def list_differing_releases(proposal: Proposal) -> list[str]:
@@ -19,17 +36,7 @@ def list_differing_releases(proposal: Proposal) -> list[str]:
     """
     if proposal.last.record is None:
         return []
-    rules = proposal.last.record.describe_own_rules()
-    if rules:
-        raise BevelError(
-            Code.DESTRUCTIVE,
-            f"An export cannot include the {rules}, so nodes deployed from it could not follow the ledger of {proposal.network.name}.",
-            remedy=advise(
-                "Keep managing this network with `",
-                next_command("deploy"),
-                "`. For a new network, export from the preset file.",
-            ),
-        )
+    refuse_own_rules(proposal.last.record)
     exported = proposal.command.planner(proposal.network, None).steps
     values = {step.id: step.values for step in exported if isinstance(step, ReleaseStep)}
     running = (step for step in proposal.former_steps if isinstance(step, ReleaseStep) and step.managed)
