@@ -27,6 +27,8 @@ from bevel_tui.records.remedy import advise
 MUST_REJOIN = "member-must-rejoin"
 #: `Effect.code`: the first organization has another name
 FOUNDER_REPLACED = "founder-replaced"
+#: `Effect.code`: the releases of an adopted organization get bevel-tui's values instead of their own
+ADOPTION_ENDS = "adoption-ends"
 _FOUNDER_PATH = "organizations[0].name"
 #: prefixes of the codes of the effects that describe who joins or leaves the running ledger's member lists
 _MEMBER_CODES = ("member-", "consenter-")
@@ -101,6 +103,7 @@ def list_effects(recorded_state: PermanentFacts, wanted: Network) -> tuple[Effec
     effects = (
         *fixed,
         *_find_moves(recorded_state, wanted),
+        *_find_ended_adoptions(recorded_state, wanted),
         *(rules.list_effects(recorded_state, wanted) if rules else ()),
         *list_rpc_effects(recorded_state, wanted),
         *list_gateway_effects(recorded_state, wanted),
@@ -166,6 +169,20 @@ def _find_moves(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Eff
             is_still_free = path.endswith(".domain") and organization.name in recorded_state.unstarted
             if old_value != new_value and not is_still_free:
                 yield _evaluate_move(recorded_state, organization.name, (path, old_value, new_value))
+
+
+def _find_ended_adoptions(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+    """Yield an effect for each adopted organization that the preset no longer marks as existing."""
+    adopted = {one.name for one in recorded_state.applied.organizations if one.state == "existing"}
+    for index, organization in enumerate(wanted.organizations):
+        if organization.name in adopted and organization.state == "new" and organization.managed:
+            name = organization.name
+            reason = (
+                f"the releases of {name} would lose their own values, such as passwords, images and storage settings"
+            )
+            yield Effect(
+                f"organizations[{index}].state", "existing", "new", "risk", f"adopted/{name}", reason, ADOPTION_ENDS
+            )
 
 
 def is_in_genesis(recorded_state: PermanentFacts, organization: str) -> bool:
