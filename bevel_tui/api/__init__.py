@@ -25,6 +25,7 @@ from bevel_tui.api.backup import (
     seal_backup,
     take_backup,
     unseal_backup,
+    write_backup,
 )
 from bevel_tui.api.contexts import contexts, doctor, log_in, look, terminal_taken
 from bevel_tui.api.contracts import add_contract, deploy_contract, invoke_contract, list_contracts, query_contract
@@ -158,6 +159,7 @@ __all__ = [
     "timeline",
     "unseal_backup",
     "watch",
+    "write_backup",
 ]
 
 

@@ -12,6 +12,32 @@ if TYPE_CHECKING:
     from bevel_tui.records.errors import BevelError
 
 
+async def write_backup(
+    network: Network,
+    recipients: Sequence[str],
+    folder: Path,
+    *,
+    volumes: Literal["needed", "copy", "snapshot", "none"] | None = None,
+    kubeconfig: str | None = None,
+    vault: str | None = None,
+    tell: Callable[[str], None] = lambda text: None,
+) -> None:
+    """Write an encrypted backup of each managed organization to `folder`, like a scheduled `bevel-tui backup`.
+
+    `volumes` has the meaning of ``--volumes``, so without it no node is stopped. `tell` receives progress messages and
+    results. See `take_backup` for `vault`.
+
+    Raises BevelError, after saving everything else, if the backup is not enough to recover from the loss of a cluster
+    and `volumes` is not ``none``.
+    """
+    from bevel_tui.backup.backup_folder import BackupOptions, read_recipients, write_backups
+    from bevel_tui.clusters.stop_pause_retry import Cancellation
+
+    keys = read_recipients(recipients)
+    options = BackupOptions(recipients=keys, folder=folder, volumes=volumes, vault=vault, kubeconfig=kubeconfig)
+    await write_backups(network, options, Cancellation(), tell=tell, warn=tell)
+
+
 async def take_backup(
     network: Network,
     *,
@@ -20,7 +46,9 @@ async def take_backup(
     on_failure: Callable[[str, BevelError], None] | None = None,
     retired_contexts: Sequence[str] = (),
 ) -> tuple[Backup, ...]:
-    """Read the keys, genesis and certificates of each managed organization. For volumes, see `save_volumes`.
+    """Read the keys, genesis and certificates of each managed organization, like ``--volumes none``.
+
+    That may not be enough to recover, so prefer `write_backup`, or add volumes with `save_volumes`.
 
     The result is not encrypted, so call `seal_backup` before you write it anywhere. `vault` is the address at which
     this machine reaches HashiCorp Vault, if it differs from the preset's; ``none`` skips Vault. A cluster that the

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Literal
+from typing import TYPE_CHECKING
 
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.locations import expand_home
@@ -20,24 +20,28 @@ from bevel_tui.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.backup.backup_file import Backup
+    from bevel_tui.backup.decide.needed_volumes import NeededCopy, NeededVolumes
+    from bevel_tui.backup.decide.volume_requests import Volumes
     from bevel_tui.clusters.stop_pause_retry import Cancellation
     from bevel_tui.network.model import Network
 
 Tell = Callable[[str], None]
-Volumes = Literal["none", "snapshot", "copy"]
+#: shows the sentences that describe a pause of writes, and returns whether the user accepts it
+AskToPause = Callable[[Sequence[str]], Awaitable[bool]]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class BackupOptions:
     """Options for `write_backups`.
 
-    `recipients` are the public keys to encrypt for, and `releases` selects the nodes whose volumes are saved. See
-    `api.take_backup` for `vault` and `retired_contexts`.
+    `recipients` are the public keys to encrypt for, and `releases` selects the nodes whose volumes are saved. Without
+    `volumes`, the needed ones are saved as far as `write_backups` may stop their nodes. See `api.take_backup` for
+    `vault` and `retired_contexts`.
     """
 
     recipients: Sequence[str]
     folder: Path
-    volumes: Volumes = "none"
+    volumes: Volumes | None = None
     releases: Sequence[str] = ()
     vault: str | None = None
     kubeconfig: str | None = None
@@ -75,14 +79,24 @@ def create_key(path: Path) -> tuple[Path, str]:
 
 
 async def write_backups(
-    network: Network, options: BackupOptions, cancel: Cancellation, *, tell: Tell, warn: Tell
+    network: Network,
+    options: BackupOptions,
+    cancel: Cancellation,
+    *,
+    tell: Tell,
+    warn: Tell,
+    ask: AskToPause | None = None,
 ) -> list[str]:
     """Write one encrypted file for each managed organization, and return those whose backup was also recorded.
 
-    Raises BevelError on failure. If the failure is limited to an organization, a volume or a key, everything else is
-    written first.
+    `ask` is called before the needed volumes are saved, if that pauses writes. Without it nobody is watching, so no node
+    stops unless `options.volumes` says so.
+
+    Raises BevelError on failure, which includes a backup that is not enough to recover. If the failure is limited to an
+    organization, a volume or a key, everything else is written first.
     """
-    from bevel_tui.backup.save_volumes import save
+    from bevel_tui.backup.decide.completeness import describe_gaps
+    from bevel_tui.backup.read_needs import read_needed_volumes
     from bevel_tui.backup.take_backups import take_backups
 
     failures: list[BevelError] = []
@@ -92,26 +106,23 @@ async def write_backups(
 
     taking = take_backups(network, options.kubeconfig, options.vault, record_failure, options.retired_contexts)
     backups = await cancel.unless_stopped(taking)
-    if backups is None:
+    needed = backups and await cancel.unless_stopped(read_needed_volumes(network, backups, options.kubeconfig))
+    if not backups or not needed:
         raise BevelError(Code.INTERRUPTED, "Stopped. Nothing was saved.", remedy="")
     if options.volumes != "none":
-        saving = save(
-            network,
-            backups,
-            options.recipients,
-            options.folder,
-            method=options.volumes,
-            releases=options.releases,
-            kubeconfig=options.kubeconfig,
-            tell=warn,
-            on_failure=record_failure,
-        )
+        may_stop = await _may_stop_nodes(needed, options, ask)
+        saving = _add_volumes(network, backups, needed, options, record_failure, warn, may_stop=may_stop)
         backups = await _save_volumes(saving, cancel, failures) or backups
     for backup in backups:
         _write_backup(backup, options, tell)
         failures += _report_missing_objects(network, backup)
-    _warn_about_omissions(network, backups, options, failures, warn)
-    recorded = await _record_backups(network, backups, options.kubeconfig, warn)
+    for gap in describe_gaps(network, *backups):
+        warn(gap)
+    missing = needed.list_missing(backups)
+    failures += _report_missing_volumes(needed, missing, options, warn)
+    lacking = {node.organization for copy in missing for node in copy.chosen}
+    sufficient = [backup for backup in backups if backup.organization not in lacking]
+    recorded = await _record_backups(network, sufficient, options.kubeconfig, warn)
     others = [organization.name for organization in network.organizations if not organization.managed]
     if others:
         warn(f"This backup does not include {', '.join(others)}. To back up an organization you operate, add: --as ORG")
@@ -121,6 +132,50 @@ async def write_backups(
         raise _combine_failures(*failures)
     tell(_describe_success(backups))
     return recorded
+
+
+async def _may_stop_nodes(needed: NeededVolumes, options: BackupOptions, ask: AskToPause | None) -> bool:
+    from bevel_tui.backup.decide.backup_notes import describe_pauses, pauses_writes
+    from bevel_tui.backup.decide.volume_requests import list_stops
+
+    if ask is None or options.volumes in {"copy", "snapshot"}:
+        return options.volumes is not None
+    stopping = list_stops(needed, options.releases)
+    if not pauses_writes(needed.network, stopping):
+        return True
+    return await ask([*map(str, needed.copies), *describe_pauses(needed.network, stopping)])
+
+
+async def _add_volumes(
+    network: Network,
+    backups: Sequence[Backup],
+    needed: NeededVolumes,
+    options: BackupOptions,
+    on_failure: Callable[[str, BevelError], None],
+    warn: Tell,
+    *,
+    may_stop: bool,
+) -> tuple[Backup, ...]:
+    """Return the backups with the requested volumes, or else with the needed ones."""
+    from bevel_tui.backup.save_volumes import save
+
+    releases = list(options.releases)
+    if options.volumes not in {"copy", "snapshot"}:
+        releases += [node.id for node in needed.list_chosen() if may_stop or needed.is_stopped(node.id)]
+        if not releases:
+            return tuple(backups)
+    return await save(
+        network,
+        backups,
+        options.recipients,
+        options.folder,
+        method="snapshot" if options.volumes == "snapshot" else "copy",
+        releases=releases,
+        may_stop=may_stop,
+        kubeconfig=options.kubeconfig,
+        tell=warn,
+        on_failure=on_failure,
+    )
 
 
 def _describe_success(backups: Sequence[Backup]) -> str:
@@ -179,40 +234,32 @@ def _write_backup(backup: Backup, options: BackupOptions, tell: Tell) -> None:
         tell(f"{location}: volume {volume.name}{size}")
 
 
-def _warn_about_omissions(
-    network: Network, backups: Sequence[Backup], options: BackupOptions, failures: Sequence[BevelError], warn: Tell
-) -> None:
-    from bevel_tui.backup.decide.completeness import describe_gaps, unsaved_volumes
+def _report_missing_volumes(
+    needed: NeededVolumes, missing: Sequence[NeededCopy], options: BackupOptions, warn: Tell
+) -> list[BevelError]:
+    """Return an error if a recovery would lack data, or only warn if the user has asked for less."""
+    from bevel_tui.backup.decide.volume_requests import describe_missing_volumes, is_meant_for_recovery
+    from bevel_tui.plan.decide.gate import loss_gate
 
-    for gap in describe_gaps(network, *backups):
-        warn(gap)
-    # With a cluster missing, stopping another voter to save its volumes could halt the ledger.
-    is_cluster_missing = any(failure.code == Code.CLUSTER_UNREACHABLE for failure in failures)
-    has_unsaved_volumes = options.volumes == "none" and any(unsaved_volumes(network, backup) for backup in backups)
-    if has_unsaved_volumes and not is_cluster_missing:
-        warn("To save volumes, add: --volumes copy")
+    if not is_meant_for_recovery(needed, options.volumes, options.releases):
+        for copy in missing if options.volumes == "none" else ():
+            warn(f"{copy} They are not in this backup.")
+        return []
+    words = [f"--to {quoted(recipient)}" for recipient in options.recipients]
+    words += [f"--vault {quoted(options.vault)}"] if options.vault else []
+    words += [f"--release {quoted(release)}" for release in options.releases]
+    command = next_command(f"backup {' '.join(words)} --folder {quoted(options.folder)} --volumes needed --yes")
+    error = loss_gate.make_error(loss_gate.evaluate(describe_missing_volumes(missing, advise(command))))
+    return [error] if error else []
 
 
 def _report_missing_objects(network: Network, backup: Backup) -> list[BevelError]:
     """Return an error if the backup is missing objects that the preset's nodes need, or else an empty list."""
-    from bevel_tui.backup.decide.completeness import describe_missing_objects, missing_objects
+    from bevel_tui.backup.decide.completeness import list_missing_keys
+    from bevel_tui.plan.decide.gate import loss_gate
 
-    missing = missing_objects(network, backup)
-    if not missing:
-        return []
-    return [
-        BevelError(
-            Code.STEP_FAILED,
-            f"The backup of {backup.organization} is incomplete: cluster {backup.cluster} is missing {len(missing)} of the "
-            "objects that its nodes need.",
-            details=describe_missing_objects(missing),
-            remedy=advise(
-                "Keep the earlier backups. If one of them contains these objects, restore it: ",
-                next_command("restore FILE --key KEY-FILE"),
-                ". If the nodes are new in the preset, deploy them first, then create another backup.",
-            ),
-        )
-    ]
+    error = loss_gate.make_error(loss_gate.evaluate(list_missing_keys(network, backup)))
+    return [error] if error else []
 
 
 def open_backup(
@@ -312,16 +359,14 @@ def _warn_about_gaps(backup: Backup, warn: Tell) -> None:
     from bevel_tui.backup.decide.completeness import (
         describe_gaps,
         describe_missing_objects,
+        describe_unsaved_data,
         missing_objects,
-        unsaved_volumes,
     )
 
     network = find_backed_up_network(backup)
     if network is None:
         return
-    for gap in describe_gaps(network, backup):
+    for gap in (*describe_gaps(network, backup), *describe_unsaved_data(network, backup)):
         warn(gap)
-    if unsaved_volumes(network, backup):
-        warn("The deployment creates empty volumes to replace any that are missing from the cluster.")
     for line in describe_missing_objects(missing_objects(network, backup)):
         warn(f"{line} in this backup. If an earlier backup contains it, restore that backup too.")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager, contextmanager, suppress
 from dataclasses import field, replace
 from functools import partial
@@ -17,15 +17,16 @@ from bevel_tui.backup.backup_file import (
     rename_without_overwrite,
     unwritable_error,
 )
-from bevel_tui.backup.decide.backup_notes import VOTER_ROLES, describe_losses, describe_pauses
+from bevel_tui.backup.decide.backup_notes import describe_losses, describe_pauses, list_simultaneous_stops
 from bevel_tui.backup.decide.decide_volumes import (
     Method,
     NodeCopy,
     OrganizationVolumes,
     VolumeProposal,
     decide_volumes,
-    describe_how_to_pause,
+    report_unsaved_claims,
 )
+from bevel_tui.backup.decide.restarting_tools import describe_how_to_pause
 from bevel_tui.backup.decide.volume_nodes import VolumeNode
 from bevel_tui.backup.mark_states import mark_states
 from bevel_tui.backup.volume_encryption import encrypt
@@ -57,6 +58,7 @@ from bevel_tui.operations.volumes.volume_pod import (
     run_volume_pod,
 )
 from bevel_tui.plan.decide.gate import loss_gate
+from bevel_tui.plan.decide.volumes.irreplaceable_data import CHAIN_VOTER_ROLES
 from bevel_tui.plan.observed.data_origins import IDLE_SINCE
 from bevel_tui.plan.observed.stored_positions import can_record_positions
 from bevel_tui.platforms.common.organizations import find_organization, namespace_of
@@ -66,6 +68,7 @@ from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ObjectRef, SecretStep
 from bevel_tui.tasks import gather_all
 
@@ -83,6 +86,8 @@ _OUTAGE_SECONDS = 300.0
 _OUTAGE_PAUSE = 5.0
 #: seconds to wait for nodes that were missing before the backup, before skipping the volumes of those that stand in
 _SKIP_SECONDS = 15.0
+#: A notary's copy must know every state that a saved node has spent, like a voter's must have every block.
+_LAST_ROLES = (*CHAIN_VOTER_ROLES, "notary")
 
 
 @dataclass(frozen=True, slots=True)
@@ -122,12 +127,8 @@ class _SavedVolumes:
         for claim, refusal in self.skipped.items():
             details.append(f"{self.namespace}/{claim} is not saved. {refusal.message}")
         total = len(details) + len(self.volumes)
-        return BevelError(
-            Code.STEP_FAILED,
-            f"The backup of {self.backup.organization} is incomplete: {len(details)} of its {total} volumes cannot be saved.",
-            details=tuple(details),
-            remedy=f"Keep the earlier backups. {next(iter(self.skipped.values())).remedy}",
-        )
+        remedy = advise(f"Keep the earlier backups. {next(iter(self.skipped.values())).remedy}")
+        return report_unsaved_claims(self.backup.organization, details, total, remedy)
 
     @contextmanager
     def record_error(self) -> Iterator[None]:
@@ -174,13 +175,15 @@ async def save(
     *,
     method: Method = "copy",
     releases: Sequence[str] = (),
+    may_stop: bool = True,
     kubeconfig: str | None = None,
     tell: ReportProgress = lambda text: None,
     on_failure: Callable[[str, BevelError], None] | None = None,
 ) -> tuple[Backup, ...]:
     """Save the volumes of each backup's organization, and return the backups with the volumes added.
 
-    If `releases` is given, only those releases are saved. Each running node is stopped for its copy once
+    If `releases` is given, only those releases are saved, and without `may_stop`, only stopped nodes.
+    Each running node is stopped for its copy once
     `network.ledger.stop_rule` allows it, and nodes that were already stopped stay stopped. The files in `folder` are named
     ``.NAME.part`` until `publish` is called.
 
@@ -197,7 +200,9 @@ async def save(
         is_finished = False
         try:
             if any(result.error is None for result in results.values()):
-                rule = partial(decide_volumes, organizations=results.keys(), method=method, releases=releases)
+                rule = partial(
+                    decide_volumes, organizations=results.keys(), method=method, releases=releases, may_stop=may_stop
+                )
                 stop_signal = StopSignal()
                 async with NetworkOperation(network, clusters, "back-up").hold(rule, stop_signal) as proposal:
                     if on_failure is None:
@@ -299,8 +304,51 @@ async def _save_nodes(settings: _SaveSettings, proposal: VolumeProposal, results
     for note in (*describe_pauses(settings.network, stopping), *describe_losses(settings.network)):
         settings.tell(note)
     stopped_lanes = [[node] for node in nodes if node.is_stopped]  # stopped nodes do not have to wait for their turn
-    for lanes in (stopped_lanes, *await plan_rounds([node for node in nodes if not node.is_stopped], stops)):
+    together_ids = {node.id for node in list_simultaneous_stops(settings.network, stopping)}
+    in_turn = [node for node in nodes if not node.is_stopped and node.id not in together_ids]
+    for lanes in (stopped_lanes, *await plan_rounds(in_turn, stops)):
         await gather_all(map(save_lane, lanes))
+    together = [copy for copy in copies.values() if copy.node.id in together_ids]
+    await _save_together(settings, together, stops, results, pod_slots)
+
+
+async def _save_together(
+    settings: _SaveSettings,
+    copies: Sequence[NodeCopy],
+    stops: NodeStops,
+    results: Mapping[str, _SavedVolumes],
+    pod_slots: asyncio.Semaphore,
+) -> None:
+    """Stop these voters at once, and start none before all are saved, so that their volumes end at the same block."""
+    if not copies:
+        return
+    _, idle = await stops.plan_lanes([node for copy in copies if (node := stops.find_node(copy.node.id))])
+    stopped = {copy.node.id: asyncio.Event() for copy in copies}
+    saved = {copy.node.id: asyncio.Event() for copy in copies}
+
+    async def save_with_others(copy: NodeCopy) -> None:
+        stopped[copy.node.id].set()
+        await gather_all(event.wait() for event in stopped.values())
+        async with pod_slots:
+            await _save_claims(settings, copy, results[copy.node.organization])
+        saved[copy.node.id].set()
+        await gather_all(event.wait() for event in saved.values())
+
+    async def stop_and_save(copy: NodeCopy) -> None:
+        node = copy.node
+        result = results[node.organization]
+        may_rejoin = stops.find_node(node.id) not in idle
+        try:
+            if result.error is None:
+                with result.record_error():
+                    work = partial(save_with_others, copy)
+                    await _stop_for_work(settings, copy, node.release, work, may_rejoin=may_rejoin)
+                    settings.tell(f"{node.release}: running again")
+        finally:  # the others must not wait for a node that has failed
+            stopped[node.id].set()
+            saved[node.id].set()
+
+    await gather_all(map(stop_and_save, copies))
 
 
 async def _restart_stopped_nodes(settings: _SaveSettings, nodes: Sequence[VolumeNode]) -> None:
@@ -324,13 +372,13 @@ async def plan_rounds(
     by_ledger_node = {ledger_node: node for ledger_node, node in pairs if ledger_node}
     ledger_lanes, down = await stops.plan_lanes(list(by_ledger_node))
     for ledger_lane in ledger_lanes:
-        ledger_lane.sort(key=lambda node: (node not in down, node.role in VOTER_ROLES))
+        ledger_lane.sort(key=lambda node: (node not in down, node.role in _LAST_ROLES))
     lanes = [[by_ledger_node[ledger_node] for ledger_node in lane] for lane in ledger_lanes]
     other_lanes: dict[str, list[VolumeNode]] = {}
     for node in nodes:
         if node not in by_ledger_node.values():
             other_lanes.setdefault(node.organization, []).append(node)
-    voter_ids = {node.id for node in by_ledger_node if node.role in VOTER_ROLES}
+    voter_ids = {node.id for node in by_ledger_node if node.role in _LAST_ROLES}
     first_lanes = [lane for lane in lanes if voter_ids.isdisjoint(node.id for node in lane)]
     return first_lanes, [*(lane for lane in lanes if lane not in first_lanes), *other_lanes.values()]
 
@@ -374,12 +422,30 @@ async def _save_node(
             result.skipped |= dict.fromkeys(copy.volumes, refusal)
             return
     may_rejoin = ledger_node is None or not stops.was_idle(ledger_node)
+    try:
+        await _stop_for_work(settings, copy, name, partial(_save_claims, settings, copy, result), may_rejoin=may_rejoin)
+    finally:
+        stops.end_stop(node.id)
+    if not node.is_stopped:
+        stops.record_node_return(node.id)
+        settings.tell(f"{name}: running again")
+
+
+async def _save_claims(settings: _SaveSettings, copy: NodeCopy, result: _SavedVolumes) -> None:
+    work = _take_snapshots if copy.snapshot_classes else _copy_volumes
+    await work(settings, copy, result)
+
+
+async def _stop_for_work(
+    settings: _SaveSettings, copy: NodeCopy, name: str, work: Callable[[], Awaitable[None]], *, may_rejoin: bool
+) -> None:
+    """Run `work` while the node is stopped. `name` is the node's name in progress messages."""
+    node = copy.node
     settings.stop_signal.check()
     settings.tell(_PROGRESS[node.is_stopped, bool(copy.snapshot_classes)].format(name=name))
     await _store_stop_tokens(settings.clusters[node.cluster], copy)
-    work = _take_snapshots if copy.snapshot_classes else _copy_volumes
     try:
-        await run_while_stopped(settings.find_pods(node), partial(work, settings, copy, result), may_rejoin=may_rejoin)
+        await run_while_stopped(settings.find_pods(node), work, may_rejoin=may_rejoin)
     except NodeStartedExternally as pod:
         raise BevelError(
             Code.STEP_FAILED,
@@ -391,11 +457,6 @@ async def _save_node(
         if error.is_transient and not node.is_stopped:
             await _start_after_outage(settings, node)
         raise
-    finally:
-        stops.end_stop(node.id)
-    if not node.is_stopped:
-        stops.record_node_return(node.id)
-        settings.tell(f"{name}: running again")
 
 
 async def _start_after_outage(settings: _SaveSettings, node: VolumeNode) -> None:

@@ -86,6 +86,7 @@ StateAction = Literal[
     "create-keys",
     "replace-key",
     "begin-ledger",
+    "start-empty",
     "use-ledger",
     "change-part",
     "forget-nodes",
@@ -94,6 +95,7 @@ StateAction = Literal[
 Action = (
     StateAction
     | Literal["set-field", "delete-data", "remove-shared", "reinstall", "replace-release", "roll-back"]
+    | Literal["back-up"]
     | Literal["delete-keys", "import-bundle", "restore", "add-node", "use-prepared"]
 )
 

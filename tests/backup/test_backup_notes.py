@@ -3,9 +3,7 @@
 import pytest
 
 from bevel_tui import api
-from bevel_tui.backup.backup_file import Backup
-from bevel_tui.backup.decide.backup_notes import describe_losses, describe_pauses
-from bevel_tui.backup.decide.completeness import unsaved_volumes
+from bevel_tui.backup.decide.backup_notes import describe_losses, describe_pauses, list_simultaneous_stops
 from bevel_tui.network.ledger.services import list_ledger_nodes
 from bevel_tui.network.load import parse
 
@@ -39,6 +37,21 @@ def test_pause_depends_on_the_nodes_that_stop(preset, role, heading):
 
 
 @pytest.mark.parametrize(
+    ("preset", "count", "expected"),
+    [
+        ("indy-one-cluster", 4, 4),
+        ("indy-one-cluster", 2, 0),
+        ("substrate-two-clusters", 4, 4),
+        ("besu-one-cluster", 4, 0),
+    ],
+)
+def test_a_quorum_stops_together_if_its_copies_cannot_be_made_equal_later(preset, count, expected):
+    network = api.load(preset)
+    voters = [node.id for node in list_ledger_nodes(network) if node.role != "member"]
+    assert len(list_simultaneous_stops(network, voters[:count])) == expected
+
+
+@pytest.mark.parametrize(
     ("preset", "reasons"),
     [
         ("fabric-two-clusters", ["it has all orderers, and orderers cannot fetch blocks from peers"]),
@@ -63,8 +76,6 @@ gateway: {{type: haproxy}}
 clusters: [{{name: east, context: east, domain: east.example.test}}]
 organizations: [{{name: harbour, cluster: east, besu: {{validators: 1}}}}]
 """)
-    backup = Backup(network="ports", organization="harbour", cluster="east", context="east", taken="", objects=())
-    assert unsaved_volumes(network, backup) == ()
     assert list(describe_losses(network)) == [
         f"Losing cluster east {SINCE}, unless a partner's node can supply the blocks."
     ]

@@ -9,7 +9,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.backup.backup_file import Backup, SavedVolume
-from bevel_tui.backup.decide.completeness import describe_gaps, missing_objects
+from bevel_tui.backup.decide.completeness import describe_gaps, describe_unsaved_data, missing_objects
 from bevel_tui.backup.decide.completeness import plan_steps as steps_of
 from bevel_tui.plan.observed.irreplaceable_objects import list_produced_objects
 
@@ -48,34 +48,20 @@ def test_a_missing_key_or_genesis_is_reported(preset: str, organization: str, ne
     assert [ref.name for ref in missing_objects(network, backup_of(network, organization, needed))] == [needed]
 
 
-def test_what_only_vault_or_a_volume_holds_is_named_until_it_is_saved() -> None:
+def test_vault_is_named_once_until_it_is_saved() -> None:
     network = api.load("tests/plan/cases/quorum-two-clusters-tessera-vault.yaml")
-    vault, volumes = describe_gaps(network, backup_of(network, "supplychain"))
-    assert "Vault" in vault and "private payloads" in volumes and "(member-supplychain-0)" in volumes
-    saved = backup_of(network, "supplychain", volumes=("member-supplychain-0",))
+    saved = backup_of(network, "supplychain")
+    assert describe_gaps(network, saved, backup_of(network, "carrier")) == (
+        "The backups of supplychain and carrier do not contain the secrets in HashiCorp Vault.",
+    )
     assert describe_gaps(network, replace(saved, vault={"ca": {"key": "PEM"}})) == ()
 
 
-def test_a_gap_that_several_backups_have_is_named_once() -> None:
-    network = api.load("tests/plan/cases/quorum-two-clusters-tessera-vault.yaml")
-    vault, volumes = describe_gaps(network, backup_of(network, "supplychain"), backup_of(network, "carrier"))
-    assert vault == "The backups of supplychain and carrier do not contain the secrets in HashiCorp Vault."
-    assert volumes.count("private payloads") == 1 and "member-" not in volumes
-
-
-def test_private_data_of_peers_is_named() -> None:
+def test_a_restore_names_irreplaceable_data_unless_the_backup_has_it() -> None:
     network = api.load("fabric-two-clusters")
-    assert (
-        "private data that no other organization has (peer0)"
-        in describe_gaps(network, backup_of(network, "carrier"))[0]
-    )
-
-
-@pytest.mark.parametrize("preset", ["besu-one-cluster", "indy-one-cluster", "substrate-one-cluster"])
-def test_a_ledger_in_one_cluster_is_named_until_saved(preset: str) -> None:
-    network = api.load(preset)
-    owner = network.organizations[-1].name
-    (gap,) = describe_gaps(network, backup_of(network, owner))
-    assert f"the ledger, which exists only on nodes in cluster {network.clusters[0].name}" in gap
-    node = gap.partition("(")[2].partition(",")[0].partition(")")[0]
-    assert describe_gaps(network, backup_of(network, owner, volumes=(node,))) == ()
+    assert describe_unsaved_data(network, backup_of(network, "supplychain", volumes=("peer0",))) == [
+        "Unless the cluster or another backup has the volumes of supplychain/orderer1, supplychain/orderer2 or "
+        "supplychain/orderer3, the blocks of channel allchannel cannot be recovered."
+    ]
+    assert describe_unsaved_data(network, backup_of(network, "supplychain", volumes=("orderer2",))) == []
+    assert describe_unsaved_data(network, backup_of(network, "carrier")) == []

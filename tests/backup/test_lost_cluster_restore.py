@@ -59,13 +59,15 @@ async def empty_and_restore(network: Network, kubeconfig: str) -> None:
     for backup in before:
         sealed = api.seal_backup(backup, [str(KEY.to_public())])
         await api.restore_backup(api.unseal_backup(sealed, [str(KEY).encode()]), lost.context, kubeconfig=kubeconfig)
-    # half of the voters return empty, and the others' heights cannot be read
-    if network.platform.type in {"indy", "substrate"}:
+    consents = []
+    if network.platform.type in {"indy", "substrate"}:  # half of the voters return empty, and no heights can be read
+        consents.append("older-volume")
+    if network.platform.type in {"corda", "corda-enterprise"}:  # the databases were not saved
+        consents.append(f"lost-data/{before[0].organization}")
+    if consents:
         refusal = await deploy(network, kubeconfig, exit_code=2)
         assert refusal.code == "destructive-change"
-        await deploy(network, kubeconfig, "older-volume")
-    else:
-        await deploy(network, kubeconfig)
+    await deploy(network, kubeconfig, *consents)
     after = [one for one in await api.take_backup(network, kubeconfig=kubeconfig) if one.cluster == lost.name]
     assert before and [kept(one) for one in after] == [kept(one) for one in before]
 

@@ -472,7 +472,8 @@ async def test_the_commands_keep_and_find_the_files(running: RunningSandbox, tmp
     preset = ("--preset", "fabric-one-cluster", "--as", "supplychain")
     code, listed, told = await run_bevel_tui(running, "backup", *preset, *options)
     files = sorted(folder.iterdir())
-    assert code == 0 and len(files) == 2 and all(f"{file}: " in listed for file in files), told
+    assert code == 1 and len(files) == 2 and all(f"{file}: " in listed for file in files), told
+    assert "--volumes needed" in told  # a CA's volume does not have the channels
     code, listed, told = await run_bevel_tui(running, "restore", str(files[0]), "--key", str(tmp_path / "key"))
     assert code == 0 and "0 of 1 volumes were created" in listed, told
     assert "is left unchanged, so its data differs from the backup" in told

@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 from bevel_tui.backup.backup_file import Backup, SavedVolume
-from bevel_tui.backup.decide.completeness import describe_gaps
+from bevel_tui.backup.decide.completeness import describe_unsaved_data
 from bevel_tui.network.changes.open_items import list_open_items
 from bevel_tui.network.ledger import private_gaps
 from bevel_tui.network.ledger.fatal_losses import (
@@ -92,13 +92,11 @@ def test_a_shared_collection_survives():
 @pytest.mark.parametrize(("saved", "is_named"), [((), True), (("orderer1",), True), (("peer1",), False)])
 def test_a_backup_names_a_collection_unless_it_has_one_of_its_holders(saved, is_named):
     network = make_network(["maker"], maker_peers=2)
-    sentence = (
-        f"The backup of maker does not contain {TITLE}, which no peer other than maker/peer0 and maker/peer1 stores."
-    )
+    sentence = f"Unless the cluster or another backup has the volumes of maker/peer0 or maker/peer1, {TITLE} cannot be recovered."
     volumes = tuple(SavedVolume(release=release, claim={}) for release in saved)
     place = {"cluster": "east", "context": "east", "taken": "2027-03-01T00:00:00Z"}
     backup = Backup(network="trade", organization="maker", objects=(), volumes=volumes, **place)
-    assert (sentence in describe_gaps(network, backup)) == is_named
+    assert (sentence in describe_unsaved_data(network, backup)) == is_named
 
 
 @pytest.mark.parametrize(

@@ -30,7 +30,7 @@ _NEVER_SECRETS = {
     "broken_routes.py": "a Host",
     "services_and_gateways.py": "routes",
     "quoted_message.py": "a workload",
-    "decide_volumes.py": "a workload",
+    "restarting_tools.py": "a workload",
     "handoffs.py": "jq selects the public keys",
 }
 #: their scripts capture a Secret in a shell variable

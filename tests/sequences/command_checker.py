@@ -221,7 +221,7 @@ class CommandChecker:
         if consent.verb in {"deploy", "close"} and "platform" in consent.preset:
             for fact in ledger_values.list_unnamed_differences(self._world, consent.preset, output):
                 yield ledger_values.LAW, fact
-        if consent.verb == "backup" and "--volumes" in consent.command:
+        if consent.verb == "backup" and re.search("--volumes (copy|snapshot)", consent.command):
             yield from self._judge_volume_backup(consent, output)
         if consent.verb == "export" and not _LOSES_RULES.search(output):
             files = "".join(path.read_text(errors="replace") for path in EXPORTED.rglob("*") if path.is_file())

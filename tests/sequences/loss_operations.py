@@ -78,7 +78,7 @@ async def try_second_network(operator: Operator, chance: Random) -> bool:
 async def back_up_staging(operator: Operator, _: Random) -> bool:
     """Leave backups of another ledger with the same preset, before the network is founded."""
     await operator.run(f"bevel-tui deploy --preset {PRESET} --yes")
-    await operator.run(f"bevel-tui backup --preset {PRESET} --to {operator.public_key} -o {_STAGING}")
+    await operator.run(f"bevel-tui backup --preset {PRESET} --to {operator.public_key} -o {_STAGING} --volumes none")
     await operator.run(f"bevel-tui destroy --preset {PRESET} --yes --purge-data")
     return True
 

@@ -160,7 +160,7 @@ class Operator:
             self.write_preset(self.presets[-1], "the invalid edit is taken back")
         return result
 
-    async def back_up(self, options: str = "") -> Result:
+    async def back_up(self, options: str = "--volumes none") -> Result:
         """Back up all organizations, into a folder of its own each time."""
         folder = f"backup-{sum(map(len, self.backups.values()))}"
         result = await self.run(

@@ -110,7 +110,7 @@ async def test_the_option_as_holds_for_one_command(operator: Operator) -> None:
     assert list_names(operator, "east", "StatefulSet", "beta-bes")
     assert "managed: false" not in await assert_succeeds(operator, "bevel-tui presets show")
 
-    key = f"--to {operator.public_key}"
+    key = f"--to {operator.public_key} --volumes none"
     await assert_succeeds(operator, f"bevel-tui backup {name} {key} --folder both")
     assert len(list(Path("both").iterdir())) == 2
     assert "does not include alpha" in await assert_succeeds(

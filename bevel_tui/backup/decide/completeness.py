@@ -3,33 +3,25 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection
 
 from bevel_tui.backup.backup_file import Backup
 from bevel_tui.backup.decide.backup_source import read_saved_records
-from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.network.changes.permanent_facts import resolve_network
 from bevel_tui.network.context_option import has_edits
-from bevel_tui.network.ledger.services import list_private_stores
+from bevel_tui.network.ledger.services import list_releases
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
+from bevel_tui.plan.decide.volumes.irreplaceable_data import list_only_copies
 from bevel_tui.plan.observed.irreplaceable_objects import list_produced_objects
 from bevel_tui.plan.observed.key_evidence import collect_key_evidence, list_products
 from bevel_tui.plan.observed.stored_records import find_applied_network, read_facts
-from bevel_tui.platforms.registry import platform
+from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.network_record import founding_name
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
+from bevel_tui.records.steps import ObjectRef, Step
 from bevel_tui.text.enumerations import join_names
-
-
-@dataclass(frozen=True, slots=True)
-class VolumeContent:
-    """A description of data that exists only in the volumes of `release`."""
-
-    release: str
-    content: str
 
 
 def plan_steps(network: Network, organization: str) -> tuple[Step, ...]:
@@ -88,41 +80,23 @@ def _resolve_as_recorded(network: Network, backup: Backup) -> Network:
     return network
 
 
-def unsaved_volumes(network: Network, backup: Backup) -> tuple[VolumeContent, ...]:
-    """Return the volumes that are missing from the backup and whose data has no copy in another organization or
-    cluster.
-    """
+def describe_unsaved_data(network: Network, backup: Backup) -> list[str]:
+    """Return a warning for each kind of data that a restored organization can get from no backup and no other cluster."""
     saved = {volume.release for volume in backup.volumes}
-    is_ledger_unsaved = not saved and _is_ledger_in_one_cluster(network)
-    steps = [step for step in plan_steps(network, backup.organization) if isinstance(step, ReleaseStep)]
-    return tuple(
-        VolumeContent(step.release, content)
-        for step in steps
-        if step.release not in saved
-        for content in _list_unique_contents(network, step, is_ledger_unsaved=is_ledger_unsaved)
-    )
-
-
-def _list_unique_contents(network: Network, step: ReleaseStep, *, is_ledger_unsaved: bool) -> Iterator[str]:
-    workloads = [item.ref.name for item in step.expects if item.ref.kind in {"StatefulSet", "Deployment"}]
-    for part, content in platform(network.platform.type).only_in_volumes.get(step.chart, {}).items():
-        if any(part in name for name in workloads):
-            yield content
-    if workloads and is_ledger_unsaved:
-        yield f"the ledger, which exists only on nodes in cluster {step.cluster}"
-
-
-def _is_ledger_in_one_cluster(network: Network) -> bool:
-    """Return whether all nodes hold the same ledger and run in one cluster, so that every copy could be lost at once."""
-    contents = platform(network.platform.type).only_in_volumes.values()
-    has_own_data = any("" in parts for parts in contents)  # these volumes are always listed anyway
-    if has_own_data or any(network.platform.list_external_nodes()):
-        return False
-    return len({organization.cluster for organization in network.organizations}) == 1
+    steps = plan_steps(network, backup.organization)
+    warnings = []
+    for copy in list_only_copies(network, steps, seen=list_releases(network)):
+        own = [node for node in copy.nodes if node.organization == backup.organization]
+        if own and len(own) == len(copy.nodes) and saved.isdisjoint(node.release for node in own):
+            names = join_names(own, "or", most=4)
+            warnings.append(
+                f"Unless the cluster or another backup has the volumes of {names}, {copy.data.title} cannot be recovered."
+            )
+    return warnings
 
 
 def describe_gaps(network: Network, *backups: Backup) -> tuple[str, ...]:
-    """Return warnings about data that is not in the backups and may not exist anywhere else, each of them once."""
+    """Return warnings about what the backups do not contain, apart from volumes, each of them once."""
     gaps = []
     for backup in backups:
         if read_saved_records(backup).successor is not None:
@@ -133,9 +107,6 @@ def describe_gaps(network: Network, *backups: Backup) -> tuple[str, ...]:
     without_vault = [backup.organization for backup in backups if network.vault is not None and not backup.vault]
     if without_vault:
         gaps.append(_describe_gap(without_vault, "the secrets in HashiCorp Vault"))
-    gaps += _describe_unsaved_volumes(network, backups)
-    for backup in backups:
-        gaps += _describe_unsaved_collections(network, backup)
     return tuple(gaps)
 
 
@@ -145,32 +116,20 @@ def _describe_gap(organizations: Collection[str], content: str) -> str:
     return f"The backups of {join_names(organizations, most=3)} do not contain {content}."
 
 
-def _describe_unsaved_volumes(network: Network, backups: Iterable[Backup]) -> Iterator[str]:
-    organizations: dict[str, None] = {}
-    releases_by_content: dict[str, dict[str, None]] = {}
-    for backup in backups:
-        for volume in unsaved_volumes(network, backup):
-            organizations[backup.organization] = None
-            releases_by_content.setdefault(volume.content, {})[volume.release] = None
-    if len(organizations) > 1:  # a release's name, such as peer0, is only unique within its organization
-        yield _describe_gap(organizations, f"the data that is stored only on volumes: {'; '.join(releases_by_content)}")
-    elif organizations:
-        parts = "; ".join(f"{content} ({', '.join(releases)})" for content, releases in releases_by_content.items())
-        yield _describe_gap(organizations, f"the data that is stored only on these volumes: {parts}")
-
-
-def _describe_unsaved_collections(network: Network, backup: Backup) -> Iterator[str]:
-    """Yield a warning for each collection that only this organization stores, if none of its holders was saved."""
-    saved = {volume.release for volume in backup.volumes}
-    for store in list_private_stores(network):
-        is_unsaved = all(
-            node.organization == backup.organization and node.release not in saved for node in store.holders
+def list_missing_keys(network: Network, backup: Backup) -> list[Effect]:
+    """Return an effect for the gate for each of the `missing_objects`."""
+    missing = missing_objects(network, backup)
+    return [
+        Effect(
+            action="back-up",
+            code="keys-missing",
+            subject=f"{ref.kind} {ref.namespace}/{ref.name}",
+            cluster=backup.cluster,
+            organization=backup.organization,
+            words={"count": str(len(missing))},
         )
-        if is_unsaved and store.only_cluster and not store.is_divided:
-            yield (
-                f"The backup of {backup.organization} does not contain {store.title}, which no peer other than "
-                f"{join_names(store.holders)} stores."
-            )
+        for ref in missing
+    ]
 
 
 def describe_missing_objects(missing: tuple[ObjectRef, ...]) -> tuple[str, ...]:

@@ -10,7 +10,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.backup.backup_file import Backup, SavedVolume
-from bevel_tui.backup.decide.completeness import unsaved_volumes
+from bevel_tui.backup.decide.completeness import describe_unsaved_data
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.recovery.second_ledger import OLDER_VOLUME
 from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command, next_command
@@ -88,9 +88,10 @@ def build_damage_error(
     details.append("All other volumes were restored.")
     releases = {volume.release for volume in omitted if not _is_state_database(volume)}
     unaffected = tuple(volume for volume in backup.volumes if volume.release not in releases)
-    for unsaved in unsaved_volumes(network, replace(backup, volumes=unaffected)):
-        if unsaved.release in releases:
-            details.append(f"With an empty volume, {unsaved.release} loses {unsaved.content}.")
+    known_gaps = describe_unsaved_data(network, backup)
+    details += [
+        gap for gap in describe_unsaved_data(network, replace(backup, volumes=unaffected)) if gap not in known_gaps
+    ]
     restore = next_command(f"restore OTHER-FILE --key KEY-FILE --context {quoted(context)}{kubeconfig_option}").spell()
     if releases:
         remedy = (

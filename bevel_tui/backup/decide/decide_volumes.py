@@ -12,17 +12,17 @@ from functools import partial
 from typing import Literal
 
 from bevel_tui.backup.backup_file import SavedVolume
+from bevel_tui.backup.decide.restarting_tools import describe_how_to_pause, find_restarting_tool
 from bevel_tui.backup.decide.volume_nodes import WORKLOAD_KINDS, OrganizationLocation, VolumeNode, list_volume_nodes
 from bevel_tui.deferred_dataclass import dataclass
-from bevel_tui.kubernetes_objects.argocd import get_argocd_application
 from bevel_tui.kubernetes_objects.workload_pods import refuse_orphans
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.operations.object_parts import select_fields
+from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.volumes.pull_secrets import list_missing_pull_secrets
 from bevel_tui.plan.observed import data_origins, volume_marks
 from bevel_tui.plan.observed.data_origins import DataOrigin
-from bevel_tui.plan.observed.installed_values import FLUX_NAME
 from bevel_tui.plan.observed.observed_state import (
     Forbidden,
     ObservedState,
@@ -35,12 +35,12 @@ from bevel_tui.plan.observed.rbac import MissingPermissions, Permission, describ
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.commands import kubectl
+from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import PEER_STATE, UNFINISHED
 from bevel_tui.records.objects import KubeObject, MutableObject, Workload
-from bevel_tui.records.remedy import advise
+from bevel_tui.records.remedy import Remedy, advise
 from bevel_tui.records.steps import ObjectRef, SecretStep, Step
-from bevel_tui.text.shell import quoted
 
 #: ``snapshot`` falls back to copying files if the storage driver does not support snapshots
 Method = Literal["copy", "snapshot"]
@@ -57,8 +57,6 @@ _PERMISSIONS = {
     ("", "persistentvolumeclaims"): ("get",),
     ("apps", "statefulsets"): ("patch", "watch"),
 }
-#: the label that holds the namespace of an object's HelmRelease
-_FLUX_NAMESPACE = "helm.toolkit.fluxcd.io/namespace"
 
 
 @dataclass(frozen=True, slots=True)
@@ -104,23 +102,31 @@ class VolumeProposal:
 
 
 def decide_volumes(
-    proposal: Proposal, organizations: Collection[str], method: Method, releases: Collection[str]
+    proposal: Proposal,
+    organizations: Collection[str],
+    method: Method,
+    releases: Collection[str],
+    *,
+    may_stop: bool = True,
 ) -> VolumeProposal:
-    """Plan the volume backup for these organizations, limited to `releases` if any are given.
+    """Plan the volume backup for these organizations, limited to `releases` (names or step IDs) if any are given.
 
-    Raises BevelError for problems that affect all organizations.
+    Without `may_stop`, running nodes are left out. Raises BevelError for problems that affect all organizations.
     """
     own = proposal.own_organizations
-    nodes = collect_each(partial(_find_nodes, proposal), own)
+    nodes = collect_each(partial(find_nodes, proposal), own)
     available = {node.release for node in nodes}
-    unknown = sorted(set(releases) - available)
+    unknown = sorted(set(releases) - available - {node.id for node in nodes})
     if unknown:
         message = f"None of your organizations has volumes in release {', '.join(unknown)}."
         raise BevelError(Code.USAGE, message, remedy=f"Specify one of: {', '.join(sorted(available))}")
 
     def decide_organization(organization: Organization) -> OrganizationVolumes:
         own_nodes = [node for node in nodes if node.organization == organization.name]
-        requested = [node for node in own_nodes if not releases or node.release in releases]
+        requested = [node for node in own_nodes if not releases or node.release in releases or node.id in releases]
+        requested = [node for node in requested if may_stop or node.is_stopped]
+        if releases and not requested:
+            return OrganizationVolumes()
         try:
             volumes = _plan_organization(proposal, organization, requested, method)
         except BevelError as error:
@@ -135,7 +141,8 @@ def decide_volumes(
     return VolumeProposal(proposal.network, proposal.plan.steps, tuple(nodes), by_name)
 
 
-def _find_nodes(proposal: Proposal, organization: Organization) -> list[VolumeNode]:
+def find_nodes(proposal: Proposal, organization: Organization) -> list[VolumeNode]:
+    """Return the organization's nodes that have volumes, or should have."""
     cluster = organization.cluster
     namespace = namespace_of(proposal.network, organization)
     live = collect_each(lambda kind: proposal.running.list(cluster, "apps/v1", kind, namespace), WORKLOAD_KINDS)
@@ -164,6 +171,7 @@ def _plan_organization(
     require_volume_permissions(running, organization.cluster, namespace, method)
     workloads = [workload for node in nodes for workload in node.replicas]
     refuse_orphans(organization.cluster, running.list_orphans(organization.cluster, workloads))
+    loss_gate.enforce(loss_gate.evaluate(collect_each(partial(_list_restarts, running), nodes)))
     usable: list[tuple[VolumeNode, dict[str, KubeObject]]] = []
     problems: list[str] = []
     for node, claims in pair_each(partial(_read_claims, running), nodes):
@@ -180,15 +188,29 @@ def _plan_organization(
         total = sum(len(node.claims) for node in nodes)
         context = running.clusters[organization.cluster].context
         command = kubectl(namespace, "get pvc").for_context(context)
-        incomplete = BevelError(
-            Code.STEP_FAILED,
-            f"The backup of {organization.name} is incomplete: {len(problems)} of its {total} volumes cannot be saved.",
-            details=tuple(problems),
-            remedy=advise(
-                "Keep the earlier backups, which may contain these volumes. To inspect the claims, run: ", command
-            ),
+        remedy = advise(
+            "Keep the earlier backups, which may contain these volumes. To inspect the claims, run: ", command
         )
+        incomplete = report_unsaved_claims(organization.name, problems, total, remedy)
     return OrganizationVolumes(copies, incomplete=incomplete, pull_secrets=tuple(pull_secrets))
+
+
+def report_unsaved_claims(organization: str, problems: Sequence[str], total: int, remedy: Remedy) -> BevelError | None:
+    """Return the gate's error for requested volumes that cannot be saved. `problems` has a sentence for each."""
+    words = {"count": str(len(problems)), "total": str(total)}
+    gap = Effect(action="back-up", code="volumes-unsaveable", organization=organization, words=words, remedy=remedy)
+    return loss_gate.make_error(loss_gate.evaluate(replace(gap, subject=problem) for problem in problems))
+
+
+def _list_restarts(running: ObservedState, node: VolumeNode) -> list[Effect]:
+    tool = "" if node.is_stopped else find_restarting_tool(running, node)
+    if not tool:
+        return []
+    remedy = advise(describe_how_to_pause(node, running.clusters[node.cluster].context))
+    subject = f"{tool} would start {node.release} again"
+    return [
+        Effect(action="back-up", code="node-restarted", subject=subject, organization=node.organization, remedy=remedy)
+    ]
 
 
 def _read_claims(running: ObservedState, node: VolumeNode) -> dict[str, KubeObject]:
@@ -316,22 +338,3 @@ def _describe_volume(running: ObservedState, node: VolumeNode, claim: KubeObject
 def _select_metadata(obj: KubeObject) -> MutableObject:
     annotations = {key: text for key, text in obj.annotations.items() if key.startswith(_KEPT_ANNOTATIONS)}
     return select_fields({**obj.meta, "annotations": annotations}, "name", "namespace", "labels", "annotations")
-
-
-def describe_how_to_pause(node: VolumeNode, context: str) -> str:
-    """Return instructions for pausing the controller that manages the node.
-
-    Unless they are paused, Argo CD and Flux restart a stopped node within seconds.
-    """
-    workload = node.workloads[0]
-    labels = workload.labels
-    application = get_argocd_application(workload)
-    if application:
-        command = f"argocd app set {quoted(application)} --sync-policy none"
-        return f"Disable automated sync for the Application, and re-enable it after the backup: {command}"
-    if FLUX_NAME in labels:
-        target = f"{labels[FLUX_NAME]} -n {labels.get(_FLUX_NAMESPACE, node.namespace)} --context {context}"
-        return f"Suspend the HelmRelease, and resume it after the backup: flux suspend helmrelease {target}"
-    show = kubectl(node.namespace, f"get {workload.kind.lower()} {workload.name} --show-managed-fields -o yaml")
-    command = show.for_context(context).spell()
-    return f"Pause the controller that sets the number of replicas. To find its name, run: {command}"

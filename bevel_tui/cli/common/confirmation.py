@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import sys
+from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from bevel_tui.cli.common.options import get_left_alone
@@ -39,6 +40,13 @@ def confirm(question: str, *, yes: bool, details: tuple[str, ...] = (), remedy: 
         print_text(f"note: {line}", err=True)
     if not _ask(question):
         raise BevelError(Code.INTERRUPTED, "Cancelled. Nothing was changed.", remedy="")
+
+
+def ask(question: str, lines: Sequence[str]) -> bool:
+    """Print `lines`, and return the answer to a question that the command can go on without. It needs `can_prompt`."""
+    for line in lines:
+        print_text(line, err=True)
+    return _ask(question)
 
 
 def _ask(question: str) -> bool:

@@ -351,6 +351,11 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
     _accept_network(ctx, deployed)
 
 
+def _is_backup_without_stops(ctx: click.Context) -> bool:
+    volumes = ctx.params["volumes"]
+    return volumes == "none" or (volumes is None and not (sys.stdin.isatty() and sys.stderr.isatty()))
+
+
 def _accept_network(ctx: click.Context, deployed: DeployedNetwork) -> None:
     """Store the network for `load_network`, and tell the user what was found. Raises BevelError."""
     from bevel_tui.cli.common.deployed_network import describe_unfinished, require_complete_records
@@ -359,8 +364,8 @@ def _accept_network(ctx: click.Context, deployed: DeployedNetwork) -> None:
         raise click.UsageError("--domain requires a preset file.")
     found = deployed.found
     has_operator = bool(_get_option_values(_OWN) or get_namespace_options())
-    if ctx.info_name == "backup" and ctx.params["volumes"] == "none" and found.has_several_operators():
-        # This backup is read-only, so it can cover every organization deployed to the reachable clusters.
+    if ctx.info_name == "backup" and _is_backup_without_stops(ctx) and found.has_several_operators():
+        # This backup stops no node, so it can cover every organization deployed to the reachable clusters.
         deployed = deployed.with_all_operated()
         has_operator = True
     ctx.meta[_FOUND] = deployed

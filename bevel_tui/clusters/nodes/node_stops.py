@@ -168,6 +168,25 @@ class NodeStops:
         states = select_states(await self._reader.judge_nodes(nodes, [service]), service)
         return {node for node in nodes if states[node] == "down"}
 
+    async def read_states(self, nodes: Sequence[LedgerNode]) -> dict[LedgerNode, State]:
+        """Return the state of each node that can be queried, or that is a voter to which a working node is connected."""
+        consensus = self._list_consensus_services()
+        health = await self._judge_nodes([*nodes, *_list_nodes(consensus)])
+        states = self._select_states(health, Service("access", "", NodeQuorum(1, tuple(nodes))))
+        candidates = list(filter(self._voters.may_vote, self._nodes.values()))
+        lists = await self._voters.read_lists() if any(not node.managed for node in candidates) else {}
+        by_node: dict[LedgerNode, list[State]] = {}
+        for service in (one for one in self._services if one.kind != "access" and not one.contract):
+            judged = self._select_states(health, service)
+            if service.kind == "consensus" and service.channel in lists:
+                _, learned = ledger_quorum.apply_voter_list(service, lists[service.channel], candidates, judged)
+                judged = ledger_quorum.merge_states(judged, learned)
+            for node in judged.keys() & set(service.quorum.list_nodes()):
+                by_node.setdefault(node, []).append(judged[node])
+        for node, own in by_node.items():  # a node only works if it does so on all of its channels
+            states[node] = next((state for state in own if state != "working"), "working")
+        return states
+
     async def plan_lanes(
         self, nodes: Sequence[LedgerNode], *, unjoined_first: bool = True
     ) -> tuple[list[list[LedgerNode]], set[LedgerNode]]:

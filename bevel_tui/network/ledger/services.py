@@ -14,7 +14,7 @@ from bevel_tui.records.network import Network
 
 def list_ledger_nodes(network: Network) -> tuple[LedgerNode, ...]:
     """Return the nodes that any service depends on, including other operators' nodes, in installation order."""
-    candidates = _list_releases(network)
+    candidates = list_releases(network)
     needed = {node for service in list_services(network, candidates) for node in service.quorum.list_nodes()}
     return tuple(node for node in candidates if node in needed)
 
@@ -24,7 +24,7 @@ def list_services(network: Network, nodes: Sequence[LedgerNode] | None = None) -
 
     A service that would not work even with all nodes running does not exist yet, so it is omitted.
     """
-    nodes = _list_releases(network) if nodes is None else nodes
+    nodes = list_releases(network) if nodes is None else nodes
     all_nodes = frozenset(nodes)
     services = platform(network.platform.type).list_services(network, nodes)
     return tuple(service for service in services if service.quorum.parts and service.quorum.is_met(all_nodes))
@@ -32,11 +32,12 @@ def list_services(network: Network, nodes: Sequence[LedgerNode] | None = None) -
 
 def list_private_stores(network: Network) -> tuple[PrivateStore, ...]:
     """Return the data that only some of a valid network's nodes store."""
-    stores = platform(network.platform.type).list_private_stores(network, _list_releases(network))
+    stores = platform(network.platform.type).list_private_stores(network, list_releases(network))
     return tuple(store for store in stores if store.holders)
 
 
-def _list_releases(network: Network) -> list[LedgerNode]:
+def list_releases(network: Network) -> list[LedgerNode]:
+    """Return all releases with long-running pods, including those that no service depends on, such as CAs."""
     return [
         LedgerNode(owner.name, owner.cluster, namespace_of(network, owner), release.name, release.role, owner.managed)
         for owner, release in names_and_ports.nodes(network)

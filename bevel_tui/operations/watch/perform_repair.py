@@ -31,6 +31,7 @@ from bevel_tui.operations.deploy.install.outdated_pods import find_stuck_pods
 from bevel_tui.operations.watch.decide_repair import RepairProposal, RevisionObjects, decide_repair, find_network
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.recovery.second_ledger import needs_deployment
+from bevel_tui.plan.decide.volumes.empty_starts import has_lost_data
 from bevel_tui.plan.observed.ledger_members import LedgerMembers
 from bevel_tui.plan.observed.observed_state import Forbidden
 from bevel_tui.plan.observed.questions import NewestBlocks
@@ -123,6 +124,11 @@ async def _refuse_second_ledger(proposal: Proposal, clusters: Mapping[str, Conne
         NewestBlocks: partial(read_newest_blocks, clusters),
         LedgerMembers: partial(read_ledger_members, clusters),
     }
+    if await apply_rule(partial(has_lost_data, node.id), proposal, clusters):
+        cause = f"{node} would start without data that only its lost volume had."
+        raise ProblemError(
+            Problem(cause, f"To see how to restore it, run: {bevel_tui_command(proposal.network.name).spell()}")
+        )
     if await apply_rule(partial(needs_deployment, node.id), proposal, clusters, readers):
         cause = f"{node} has an empty or older volume, so starting it now could start a second ledger."
         raise ProblemError(

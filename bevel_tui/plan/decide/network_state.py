@@ -15,6 +15,7 @@ from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
 from bevel_tui.plan.decide.gate.gate_table import Refusal
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.recovery import second_ledger
+from bevel_tui.plan.decide.volumes.empty_starts import list_empty_starts
 from bevel_tui.plan.observed import fingerprints, stored_records
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each, collect_each
 from bevel_tui.plan.observed.placement import Standing
@@ -54,7 +55,10 @@ def list_state_effects(proposal: PlannedProposal) -> list[Effect]:
     effects += collect_each(lambda organization: _list_uses(proposal, organization), own)
     if proposal.refusals or loss_gate.evaluate(effects, proposal.command.allowed):
         return effects  # a restore may also bring the volumes back
-    return effects + second_ledger.list_new_ledgers(proposal)
+    new_ledgers = second_ledger.list_new_ledgers(proposal)
+    # the rules against a second ledger have already asked about the blocks
+    losses = [loss for loss in list_empty_starts(proposal) if not (new_ledgers and loss.code == "blocks")]
+    return [*effects, *new_ledgers, *losses]
 
 
 def describe_as_checks(proposal: PlannedProposal) -> list[CheckResult]:

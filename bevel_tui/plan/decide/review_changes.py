@@ -33,6 +33,7 @@ from bevel_tui.plan.decide.removals.unknown_voters import list_unverified_remova
 from bevel_tui.plan.decide.removals.unrecorded_nodes import list_forgotten_nodes
 from bevel_tui.plan.decide.single_node_clusters import relax_budgets
 from bevel_tui.plan.decide.steps.stopped_peers import check_stopped_peers
+from bevel_tui.plan.decide.volumes.empty_starts import announce_empty_starts
 from bevel_tui.plan.decide.volumes.root_owned_volumes import warn_about_root_owned_volumes
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.removal_order import removal_order
@@ -58,6 +59,7 @@ def review_deployment(proposal: PlannedProposal) -> ReviewedProposal:
     proposal = proposal.add_effects(warn_about_dropped_nodes(proposal, present))
     proposal = proposal.add_effects(warn_about_critical_clusters(proposal))
     proposal = proposal.add_effects(check_stopped_peers(proposal))
+    proposal = proposal.add_effects(announce_empty_starts(proposal))
     proposal = review_departures(proposal, present)
     comparisons = list_additions_to_forks(proposal)
     proposal = proposal.add_effects([effect for effect in comparisons if effect.action != "add-node"])

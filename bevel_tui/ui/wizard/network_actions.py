@@ -6,12 +6,13 @@ preset file is needed because the preset is stored in the clusters.
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import aclosing, suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Literal
+from typing import TYPE_CHECKING
 
 from bevel_tui import api
 from bevel_tui.api.inventory import read_deployed
@@ -33,10 +34,12 @@ from bevel_tui.ui.widgets.choice import ChoiceList
 from bevel_tui.ui.widgets.dialog import (
     CLOSE,
     NOT_NOW,
+    Dialog,
     DialogButton,
     DialogQuestion,
     QuestionDialog,
     ask_consent,
+    make_no_button,
     make_yes_button,
     require,
     show_choice_dialog,
@@ -54,6 +57,7 @@ if TYPE_CHECKING:
     from textual.app import App
 
     from bevel_tui.backup.backup_file import Backup
+    from bevel_tui.backup.decide.volume_requests import Volumes
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.model import Network
     from bevel_tui.records.renewal import Renewal
@@ -252,13 +256,21 @@ class NetworkActions:
         show_choice_dialog(
             self._app,
             "Include the volumes?",
-            f"A node can resync the ledger from other nodes, but some data, such as a CA's users, exists only on the volumes in {self._describe_clusters()}.",
+            f"A recovery needs the volumes in {self._describe_clusters()} that hold the only copy of some data.",
+            DialogButton("r", "Copy those that a recovery needs; ask before a pause", partial(start, "needed")),
             DialogButton("w", "Without volumes; the nodes keep running", partial(start, "none")),
-            DialogButton("c", "Copy the volumes; each node stops for the copy", partial(start, "copy"), danger=True),
+            DialogButton("c", "Copy all volumes; each node stops for the copy", partial(start, "copy"), danger=True),
             DialogButton("s", "Take VolumeSnapshots; each node stops briefly", partial(start, "snapshot"), danger=True),
         )
 
-    def _start_backup(self, folder: Path, key: str, volumes: Literal["none", "copy", "snapshot"]) -> None:
+    async def _ask_to_pause(self, notes: Sequence[str]) -> bool:
+        answer: asyncio.Future[DialogButton | None] = asyncio.get_running_loop().create_future()
+        accept = make_yes_button("Save the volumes", lambda: None)
+        dialog = Dialog("Pause writes?", "\n".join(notes), (accept, make_no_button("Save only the keys")))
+        self._app.push_screen(dialog, answer.set_result)
+        return await answer == accept
+
+    def _start_backup(self, folder: Path, key: str, volumes: Volumes) -> None:
         async def work(task: TaskScreen) -> str:
             options = backup_folder.BackupOptions(
                 recipients=keys, folder=folder, volumes=volumes, kubeconfig=self._setup.kubeconfig
@@ -266,7 +278,7 @@ class NetworkActions:
             if key_file is not None:
                 task.tell(f"Created private key {key_file}")
             recorded = await backup_folder.write_backups(
-                self._network, options, task.cancel, tell=task.tell, warn=task.warn
+                self._network, options, task.cancel, tell=task.tell, warn=task.warn, ask=self._ask_to_pause
             )
             if self._on_backup is not None:
                 self._on_backup(recorded)

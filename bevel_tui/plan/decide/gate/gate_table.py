@@ -72,6 +72,7 @@ class GateRule:
     outcome: Literal["refuse", "keep", "share"] = "refuse"
     remedies: tuple[GateRemedy, ...] = ()
     message: str = "This change needs your consent."
+    conclusion: str = "Nothing was changed."
     code: Code = Code.DESTRUCTIVE
     #: the change is an ordinary one that only needs to be confirmed, which the shared remedy ``consent`` indicates
     asks_consent: bool = False
@@ -123,7 +124,7 @@ class Refusal:
     @property
     def advice(self) -> Remedy:
         """All remedies, joined into one."""
-        separator = "\n" if self.effect.action == "begin-ledger" else " "  # its remedies end with commands
+        separator = "\n" if self.effect.action in {"begin-ledger", "start-empty"} else " "  # they end with commands
         return join_advice(separator, (remedy.advice for remedy in self.list_remedies()))
 
     def list_remedies(self, permissions: Iterable[str] = ()) -> list[GateRemedy]:

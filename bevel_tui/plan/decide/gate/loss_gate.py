@@ -77,7 +77,7 @@ def make_error(refusals: Iterable[Refusal]) -> BevelError | None:
     if len(reasons) > _MAX_REASONS:
         reasons[_MAX_REASONS:] = [f"and {len(reasons) - _MAX_REASONS} more"]
     first = refused[0]
-    message = f"{first.fill(first.row.message)} Nothing was changed."
+    message = f"{first.fill(first.row.message)} {first.row.conclusion}".strip()
     error_type = ConsentNeededError if all(refusal.row.asks_consent for refusal in refused) else BevelError
     return error_type(first.row.code, message, details=tuple(reasons), remedy=_join_remedies(refused, permissions))
 

@@ -253,6 +253,14 @@ def _advise_on_holders(proposal: PlannedProposal, verdict: StartVerdict) -> Reme
     return join_advice("\n", advice)
 
 
+def advise_replacement(proposal: PlannedProposal, step: ReleaseStep) -> Remedy:
+    """Return the commands that make room for a restore of a node's volumes, or nothing if it has no claims."""
+    if not proposal.running.claims_of(step):
+        return Remedy()
+    heading = f"\nA restore never overwrites a claim, so first save and delete those of {step.release}:"
+    return heading + _advise_saving(proposal, step) + _advise_deletion(proposal, step)
+
+
 def _is_unread_backup(copy: LedgerCopy) -> bool:
     return copy.is_returning and copy.volume == "restored" and copy.block is None
 
