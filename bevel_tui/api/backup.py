@@ -143,10 +143,13 @@ async def save_network_volumes(
     If an organization's volumes cannot be saved, `on_failure` is called with its name and the error. Its backup is then
     returned without volumes, or with the remaining volumes if only some claims are missing. If there is no
     `on_failure`, or if an error affects all organizations, BevelError is raised and no files are left behind.
+
+    A peer with the wrong state is saved too. `tell` gets a warning about it, and `on_failure` BevelError(data-damaged).
     """
+    from bevel_tui.backup.decide.damaged_volumes import find_state_error
     from bevel_tui.backup.save_volumes import save
 
-    return await save(
+    saved = await save(
         network,
         backups,
         recipients,
@@ -157,6 +160,11 @@ async def save_network_volumes(
         tell=tell,
         on_failure=on_failure,
     )
+    for backup in saved:
+        state_error = find_state_error([backup])
+        if state_error and on_failure:
+            on_failure(backup.organization, state_error)
+    return saved
 
 
 def publish_volumes(backup: Backup, folder: Path) -> None:

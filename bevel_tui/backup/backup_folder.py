@@ -96,6 +96,7 @@ async def write_backups(
     organization, a volume or a key, everything else is written first.
     """
     from bevel_tui.backup.decide.completeness import describe_gaps
+    from bevel_tui.backup.decide.damaged_volumes import find_state_error
     from bevel_tui.backup.read_needs import read_needed_volumes
     from bevel_tui.backup.take_backups import take_backups
 
@@ -121,6 +122,7 @@ async def write_backups(
     missing = needed.list_missing(backups)
     failures += _report_missing_volumes(needed, missing, options, warn)
     lacking = {node.organization for copy in missing for node in copy.chosen}
+    lacking |= {backup.organization for backup in backups if find_state_error([backup])}
     sufficient = [backup for backup in backups if backup.organization not in lacking]
     recorded = await _record_backups(network, sufficient, options.kubeconfig, warn)
     others = [organization.name for organization in network.organizations if not organization.managed]
@@ -131,6 +133,9 @@ async def write_backups(
     if failures:
         raise _combine_failures(*failures)
     tell(_describe_success(backups))
+    state_error = find_state_error(backups)
+    if state_error:
+        raise state_error
     return recorded
 
 

@@ -28,7 +28,7 @@ from bevel_tui.backup.decide.decide_volumes import (
 )
 from bevel_tui.backup.decide.restarting_tools import describe_how_to_pause
 from bevel_tui.backup.decide.volume_nodes import VolumeNode
-from bevel_tui.backup.mark_states import mark_states
+from bevel_tui.backup.mark_states import add_late_mark, mark_states
 from bevel_tui.backup.volume_encryption import encrypt
 from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
@@ -421,6 +421,8 @@ async def _save_node(
             settings.tell(f"{name}: skipping its volumes, because the ledger needs the node")
             result.skipped |= dict.fromkeys(copy.volumes, refusal)
             return
+        if ledger_node.role == "peer":
+            copy = await add_late_mark(copy, settings.clusters[node.cluster].client)
     may_rejoin = ledger_node is None or not stops.was_idle(ledger_node)
     try:
         await _stop_for_work(settings, copy, name, partial(_save_claims, settings, copy, result), may_rejoin=may_rejoin)

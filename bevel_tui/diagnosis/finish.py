@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bevel_tui.diagnosis.refused_deployments import account_for_refusals
+from bevel_tui.diagnosis.remedies.keep_evidence import store_evidence_first
 from bevel_tui.masking.redaction import mask_text, may_contain_secret
 from bevel_tui.records.commands import CommandAccess
 from bevel_tui.records.findings import Finding, FindingDraft
@@ -16,6 +17,8 @@ def finish_finding(
 ) -> Finding:
     """Choose the best remedy, account for the refusals in `snapshot`, render the commands and mask secrets."""
     remedy = account_for_refusals(snapshot, draft, access.shared_kubeconfig) if snapshot and access else draft.advice
+    if snapshot and remedy.command:
+        remedy = replace(remedy, command=store_evidence_first(snapshot, draft.cluster, remedy.command))
     remedy = remedy.bind(access)
     facts = draft.facts
     has_secret = may_contain_secret(" ".join((draft.cause, remedy.text, facts.quotation, *draft.evidence)))

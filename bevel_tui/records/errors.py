@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from enum import IntEnum, StrEnum
 
-from bevel_tui.records.commands import ANY_PRESET, CHECK, DEPLOY, bevel_tui_command, retry_command
+from bevel_tui.records.commands import ANY_PRESET, CHECK, DEPLOY, DIAGNOSE, bevel_tui_command, retry_command
 from bevel_tui.records.invocation import RETRY_OPTIONS, get_invocation
 from bevel_tui.records.remedy import Remedy, advise, make_remedy
 
@@ -59,6 +59,8 @@ class Code(StrEnum):
     FIXED_FIELD = "fixed-field"
     NOT_ADMITTED = "not-admitted"
     STEP_FAILED = "step-failed"
+    DATA_DAMAGED = "data-damaged"
+    EVIDENCE_AT_RISK = "evidence-at-risk"
     BUILD_FAILED = "build-failed"
     CONTRACT_REFUSED = "contract-refused"
     LEDGER_UNREACHABLE = "ledger-unreachable"
@@ -99,6 +101,8 @@ EXIT: dict[Code, ExitCode] = {
     Code.FIXED_FIELD: ExitCode.FAILED,
     Code.NOT_ADMITTED: ExitCode.FAILED,
     Code.STEP_FAILED: ExitCode.FAILED,
+    Code.DATA_DAMAGED: ExitCode.FAILED,
+    Code.EVIDENCE_AT_RISK: ExitCode.FAILED,
     Code.BUILD_FAILED: ExitCode.FAILED,
     Code.CONTRACT_REFUSED: ExitCode.FAILED,
     Code.LEDGER_UNREACHABLE: ExitCode.UNREACHABLE,
@@ -149,6 +153,8 @@ ADVICE: dict[Code, str | Remedy] = {
     Code.NOT_ADMITTED: "Fix each of the listed problems, then run the same command again.",
     Code.FIXED_FIELD: "Restore the old value, or delete the object with --cascade=orphan and deploy again.",
     Code.STEP_FAILED: "Fix the problem shown, then run the same command again. Completed steps are skipped.",
+    Code.DATA_DAMAGED: advise("To see the damage and its repair, run `", DIAGNOSE, "`."),
+    Code.EVIDENCE_AT_RISK: "Make sure that you can read the peer's log and patch its claims, then run the same command again.",
     Code.BUILD_FAILED: "The clusters are unchanged. Fix the error in the build output, then run the same command again.",
     Code.CONTRACT_REFUSED: "The ledger's data is unchanged. Check the arguments, and whether the sender may call the function.",
     Code.LEDGER_UNREACHABLE: advise("To find out why the node is not responding, run `", CHECK, "`."),

@@ -41,8 +41,14 @@ RESTORED = "bevel-tui.dev/restored"
 PREPARED = "bevel-tui.dev/prepared"
 #: how the common name of a certificate that bevel-tui has generated for a route starts
 GENERATED_NAME_PREFIX = "bevel-tui "
-#: annotation on a Fabric peer's claims: ``wrong`` or ``differs``, compared with the state of other peers
+#: annotation on restored objects with their origins (see `plan.observed.data_origins`)
+RESTORED_FROM = "bevel-tui.dev/restored-from"
+#: annotation on the objects that hold an organization's data, with its network and fingerprint
+FINGERPRINT = "bevel-tui.dev/fingerprint"
+#: annotations on a node's claims with its known damage (see `network.ledger.damage_marks`)
 PEER_STATE = "bevel-tui.dev/peer-state"
+PEER_STATE_EVIDENCE = "bevel-tui.dev/peer-state-evidence"
+LOST_DATA = "bevel-tui.dev/lost-data"
 #: bevel-tui's own namespace in every cluster, which holds the inventory and the Lease
 HOME = network_record.HOME
 

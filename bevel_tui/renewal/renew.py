@@ -15,6 +15,7 @@ from functools import partial
 
 from bevel_tui.clusters.connect_clusters import close_connections, connect_responding
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.nodes.store_damage import store_damage
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.operation import NetworkOperation, StopSignal
 from bevel_tui.clusters.read_answers import start_observation
@@ -101,6 +102,7 @@ async def renew(
         async with operation.hold(partial(decide_renewal, scope=wanted), stop_signal) as proposal:
             restarting_ids = await _list_restarting_ids(proposal, clusters)
             unguarded_ids = await approve_restarts(proposal, clusters, restarting_ids, wanted.allowed, time.time())
+            await store_damage(proposal.network, proposal.steps, clusters, restarting_ids)
             for line in proposal.list_reports():
                 yield line
             async with aclosing(execute(proposal, clusters, stop_signal, wanted, unguarded_ids)) as reports:

@@ -6,8 +6,11 @@ from pathlib import Path
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.remedies.keep_evidence import store_evidence_first
 from bevel_tui.diagnosis.snapshot_file import from_tree, load, to_tree
 from bevel_tui.platforms.fabric.health.node_figures import read_page
+from bevel_tui.records.commands import kubectl
+from bevel_tui.records.labels import PEER_STATE
 
 CRASHED = Path(__file__).parent / "real/fabric-lost-database.json.gz"
 LONG_AGO = "2027-01-04T01:00:00Z"
@@ -80,3 +83,31 @@ def test_rebuilt_peer_is_not_reported(rebuild):
 def test_only_a_new_metadata_database_shows_a_new_state(database, has_new_state):
     (figures,) = read_page(HEIGHT + CREATED.format(database))
     assert figures.has_new_state == has_new_state
+
+
+def mark_claims(snapshot, kind):
+    tree = to_tree(snapshot)
+    for claim in (claim for cluster in tree["clusters"] for claim in cluster["objects"]["PersistentVolumeClaim"]):
+        if claim["metadata"]["namespace"] == "bank-net" and "peernode" in claim["metadata"]["name"]:
+            claim["metadata"]["annotations"] = {PEER_STATE: kind}
+    return from_tree(tree)
+
+
+@pytest.mark.parametrize("kind", ["lost", "wrong", "crashed"])
+def test_mark_replaces_the_log_of_the_former_pod(kind):
+    (finding,) = list_state_findings(mark_claims(restart_peer(is_new_pod=True), kind))
+    assert (finding.code, finding.severity) == ("LEDGER-STATE", "error")
+    assert "-n bank-net delete pvc" in finding.remedy and "bevel-tui damage" not in finding.remedy
+
+
+def test_restored_note_of_a_difference_is_no_mark():
+    assert not list_state_findings(mark_claims(restart_peer(is_new_pod=True), "differs"))
+
+
+def test_printed_commands_store_the_evidence_before_they_stop_the_peer():
+    snapshot = restart_peer()
+    (finding,) = list_state_findings(snapshot)
+    assert finding.remedy.index("bevel-tui damage") < finding.remedy.index("--replicas=0")
+    restart = kubectl("bank-net", "delete pod fabric-peernode-peer0-0")
+    assert [step.verb for step in store_evidence_first(snapshot, "north", restart).steps] == ["damage", "delete"]
+    assert store_evidence_first(mark_claims(snapshot, "lost"), "north", restart) == restart

@@ -11,6 +11,7 @@ from bevel_tui import api
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.network.load import parse
+from bevel_tui.operations.volumes.known_damage import store_known_damage
 from bevel_tui.platforms.fabric.queries.private_blocks import WAIT_VARIABLE
 from bevel_tui.sandbox.ledgers.common.log_formats import format_fabric_line
 from bevel_tui.sandbox.ledgers.fabric.blocks import PEER_PORT, running_nodes
@@ -63,6 +64,15 @@ class PrivateScene(DisasterTestbed):
 
     async def recover(self, **options):
         return await super().recover(timeout=1000.0, **options)
+
+    async def recover_with_loss(self):
+        events = await self.deploy(timeout=1000.0)
+        assert (events[-1].exit_code, events[-1].code) == (1, "data-damaged"), events[-1]
+        return events
+
+    async def list_reported_losses(self):
+        snapshot = await api.snapshot([self.network], kubeconfig=self.kubeconfig)
+        return [finding.cause for finding in diagnose(snapshot).findings if finding.code == "LEDGER-DATA"]
 
 
 def list_notices(events, *codes):
@@ -122,7 +132,7 @@ async def test_a_restored_peer_fetches_shared_data_from_behind_lost_data_and_nam
     await testbed.lose("east")
     await testbed.restore(*nightly["east"])
 
-    events = await testbed.recover()
+    events = await testbed.recover_with_loss()
 
     costs = "collection costs of chaincode bread on channel orders"
     assert list_notices(events, "private-data-at-stake")[0] == (
@@ -135,6 +145,9 @@ async def test_a_restored_peer_fetches_shared_data_from_behind_lost_data_and_nam
     peers = [testbed.find_peer("mill"), survivor]
     assert not [event for event in await testbed.recover() if event.type == "notice" and event.level == "warning"]
     assert [testbed.find_peer("mill"), testbed.find_peer("bakery")] == peers
+    assert await testbed.list_reported_losses() == list_notices(events, "private-data-lost")
+    await store_known_damage(testbed.network, testbed.kubeconfig, acknowledge=True)
+    assert not await testbed.list_reported_losses()
 
 
 @with_deployed_copy(str(PRESET))
@@ -151,7 +164,7 @@ async def test_the_next_deployment_finishes_an_interrupted_catch_up(deployed, tm
 
     assert (await testbed.deploy(when=stop_after_the_join, cancel=cancel))[-1].exit_code != 0
     assert testbed.read_wait() == "0s"
-    events = await testbed.recover()
+    events = await testbed.recover_with_loss()
 
     assert list_notices(events, "private-data-lost", "manual-change-stays") == [
         f"No peer has the private data of {lost} in the implicit collection of mill on channel orders. {REWRITE}"
@@ -189,7 +202,7 @@ async def test_the_presets_own_wait_is_kept_and_the_loss_is_still_named(deployed
     await testbed.lose_volume()
     peer = testbed.find_peer("mill")
 
-    events = await testbed.recover()
+    events = await testbed.recover_with_loss()
 
     assert len(list_notices(events, "private-data-lost")) == 1
     assert (testbed.read_wait(), testbed.find_peer("mill")) == ("1s", peer)

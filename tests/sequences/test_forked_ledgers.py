@@ -47,9 +47,12 @@ def list_commands(remedy):
     return [line.strip() for line in remedy.splitlines() if line.startswith("  ")]
 
 
-async def paste(operator, commands):
+async def paste(operator, commands, *, has_wrong_state=False):
     for command in commands:
-        await assert_succeeds(operator.run(f"{command} --yes" if command.startswith("bevel-tui") else command))
+        result = await operator.run(f"{command} --yes" if command.startswith("bevel-tui") else command)
+        is_marked_backup = has_wrong_state and " backup " in command
+        assert result.code == (1 if is_marked_backup else 0), result.output
+        assert " backup " not in command or "Backed up the keys and" in result.output
 
 
 def branch_off(world, node, first, last):
@@ -159,6 +162,9 @@ async def test_peer_with_the_wrong_state_is_marked_in_backups_and_rebuilt(operat
     drop_database(operator.world, channel)
     write_blocks(operator.world, 30)
     await operator.wait(60)
+    # Without the log of its crash, only the comparison proves that the peer is wrong.
+    await assert_succeeds(operator.run("kubectl --context east -n beta-net delete pod fabric-peernode-peer0-0"))
+    await operator.wait(120)
 
     finding = await find_fork(operator, "LEDGER-STATE")
     assert finding["cause"] == (
@@ -166,14 +172,16 @@ async def test_peer_with_the_wrong_state_is_marked_in_backups_and_rebuilt(operat
         f"{first}."
     )
     warning = "In this backup, beta/peer0 has the wrong state: most peers contradicted it."
-    output = unwrap(await back_up(operator, "running", "--release peer0"))
-    assert warning in output and output.count("In this backup") == 1
+    saved = await operator.run(
+        f"bevel-tui backup {PRESET} --to {operator.public_key} --volumes copy --release peer0 --folder running --yes"
+    )
+    assert saved.code == 1 and warning in unwrap(saved.output) and "alpha/peer0 has" not in unwrap(saved.output)
     needed = await operator.run(
         f"bevel-tui backup {PRESET} --to {operator.public_key} --volumes copy --release peer1 --yes"
     )
     assert "peer1: skipping its volumes, because the ledger needs the node" in unwrap(needed.output)
 
-    await paste(operator, list_commands(finding["remedy"]))
+    await paste(operator, list_commands(finding["remedy"]), has_wrong_state=True)
     assert "Not tested" not in unwrap(await assert_succeeds(operator.run(f"bevel-tui status {PRESET}")))
     assert "In this backup" not in unwrap(await back_up(operator, "repaired", "--release peer0"))
     for folder, key in (("running", "key.txt"), ("saved", next(Path().glob("beta-peer0-*.key")))):
@@ -189,8 +197,8 @@ async def test_peer_that_crashed_without_its_database_is_rebuilt_although_its_bl
     await operator.wait(900)
 
     finding = await find_fork(operator, "LEDGER-STATE")
-    assert finding["cause"].endswith("has lost a state database, which it found missing before its last restart.")
-    await paste(operator, list_commands(finding["remedy"]))
+    assert finding["cause"].endswith("has lost a state database, which it found missing before a restart.")
+    await paste(operator, list_commands(finding["remedy"]), has_wrong_state=True)
     await assert_succeeds(operator.run(f"bevel-tui status {PRESET}"))
 
 

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterator
 
-from bevel_tui.backup.backup_file import SavedVolume
 from bevel_tui.network.ledger.fatal_losses import describe_data_losses
 from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
 from bevel_tui.network.ledger.stop_rule import list_pauses, list_stoppable_nodes
@@ -12,20 +11,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.volumes.irreplaceable_data import CHAIN_VOTER_ROLES, list_irreplaceable_data
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.labels import PEER_STATE
-from bevel_tui.records.objects import KubeObject
 from bevel_tui.text.enumerations import join_names
-
-_STATE_WARNINGS = {
-    "wrong": (
-        "In this backup, {peer} has the wrong state: most peers contradicted it. Its blocks and private data are usable, "
-        "but a peer that is restored from it must be rebuilt. See docs/recovery.md#a-peer-with-the-wrong-state."
-    ),
-    "differs": (
-        "In this backup, the state of {peer} differs from that of another peer, and may be wrong. Keep the earlier "
-        "backups. See docs/recovery.md#a-peer-with-the-wrong-state."
-    ),
-}
 
 
 def list_simultaneous_stops(network: Network, stopping: Collection[str]) -> list[LedgerNode]:
@@ -92,13 +78,3 @@ def describe_losses(network: Network) -> Iterator[str]:
         yield f"Losing cluster {join_names(clusters)} would cost {since}, because it has all nodes."
     if len(clusters) > 1:
         yield from describe_data_losses(network)
-
-
-def describe_marked_states(organization: str, volumes: Iterable[SavedVolume]) -> list[str]:
-    """Return a warning for each peer whose saved state is known to differ from that of other peers."""
-    warnings = {}
-    for volume in volumes:
-        mark = KubeObject(volume.claim).annotations.get(PEER_STATE, "")
-        if mark in _STATE_WARNINGS:
-            warnings[volume.release] = _STATE_WARNINGS[mark].format(peer=f"{organization}/{volume.release}")
-    return list(warnings.values())

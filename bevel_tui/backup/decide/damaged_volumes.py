@@ -1,27 +1,70 @@
-"""Decide what a restore leaves out if some of a backup's archives are damaged, and tell the user how to go on.
+"""Say what to do about a backup's damaged volumes: archives that cannot be read, and peers with the wrong state.
 
-A volume that is left out gets no claim, so it counts as lost: another backup can supply it, or a deployment creates an
-empty one under its usual rules.
+A restore leaves out a damaged archive. Its volume gets no claim, so it counts as lost: another backup can supply it, or a
+deployment creates an empty one under its usual rules.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.backup.backup_file import Backup, SavedVolume
 from bevel_tui.backup.decide.completeness import describe_unsaved_data
+from bevel_tui.network.ledger.damage_marks import read_state_mark
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.recovery.second_ledger import OLDER_VOLUME
-from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command, next_command
+from bevel_tui.records.commands import ANY_PRESET, DIAGNOSE, bevel_tui_command, next_command
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.labels import RESTORED
+from bevel_tui.records.labels import PEER_STATE, RESTORED
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.remedy import advise
 from bevel_tui.text.shell import quoted
 
 #: A Fabric peer rebuilds an empty state database from its blocks, but does not start with one that is ahead of them.
 #: [fabric-peernode/templates/node-statefulset.yaml; fabric: core/ledger/kvledger/kv_ledger.go, recoverDBs]
 _STATE_DATABASE_PREFIX = "datadir-couchdb-"
+#: `PEER_STATE` in a backup: the state differs from another peer's, but there is no majority to say which is wrong
+DIFFERS = "differs"
+_WRONG_STATE = (
+    "In this backup, {damage}. Its blocks and private data are usable, but a peer that is restored from it must be rebuilt. "
+    "See docs/recovery.md#a-peer-with-the-wrong-state."
+)
+_DIFFERENT_STATE = (
+    "In this backup, the state of {peer} differs from that of another peer, and may be wrong. Keep the earlier backups. See "
+    "docs/recovery.md#a-peer-with-the-wrong-state."
+)
+
+
+def describe_marked_states(organization: str, volumes: Iterable[SavedVolume]) -> list[str]:
+    """Return a warning for each peer whose saved state is wrong, or differs from that of other peers."""
+    warnings = {}
+    for volume in volumes:
+        peer = f"{organization}/{volume.release}"
+        claim = KubeObject(volume.claim)
+        mark = read_state_mark([claim])
+        if mark:
+            warnings[peer] = _WRONG_STATE.format(damage=mark.describe(peer))
+        elif claim.annotations.get(PEER_STATE) == DIFFERS:
+            warnings[peer] = _DIFFERENT_STATE.format(peer=peer)
+    return list(warnings.values())
+
+
+def find_state_error(backups: Iterable[Backup]) -> BevelError | None:
+    """Return the error for backups that were written, but are not enough to recover a peer, or None if they are."""
+    warnings = [warning for one in backups for warning in describe_marked_states(one.organization, one.volumes)]
+    if not warnings:
+        return None
+    return BevelError(
+        Code.DATA_DAMAGED,
+        "The volumes were saved, but the state of a peer in them cannot be trusted.",
+        details=tuple(warnings),
+        remedy=advise(
+            "Keep the earlier backups. If you have saved the peer in order to rebuild it, continue with the next step. "
+            "Otherwise, get the steps from: ",
+            DIAGNOSE,
+        ),
+    )
 
 
 def select_omitted(

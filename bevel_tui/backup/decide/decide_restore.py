@@ -12,7 +12,6 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from bevel_tui.backup.backup_file import Backup
-from bevel_tui.backup.decide.backup_notes import describe_marked_states
 from bevel_tui.backup.decide.backup_source import (
     find_source,
     is_left_behind,
@@ -20,6 +19,7 @@ from bevel_tui.backup.decide.backup_source import (
     read_saved_records,
     read_saved_site,
 )
+from bevel_tui.backup.decide.damaged_volumes import describe_marked_states
 from bevel_tui.backup.decide.restore_conflicts import OrganizationIdentity, contradicts, identity_of
 from bevel_tui.backup.decide.stale_copies import list_stale_secrets
 from bevel_tui.deferred_dataclass import dataclass

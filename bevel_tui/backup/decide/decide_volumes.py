@@ -37,7 +37,7 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.labels import PEER_STATE, UNFINISHED
+from bevel_tui.records.labels import LOST_DATA, PEER_STATE, UNFINISHED
 from bevel_tui.records.objects import KubeObject, MutableObject, Workload
 from bevel_tui.records.remedy import Remedy, advise
 from bevel_tui.records.steps import ObjectRef, SecretStep, Step
@@ -48,7 +48,7 @@ SNAPSHOTS = "snapshot.storage.k8s.io"
 _CLASS = "storage.k8s.io/v1"
 _DEFAULT = "snapshot.storage.kubernetes.io/is-default-class"
 #: prefixes of the annotations that a restored claim needs; Helm's annotations let the release adopt the existing claim
-_KEPT_ANNOTATIONS = ("meta.helm.sh/", volume_marks.ANNOTATION, PEER_STATE)
+_KEPT_ANNOTATIONS = ("meta.helm.sh/", volume_marks.ANNOTATION, PEER_STATE, LOST_DATA)
 _PERMISSIONS = {
     ("batch", "jobs"): ("list", "create", "delete"),
     ("", "pods"): ("list", "watch"),

@@ -14,12 +14,11 @@ from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.moves.placement_rules import describe_outdated_source
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed.cluster_identities import MOVED_TO, format_successor
-from bevel_tui.plan.observed.data_origins import RESTORED_FROM
 from bevel_tui.plan.observed.irreplaceable_objects import select_irreplaceable
 from bevel_tui.plan.observed.placement import Standing
 from bevel_tui.records.commands import DEPLOY, next_command
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.labels import HOME, PART_OF, RESTORED
+from bevel_tui.records.labels import HOME, PART_OF, RESTORED, RESTORED_FROM
 from bevel_tui.records.network_record import CREATED
 from bevel_tui.records.objects import KubeObject, MutableObject
 from bevel_tui.records.remedy import advise

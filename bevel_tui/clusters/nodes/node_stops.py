@@ -16,6 +16,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.catch_up_watch import IDLE_POLL_SECONDS, CatchUpWatch
 from bevel_tui.clusters.nodes.ledger_voters import VoterReader
 from bevel_tui.clusters.nodes.node_states import NodeReader
+from bevel_tui.clusters.nodes.store_damage import store_damage
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.stop_states import UNJOINED, select_states
@@ -230,6 +231,8 @@ class NodeStops:
         read_quorums = partial(self._read_stop_quorums, node)
         async for report in self._wait(node, read_quorums, stop_rule.find_quorum_shortfall, check_stop, brief_timeout):
             yield report
+        # The peer may have crashed since the command began.
+        await store_damage(self._reader.network, [self._reader.steps[node.id]], self._reader.clusters, [node.id])
         paused = stop_rule.list_paused_services(self._list_services(node), node)
         if paused:
             yield StopReport("pauses", stop_rule.make_sentence(stop_rule.describe_pause(paused, [node])))

@@ -13,7 +13,7 @@ from bevel_tui.diagnosis.causes.machine_links import explain_hairpin, name_machi
 from bevel_tui.diagnosis.causes.node_errors import explain_lost_channel
 from bevel_tui.diagnosis.causes.root_causes import order_findings
 from bevel_tui.diagnosis.health.broken_path import PathPod
-from bevel_tui.diagnosis.health.compared_states import LOST_STATE
+from bevel_tui.diagnosis.health.stored_states import LOST_STATE
 from bevel_tui.diagnosis.knowledge.advice import load_advice
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_pods
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, locate_finding

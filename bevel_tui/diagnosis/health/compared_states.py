@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from bevel_tui.diagnosis.health.model import BrokenLink, join_node_names
-from bevel_tui.diagnosis.object_fields import read_log
-from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods, read_shape
+from bevel_tui.diagnosis.health.stored_states import find_logged_crash, judge_peer
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
 from bevel_tui.network.ledger.ledger_forks import VOTER_ROLES, ChannelReadings
 from bevel_tui.network.ledger.peer_states import (
     StateDifference,
@@ -16,12 +16,11 @@ from bevel_tui.network.ledger.peer_states import (
 )
 from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.platforms.common.quorums import LedgerNode, count_majority
-from bevel_tui.platforms.registry import log_patterns, platform
-from bevel_tui.records.objects import ContainerStatus
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, Snapshot
 
-#: the code of the log line with which a peer crashes if a state database is gone
-LOST_STATE = "FAB-STATE"
+#: the `BrokenLink.step` of a peer that was restarted after it had lost a database, before it could be asked about it
+CRASHED_STEP = "crashed"
 #: the `BrokenLink.step` of a peer that is suspected, but has no validation codes to compare
 UNCOMPARED_STEP = "uncompared"
 _REPLICA_ROLES = frozenset({"peer", "member", *VOTER_ROLES})
@@ -82,28 +81,16 @@ def _compare_states(
             yield from (one for one in differences if one.node == node and one.is_wrong)
 
 
-def select_lost_state_lines(container: ContainerStatus, log: Sequence[str]) -> list[str]:
-    """Return the lines in which a container's previous run crashed because a state database was gone."""
-    if not container.last_terminated.exit_code:  # the log may be from an earlier pod with the same name
-        return []
-    patterns = [one.pattern for one in log_patterns() if one.problem.code == LOST_STATE]
-    return [line for line in log if any(pattern.search(line) for pattern in patterns)]
-
-
 def _find_lost_state(snapshot: Snapshot, state: NodeState) -> Iterator[BrokenLink]:
-    """Yield a link if a peer has restarted after that crash. It then creates the database again, empty, and looks ready.
-
-    Only a peer that has lost all of a channel's databases fills them from its blocks.
-    """
-    cluster = snapshot.cluster(state.cluster)
-    if cluster is None or (state.figures and all(figures.has_new_state for figures in state.figures)):
+    """Yield a link if a peer's claims or its last crash show that its state is damaged."""
+    mark = judge_peer(snapshot, state)
+    if mark is None:
         return
-    for pod in list_node_pods(cluster, state):
-        for container in pod.statuses:
-            for line in select_lost_state_lines(container, read_log(cluster, pod, container.name))[:1]:
-                reason = f"{state.node} has lost a state database, which it found missing before its last restart"
-                step = "" if state.figures else UNCOMPARED_STEP
-                yield BrokenLink("state", state, reason, error=line, is_unconfirmed=not state.figures, step=step)
+    step = ""
+    if not mark.is_proven:  # as long as the pod has the log, another diagnosis can settle it
+        step = UNCOMPARED_STEP if find_logged_crash(snapshot, state) else CRASHED_STEP
+    reason = mark.describe(state.node)
+    yield BrokenLink("state", state, reason, error=mark.evidence, is_unconfirmed=not mark.is_proven, step=step)
 
 
 def _describe_evidence(difference: StateDifference, readings: ChannelReadings, metrics: NodeMetrics) -> str:

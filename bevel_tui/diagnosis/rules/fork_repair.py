@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from bevel_tui.diagnosis.health.compared_states import UNCOMPARED_STEP
+from bevel_tui.diagnosis.health.compared_states import CRASHED_STEP, UNCOMPARED_STEP
 from bevel_tui.diagnosis.health.forks import list_divergences
 from bevel_tui.diagnosis.health.model import BrokenLink, Health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
@@ -44,7 +44,7 @@ def advise_on_state(snapshot: Snapshot, network: NetworkFacts, health: Health, b
 
     A new state database is not enough, because the peer would fill it according to the wrong codes in its own blocks.
     """
-    if broken.is_unconfirmed:
+    if broken.is_unconfirmed and broken.step != CRASHED_STEP:
         return Remedy(_NO_STATE_EVIDENCE if broken.step == UNCOMPARED_STEP else _NO_STATE_MAJORITY)
     states = [link.state for link in health.list_similar_links(broken)]
     return advise_on_resync(snapshot, network, health, states, has_wrong_state=True)

@@ -12,12 +12,12 @@ from dataclasses import replace
 
 from bevel_tui.diagnosis.finding import find_access
 from bevel_tui.diagnosis.health.model import Health, join_node_names
+from bevel_tui.diagnosis.health.stored_states import find_stored_mark, list_node_claims
 from bevel_tui.diagnosis.object_fields import identify_object, list_claim_names
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods, read_shape
 from bevel_tui.kubernetes_objects.workload_pods import build_stop_commands, list_deleted_sets
 from bevel_tui.platforms.common.quorums import LedgerNode, count_majority
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
-from bevel_tui.records.labels import PEER_STATE
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.text.shell import quoted
@@ -63,6 +63,8 @@ def list_resync_steps(
 ) -> Remedy:
     """Return the commands in two groups, so that pasting the first one deletes nothing if a backup fails."""
     stops: list[ShellCommand] = []
+    if has_wrong_state and not all(find_stored_mark(snapshot, state) for state in states):
+        stops.append(bevel_tui_command(network.name, "damage"))  # the stop would erase the evidence
     backups = []
     deletions = []
     for state in states:
@@ -71,18 +73,18 @@ def list_resync_steps(
         node = state.node
         # Any further workload is Tessera, whose payloads are not in the blocks, and give the node its private state back.
         pods = list_node_pods(cluster, replace(state, workloads=state.workloads[:1])) if cluster else []
-        claims = " ".join(name for pod in pods for name in list_claim_names(pod))
+        unused_claims = list_node_claims(cluster, state) if cluster and has_wrong_state and not pods else []
+        names = [name for pod in pods for name in list_claim_names(pod)] or [claim.name for claim in unused_claims]
+        claims = " ".join(names)
         if cluster is None or not claims:
             return Remedy(" See docs/recovery.md#a-volume-is-lost for the steps.")
         sets = [one for one in cluster.of("StatefulSet") if identify_object("StatefulSet", one) in state.workloads]
         sets += list_deleted_sets(sets, (pod.json for pod in list_node_pods(cluster, state)))
         stops += (command.bind(access) for command in build_stop_commands(node.namespace, sets))
-        if has_wrong_state:
-            stops.append(kubectl(node.namespace, f"annotate pvc {claims} {PEER_STATE}=wrong --overwrite").bind(access))
         selection = f"--context {quoted(access.context)} --as {node.organization} --release {node.release}"
         selection += f" --kubeconfig {quoted(access.kubeconfig)}" if access.kubeconfig else ""
-        # A key is never overwritten, so the pod's ID keeps a later repair from using the same name.
-        key_file = f"{node.organization}-{node.release}-{pods[0].uid[:8]}.key"
+        # A key is never overwritten, so the ID of the pod or claim keeps a later repair from using the same name.
+        key_file = f"{node.organization}-{node.release}-{(pods or unused_claims)[0].uid[:8]}.key"
         backup = f"backup {selection} --volumes copy --folder saved --new-key {key_file}"
         backups.append(bevel_tui_command(network.name, backup))
         deletions.append(kubectl(node.namespace, f"delete pvc {claims}").bind(access))
@@ -92,6 +94,10 @@ def list_resync_steps(
     remedy += "\nStop the nodes and save their volumes (see docs/recovery.md):"
     for command in (*stops, *backups):
         remedy = remedy + "\n  " + command
+    if has_wrong_state:
+        remedy += (
+            "\nThe backup exits with 1 because of the wrong state. It is complete if it says `Backed up the keys and`."
+        )
     remedy += "\nOnly when you have verified the copies, delete the claims and deploy:"
     for command in (*deletions, bevel_tui_command(network.name)):
         remedy = remedy + "\n  " + command

@@ -22,7 +22,7 @@ from bevel_tui.operations.deploy.dns.first_node import keep_gateway_nodes
 from bevel_tui.operations.deploy.execute_plan import create_run_context, execute_plan
 from bevel_tui.operations.deploy.install.returning_volumes import mark_caught_up, prepare_returning_volumes
 from bevel_tui.operations.deploy.install.rolling_restart import wait_for_removals
-from bevel_tui.operations.deploy.recording import founding_record, mark_volumes, store_material
+from bevel_tui.operations.deploy.recording import founding_record, mark_damage, mark_volumes, store_material
 from bevel_tui.operations.deploy.recording.check_marks import record_check_results
 from bevel_tui.operations.deploy.recording.mark_prepared import mark_prepared
 from bevel_tui.operations.deploy.recording.moved_clusters import retire_predecessors
@@ -71,6 +71,7 @@ async def execute(run: Run, proposal: Proposal) -> None:
     if changing_clusters:
         await _change_clusters(run, ctx, changing_clusters, record, outdated_records)
     else:
+        await mark_damage.mark_emptied_stores(run, await mark_damage.find_emptied_stores(run))
         await retire_predecessors(run)  # a lost cluster may have come back
         if ctx.checks.pending_clusters:
             ctx.emit(Notice(text=interrupted_checks.AGAIN))
@@ -84,6 +85,8 @@ async def execute(run: Run, proposal: Proposal) -> None:
         from bevel_tui.operations.certificates.expiry_alert import update_expiry_alerts
 
         await update_expiry_alerts(proposal.reachable_network, run.clusters)
+    if run.progress.losses and _has_succeeded(run):
+        raise mark_damage.build_loss_error(run)
 
 
 async def _change_clusters(
@@ -105,6 +108,8 @@ async def _change_clusters(
         await gather_all(
             refuse_neighbour_runs(run.proposal, ctx.clusters[name], _list_changing_steps(ctx)) for name in names
         )
+        await mark_damage.mark_before_stops(run, _list_changing_steps(ctx))
+        emptied_stores = await mark_damage.find_emptied_stores(run)
         await retire_predecessors(run)
         await mark_prepared(run, run.proposal)
         await gather_all(write_records(ctx.clusters[name], records) for name, records in outdated_records.items())
@@ -120,6 +125,7 @@ async def _change_clusters(
             await mark_revocations_pending(run)
             async with run_tasks(keep_gateway_nodes(ctx)):
                 await _apply_changes(run, ctx)
+            await mark_damage.mark_emptied_stores(run, emptied_stores)
             if _has_succeeded(run, checks=False):
                 await _finish_catch_ups(run, ctx)
                 await _finish_revocations(run)

@@ -22,7 +22,7 @@ from bevel_tui.clusters.kube.logins import time_limit
 from bevel_tui.clusters.measure_pods import measure_pods
 from bevel_tui.clusters.stop_pause_retry import limit_time
 from bevel_tui.diagnosis.health.broken_path import PathPod
-from bevel_tui.diagnosis.health.compared_states import select_lost_state_lines
+from bevel_tui.diagnosis.health.stored_states import find_previous_crash
 from bevel_tui.diagnosis.relations.awaited_controllers import PROGRAMS, has_stopped_serving
 from bevel_tui.diagnosis.relations.ledger_nodes import is_on_dead_machine
 from bevel_tui.diagnosis.rules.dependencies import ROUTES
@@ -195,8 +195,8 @@ class ClusterFeed:
                 lines_by_container[key] = lines
             elif is_between_crashes(snapshot, ready):
                 lines_by_container[key] = (*lines, *lines_by_container.get(key, ()))
-            elif lasting_lines := select_lost_state_lines(ready, lines):
-                lines_by_container[key] = (lasting_lines[0], *lines_by_container.get(key, ()))
+            elif crash_line := find_previous_crash(ready, lines):
+                lines_by_container[key] = (crash_line, *lines_by_container.get(key, ()))
         return lines_by_container
 
     def keep(self, namespaces: frozenset[str] | None) -> None:

@@ -21,6 +21,7 @@ from bevel_tui.clusters.jobs import replace_job
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.node_control import delete_pods
 from bevel_tui.clusters.nodes.node_stops import NodeStops
+from bevel_tui.clusters.nodes.store_damage import store_damage
 from bevel_tui.clusters.observe import apply_rule
 from bevel_tui.clusters.operation import NetworkOperation, evaluate_in
 from bevel_tui.clusters.read_answers import Readers
@@ -35,6 +36,7 @@ from bevel_tui.plan.decide.volumes.empty_starts import has_lost_data
 from bevel_tui.plan.observed.ledger_members import LedgerMembers
 from bevel_tui.plan.observed.observed_state import Forbidden
 from bevel_tui.plan.observed.questions import NewestBlocks
+from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.actions import Action, ActionDone
 from bevel_tui.records.commands import bevel_tui_command
@@ -84,20 +86,29 @@ async def execute(proposal: RepairProposal, access: ConnectedCluster, action: Ac
 async def _take_turn(action: Action, access: ConnectedCluster, kubeconfig: str | None) -> AsyncIterator[None]:
     """Check that the action's node can be restarted safely, and hold the network's Lease during the `with` block.
 
-    The Lease is skipped if the action restarts no node or the user has no permission for it. Raises ProblemError if the
-    ledger needs the node now.
+    The Lease is skipped if the action restarts no working node or the user has no permission for it. Raises ProblemError if
+    the ledger needs the node now, or if the restart would erase the evidence of a peer's damage.
     """
     network = None
-    if action.node and action.network:
+    if action.clusters and action.network:
         with contextlib.suppress(Forbidden):  # without permission, rely on the check that was made against the snapshot
             network = await evaluate_in(access, partial(find_network, action), action.network)
     if network is None:
+        if action.shell_command and action.shell_command.subcommand == "damage":
+            cause = (
+                "A peer has lost a state database. The network's records are needed to store that, and cannot be read."
+            )
+            raise ProblemError(Problem(cause, f"With permission to read them, run: {action.command}"))
         yield
         return
     clusters, _ = await connect_some(network, [name for name, _, _ in action.clusters], kubeconfig)
     async with contextlib.AsyncExitStack() as stack:
         stack.push_async_callback(close_connections, clusters.values())
         operation = NetworkOperation(network, clusters)
+        if not action.node:
+            await _store_evidence(action, await operation.propose(), clusters)
+            yield
+            return
         try:
             proposal = await stack.enter_async_context(operation.hold(lambda proposal: proposal))
         except ApiError as error:
@@ -112,7 +123,21 @@ async def _take_turn(action: Action, access: ConnectedCluster, kubeconfig: str |
         if objection is not None:
             cause = f"bevel-tui will not restart {node} now: {objection}."
             raise ProblemError(Problem(cause, f"To do it anyway, run: {action.command}"))
+        await _store_evidence(action, proposal, clusters)
         yield
+
+
+async def _store_evidence(action: Action, proposal: Proposal, clusters: Mapping[str, ConnectedCluster]) -> None:
+    """Store the damage of the peer that the action restarts. Raises ProblemError or ApiError."""
+    stopping_ids = set()
+    for step in select_releases(proposal.plan.steps):
+        names = {step.release, *(ref.first_pod for ref in list_rendered(step, "StatefulSet"))}
+        if (step.cluster, step.namespace) == (action.cluster, action.namespace) and action.name in names:
+            stopping_ids.add(step.id)
+    try:
+        await store_damage(proposal.network, proposal.plan.steps, clusters, stopping_ids)
+    except BevelError as error:
+        raise ProblemError(Problem(error.message, error.remedy)) from None
 
 
 async def _refuse_second_ledger(proposal: Proposal, clusters: Mapping[str, ConnectedCluster], node: LedgerNode) -> None:

@@ -16,6 +16,7 @@ from bevel_tui.diagnosis.health.stop_states import evaluate_restart
 from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.diagnosis.refused_deployments import explain_refusal, list_deploy_refusals
 from bevel_tui.diagnosis.relations.network_presence import find_deployed, list_observed_steps
+from bevel_tui.diagnosis.remedies.keep_evidence import store_evidence_first
 from bevel_tui.diagnosis.rules.dependencies import list_missing
 from bevel_tui.diagnosis.rules.manual_changes import find_consuming_pods
 from bevel_tui.kubernetes_objects.argocd import get_argocd_application
@@ -217,6 +218,8 @@ def _add_objection(snapshot: Snapshot, action: Action) -> Action:
         restart = evaluate_restart(snapshot, action.cluster, action.namespace, release=action.name)
     else:
         return action
+    if action.shell_command:
+        action = action.with_command(store_evidence_first(snapshot, action.cluster, action.shell_command))
     effect = restart.objection or f"{action.effect} {restart.pause}".rstrip()
     return action.model_copy(
         update={"effect": effect, "objection": restart.objection, **_locate_node(snapshot, action)}
@@ -234,20 +237,25 @@ def _is_only_rerouting(snapshot: Snapshot, action: Action) -> bool:
 def _locate_node(snapshot: Snapshot, action: Action) -> dict[str, object]:
     """Return the `Action` fields that are needed to check again, when the action runs, that its node can be stopped.
 
-    The result is empty if the action does not restart a ready node.
+    A peer that is not ready gets no `node`, but its network is needed to store the evidence of its crash. For anything else
+    that is not a ready node, the result is empty.
     """
     cluster = snapshot.cluster(action.cluster)
     release = action.name
     network = next((n for n in snapshot.networks if action.namespace in n.namespaces.get(action.cluster, ())), None)
     if cluster is None or network is None:
         return {}
+    is_ready = True
     if action.kind == "restart-pod":
-        if not KubeObject(cluster.find("Pod", action.namespace, action.name)).is_ready:
-            return {}
+        is_ready = KubeObject(cluster.find("Pod", action.namespace, action.name)).is_ready
         release = _find_release(snapshot, cluster, "Pod", action.namespace, action.name)
+    step_id = release_id(action.cluster, str(action.namespace), release)
+    peer_ids = {state.node.id for state in evaluate_health(snapshot, network).nodes if state.node.role == "peer"}
+    if not is_ready and step_id not in peer_ids:
+        return {}
     seen = [each for each in snapshot.clusters if each.cluster in network.clusters]
     return {
-        "node": release_id(action.cluster, str(action.namespace), release),
+        "node": step_id if is_ready else "",
         "network": network.name,
         "clusters": tuple((each.cluster, each.context or each.cluster, each.kubeconfig or None) for each in seen),
     }

@@ -17,7 +17,15 @@ from bevel_tui.kubernetes_objects.kinds import KUSTOMIZE_API
 from bevel_tui.plan.observed.installed_values import FLUX_NAME
 from bevel_tui.plan.observed.stored_records import BACKED_UP, FAILED_CHECKS, OWED
 from bevel_tui.records.gateways.facts import AMBASSADOR_API, GATEWAY_API, GATEWAY_API_ROUTES
-from bevel_tui.records.labels import HOME
+from bevel_tui.records.labels import (
+    FINGERPRINT,
+    HOME,
+    LOST_DATA,
+    PEER_STATE,
+    PEER_STATE_EVIDENCE,
+    RESTORED,
+    RESTORED_FROM,
+)
 from bevel_tui.records.objects import (
     RELEASE_ANNOTATION,
     JsonView,
@@ -118,6 +126,9 @@ _EVENT = (
     "reportingComponent",
 )
 _ANNOTATIONS = frozenset({TRACKING, OWED, FAILED_CHECKS, "storageclass.kubernetes.io/is-default-class"})
+_DAMAGE_MARKS = (PEER_STATE, PEER_STATE_EVIDENCE, LOST_DATA)
+#: of these annotations of a claim, only their presence is kept
+_CLAIM_HISTORY = (FINGERPRINT, RESTORED, RESTORED_FROM)
 _POD = (
     "schedulerName",
     "schedulingGates",
@@ -151,6 +162,9 @@ def reduce_object(obj: MutableObject) -> MutableObject:
     """
     view = KubeObject(obj)
     annotations = {intern(key): value for key, value in view.annotations.items() if _is_kept_annotation(view, key)}
+    if view.kind == "PersistentVolumeClaim":
+        annotations |= {key: view.annotations[key] for key in _DAMAGE_MARKS if key in view.annotations}
+        annotations |= {key: "" for key in _CLAIM_HISTORY if key in view.annotations}
     _reduce_metadata(obj)
     if annotations:
         obj["metadata"]["annotations"] = annotations

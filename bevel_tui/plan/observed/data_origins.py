@@ -13,11 +13,9 @@ from dataclasses import asdict
 
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.plan.observed.volume_marks import is_claim_of
-from bevel_tui.records.labels import RESTORED, UNFINISHED
+from bevel_tui.records.labels import RESTORED, RESTORED_FROM, UNFINISHED
 from bevel_tui.records.objects import KubeObject, PodSpec, Workload
 
-#: annotation on a restored claim or Secret that lists its origins, newest first
-RESTORED_FROM = "bevel-tui.dev/restored-from"
 #: label on a restored claim, Secret or ConfigMap with the name of its network, by which `cleanup` finds it
 RESTORED_FOR = "bevel-tui.dev/restored-for"
 #: annotation with the stop token of a claim that has no workload. A deployment removes it before it starts the node

@@ -23,13 +23,14 @@ import hashlib
 import json
 from collections.abc import Collection, Iterable, Mapping
 
+from bevel_tui.records.labels import FINGERPRINT
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import KeysStep, PasswordsStep, ReleaseStep, Step
 
 #: key in the founding record that holds each organization's fingerprint
 KEY = "fingerprints.json"
 #: annotation on the objects that hold an organization's data, with its network and fingerprint
-ANNOTATION = "bevel-tui.dev/fingerprint"
+ANNOTATION = FINGERPRINT
 #: minimum length of a key in bytes
 _MIN_KEY_BYTES = 32
 

@@ -14,6 +14,7 @@ from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks
 from bevel_tui.clusters.nodes.node_control import restart_node
 from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.nodes.private_blocks import read_private_blocks
+from bevel_tui.clusters.nodes.store_damage import read_claims, store_losses
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.network.ledger import private_gaps
 from bevel_tui.network.ledger.private_gaps import COMPLETE, UNCHECKED, UNFINISHED, GapVerdict, PrivateGap
@@ -23,6 +24,7 @@ from bevel_tui.operations.deploy.install.begin_catch_up import find_pods
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.wait_for_nodes import wait_until_caught_up
 from bevel_tui.plan.observed.catch_up_records import CatchUp, CatchUpRecord, build_patch
+from bevel_tui.plan.observed.node_roles import list_ledger_sets
 from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.definition.recovery import PrivateDataReader
@@ -138,11 +140,20 @@ class _CatchingUpPeer:
         reports = private_gaps.describe_verdicts(self.node, verdicts, self.reader.SYSTEM_CONTRACTS)
         for fate, sentence in reports:
             self._warn(sentence, private_gaps.CODES[fate])
+        await self._store_losses([sentence for fate, sentence in reports if fate == "lost"])
         if not reports:
             text = f"{self.node} has the private data of all blocks that were checked."
             self.ctx.emit(Notice(cluster=self.node.cluster, text=text, code=COMPLETE))
         if any(fate == "pending" for fate, _ in reports) or any(verdict.awaits_response for verdict in verdicts):
             raise _UnfinishedError(f"{self.node} keeps trying. Check that it can reach those peers ({CHECK.spell()}).")
+
+    async def _store_losses(self, sentences: Sequence[str]) -> None:
+        """Raises ApiError, which leaves the catch-up unfinished, so that the next deployment finds the loss again."""
+        if sentences:
+            step = self.catch_up.step
+            client = self.ctx.access(step).client
+            await store_losses(client, await read_claims(client, step, list_ledger_sets(step)), sentences)
+            self.ctx.progress.losses += sentences
 
     async def _find_gaps(self, channel: str) -> list[GapVerdict]:
         """Ask the peer what it is missing, and the other holders whether they have it. Raises _UnfinishedError."""

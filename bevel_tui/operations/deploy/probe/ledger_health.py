@@ -30,6 +30,8 @@ from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.peer_counts import is_discovering
 from bevel_tui.diagnosis.relations.clocks import read_cluster_time
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
+from bevel_tui.network.ledger.damage_marks import read_state_mark
+from bevel_tui.network.ledger.services import list_ledger_nodes
 from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.stall_diagnosis import UNRELATED_CODES
@@ -230,6 +232,9 @@ async def read_health(
     if not holds_lease and any(one.node.managed and one.state != "ready" for one in list_node_states(snapshot, facts)):
         reads = (_add_installations(facts, cluster, clients[cluster.cluster]) for cluster in snapshot.clusters)
         snapshot = replace(snapshot, clusters=await gather_or_stop(*reads))
+    if any(node.role == "peer" for node in list_ledger_nodes(network)):
+        reads = (_add_marked_claims(cluster, clients[cluster.cluster]) for cluster in snapshot.clusters)
+        snapshot = replace(snapshot, clusters=await gather_or_stop(*reads))
     read_voters = partial(read_listed_voters, network, plan, recorded_state, clusters)
     snapshot, facts = await query_ledger(snapshot, facts, clients, read_voters, recounts=True)
     snapshot = await _add_measurements(snapshot, clients)
@@ -259,6 +264,13 @@ async def _read_cluster(network: NetworkFacts, access: ConnectedCluster, *, hold
     if isinstance(access.client, KubeClient):
         cluster = replace(cluster, access=Access(skew=await measure_skew(access.client)))
     return replace(cluster, now=read_cluster_time(cluster))
+
+
+async def _add_marked_claims(cluster: ClusterSnapshot, client: ClusterClient) -> ClusterSnapshot:
+    """Add the claims if one of them shows that a peer's state is damaged."""
+    claims = await list_objects(client, "PersistentVolumeClaim", cluster.namespaces)
+    is_marked = read_state_mark(map(KubeObject, claims or ())) is not None
+    return _add_objects(cluster, {"PersistentVolumeClaim": claims}) if is_marked else cluster
 
 
 async def _add_installations(network: NetworkFacts, cluster: ClusterSnapshot, client: ClusterClient) -> ClusterSnapshot:

@@ -18,6 +18,7 @@ from bevel_tui.operations.deploy.announce import emit_effects
 from bevel_tui.operations.deploy.confirm import confirm_proposal
 from bevel_tui.operations.deploy.propose import list_used_clusters, make_proposal
 from bevel_tui.operations.deploy.recording.founding_record import settle_before_removal
+from bevel_tui.operations.deploy.recording.mark_damage import mark_before_stops
 from bevel_tui.operations.deploy.recording.mark_prepared import mark_prepared
 from bevel_tui.operations.deploy.recording.store_material import refresh_before_stop
 from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records
@@ -88,6 +89,7 @@ async def execute(run: Run, proposal: Proposal) -> None:
         await confirm_proposal(run, changing)
         for text in loss_gate.describe_kept(each for each in run.proposal.refusals if each not in proposal.refusals):
             run.warn(text)
+        await mark_before_stops(run, ())
         if not run.options.purge_data:
             await refresh_before_stop(run)
             await settle_before_removal(run)

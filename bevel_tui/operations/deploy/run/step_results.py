@@ -26,6 +26,7 @@ class Progress:
     - `created`: the subset of those that created new objects, which a rollback removes
     - `inherited`: new releases that reused data from an earlier installation, which a rollback retains
     - `codes`: error codes that determine the exit code, such as a chart that cannot be rendered or a lost Lease
+    - `losses`: a sentence for each loss of data that the run has found and stored
     - `rolled_back`: whether the run was rolled back
     """
 
@@ -41,6 +42,7 @@ class Progress:
         self.created: set[str] = set()
         self.inherited: set[str] = set()
         self.codes: set[Code] = set()
+        self.losses: list[str] = []
         self.rolled_back = False
         self._new_result = asyncio.Event()
         self._pending: dict[str, tuple[frozenset[str], frozenset[ObjectRef]]] = {}

@@ -1,0 +1,62 @@
+"""Store the damage that a run would hide or has found, and end a run that has found a loss with an error."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from functools import partial
+
+from bevel_tui.clusters.observe import evaluate
+from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.plan.decide.obsolete_releases import PREFIX
+from bevel_tui.plan.decide.recovery.emptied_stores import list_emptied_stores
+from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.records.commands import next_command
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.events import Notice
+from bevel_tui.records.remedy import advise
+from bevel_tui.records.steps import ReleaseStep, Step
+
+#: `Notice.code`: a Tessera has started with an empty database
+PAYLOADS_LOST = "payloads-lost"
+
+
+async def mark_before_stops(run: Run, changing_steps: Iterable[Step]) -> None:
+    """Mark the damaged peers before the run restarts any, or removes one without its volumes. Raises BevelError or ApiError."""
+    from bevel_tui.clusters.nodes.store_damage import store_damage
+
+    proposal = run.proposal
+    stopping_ids = {step.id for step in changing_steps} | proposal.nodes.catch_ups.keys()
+    for step in proposal.removed:
+        if not proposal.permit.allows("delete", step.id):
+            stopping_ids.add(step.id.removeprefix(PREFIX))
+    await store_damage(run.network, (*proposal.former_steps, *run.plan.steps), run.clusters, stopping_ids)
+
+
+async def find_emptied_stores(run: Run) -> dict[LedgerNode, ReleaseStep]:
+    """Return the nodes whose Tessera starts empty. Call it before the run creates claims. Raises BevelError."""
+    return await evaluate(partial(list_emptied_stores, run.proposal), run.proposal.running, run.clusters)
+
+
+async def mark_emptied_stores(run: Run, emptied: Mapping[LedgerNode, ReleaseStep]) -> None:
+    """Store and report the loss of these nodes' payloads, before their claims get a fingerprint. Raises ApiError."""
+    if not emptied:
+        return
+    from bevel_tui.operations.volumes.known_damage import store_lost_payloads
+
+    for sentence in await store_lost_payloads(run.clusters, emptied):
+        run.progress.losses.append(sentence)
+        run.emit(Notice(level="warning", text=sentence, code=PAYLOADS_LOST))
+
+
+def build_loss_error(run: Run) -> BevelError:
+    """Return the error that ends a deployment which has succeeded, except that it has found lost data."""
+    return BevelError(
+        Code.DATA_DAMAGED,
+        "The network is deployed, but private data is missing.",
+        details=tuple(dict.fromkeys(run.progress.losses)),
+        remedy=advise(
+            "Get the data back or write it again, as described in docs/recovery.md#private-data-is-missing. The loss is "
+            "reported until you acknowledge it: ",
+            next_command("damage --acknowledge"),
+        ),
+    )
