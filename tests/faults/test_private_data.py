@@ -24,6 +24,7 @@ from tests.sandbox.older_volumes import find_nodes, restart_from, scale, write_b
 pytestmark = pytest.mark.timeout(400)
 
 PRESET = Path(__file__).with_name("private_data.yaml")
+GIVE_UP = {"allow_destructive": ("lost-data/mill",)}
 REWRITE = "The transactions remain valid, but their private values must be written again."
 
 
@@ -65,8 +66,8 @@ class PrivateScene(DisasterTestbed):
     async def recover(self, **options):
         return await super().recover(timeout=1000.0, **options)
 
-    async def recover_with_loss(self):
-        events = await self.deploy(timeout=1000.0)
+    async def recover_with_loss(self, **options):
+        events = await self.deploy(timeout=1000.0, **options)
         assert (events[-1].exit_code, events[-1].code) == (1, "data-damaged"), events[-1]
         return events
 
@@ -162,9 +163,10 @@ async def test_the_next_deployment_finishes_an_interrupted_catch_up(deployed, tm
         if event.type == "step-finished" and event.step.endswith("mill-net/peer0-orders"):
             cancel.stopping.set()
 
-    assert (await testbed.deploy(when=stop_after_the_join, cancel=cancel))[-1].exit_code != 0
+    assert "--allow-destructive lost-data/mill" in (await testbed.deploy())[-1].remedy
+    assert (await testbed.deploy(when=stop_after_the_join, cancel=cancel, **GIVE_UP))[-1].exit_code != 0
     assert testbed.read_wait() == "0s"
-    events = await testbed.recover_with_loss()
+    events = await testbed.recover_with_loss(**GIVE_UP)
 
     assert list_notices(events, "private-data-lost", "manual-change-stays") == [
         f"No peer has the private data of {lost} in the implicit collection of mill on channel orders. {REWRITE}"
@@ -202,7 +204,7 @@ async def test_the_presets_own_wait_is_kept_and_the_loss_is_still_named(deployed
     await testbed.lose_volume()
     peer = testbed.find_peer("mill")
 
-    events = await testbed.recover_with_loss()
+    events = await testbed.recover_with_loss(**GIVE_UP)
 
     assert len(list_notices(events, "private-data-lost")) == 1
     assert (testbed.read_wait(), testbed.find_peer("mill")) == ("1s", peer)

@@ -400,7 +400,8 @@ def test_cleanup_does_not_count_empty_volumes_of_another_moved_cluster_as_a_copy
     model.restore_backups(model.back_up(volumes=False))
     model.restore(model.network, "east", "third")
     model.delete_objects("third", lambda ref: ref.kind == CLAIM)
-    model.deploy_to(preset=use_contexts(model.network, ["west=new", "east=third"]), allowed=("older-volume",))
+    consents = ("older-volume", "lost-data/mint")
+    model.deploy_to(preset=use_contexts(model.network, ["west=new", "east=third"]), allowed=consents)
     assert list_required_consents(model.clean_up) == DELETE_MOVED_ORGANIZATION
 
 

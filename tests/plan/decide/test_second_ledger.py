@@ -73,7 +73,12 @@ def test_a_lost_volume_holds_nothing():
 
 @pytest.mark.parametrize(
     ("layout", "dangers"),
-    [("only-validator", ["empty-quorum"]), ("all-validators", []), ("one-of-five-validators", []), ("whole-besu", [])],
+    [
+        ("only-validator", ["empty-quorum"]),
+        ("all-validators", []),
+        ("one-of-five-validators", []),
+        ("whole-besu", ["blocks"]),
+    ],
 )
 def test_empty_validators_need_consent_only_if_they_cannot_catch_up(layout, dangers):
     assert list_dangers(recover(layout, volumes=False), "older-volume") == dangers

@@ -74,35 +74,46 @@ def _is_lost(proposal: PlannedProposal, data: IrreplaceableData) -> bool:
     planned_ids = {step.id for step in proposal.plan.steps}
     if not any(step.id in planned_ids and step.organization not in proposal.other_names for step in steps):
         return False
-    states = set(apply_to_each(partial(_classify_node, proposal, data), steps))
+    states = set()
+    for step in steps:
+        states.add(_classify_node(proposal, data, step))
+        if "kept" in states:
+            return False
     # Nodes whose volumes were replaced one after the other have fetched the data from each other.
-    return states == {"empty"} or (states == {"replaced"} and len(steps) == 1)
+    is_missing = states == {"empty"} or len(steps) == 1
+    return is_missing and any(apply_to_each(partial(_has_run, proposal), steps))
+
+
+def _has_run(proposal: PlannedProposal, step: ReleaseStep) -> bool:
+    """Return whether a recorded node has existed. The record may be another operator's, or from a run without its cluster."""
+    pending = proposal.former_state.pending if proposal.former_state else {}
+    if step.id in pending.get(step.organization or "", ()) and not proposal.running.revisions(step):
+        return False
+    if step.produces and proposal.network.vault is None:  # if its keys are lost too, the rules for keys ask
+        return proposal.running.has_data(step)
+    return bool(proposal.running.namespace(step.cluster, step.namespace).secrets)
 
 
 def _classify_node(proposal: PlannedProposal, data: IrreplaceableData, step: ReleaseStep) -> _VolumeState:
-    claims = [KubeObject(claim) for claim in proposal.running.namespace(step.cluster, step.namespace).claims]
-    if step.decided is not None:  # an adopted release may name its claims differently, and they are never marked
-        names = [ref.name for ref in list_rendered(step, "StatefulSet") if data.workload in ref.name]
-        return "kept" if any(is_claim_of(claim.name, name) for claim in claims for name in names) else "empty"
-    by_name = {claim.name: claim for claim in claims}
-    states = {_classify_claim(proposal, step, by_name.get(name)) for name in _list_data_claims(data, step)}
+    stores = list_ledger_sets(step) if data.kind == "blocks" else list_rendered(step, "StatefulSet")
+    names = {ref.name for ref in stores if data.workload in ref.name}
+    workloads = [one for one in map(Workload, manifests(step)) if one.kind == "StatefulSet" and one.name in names]
+    claims = [claim for workload in workloads for claim in _list_data_claims(proposal, step, workload)]
+    states = {_classify_claim(proposal, step, claim) for claim in claims}
     if "empty" in states:
         return "empty"
-    return "replaced" if "replaced" in states else "kept"
+    is_adopted = step.decided is not None  # another tool has created its claims, so they are never marked
+    return "replaced" if "replaced" in states and not is_adopted else "kept"
 
 
-def _list_data_claims(data: IrreplaceableData, step: ReleaseStep) -> list[str]:
-    workloads = [Workload(one) for one in manifests(step) if one["kind"] == "StatefulSet"]
-    if data.kind == "blocks":
-        ledger_names = {ref.name for ref in list_ledger_sets(step)}
-        workloads = [workload for workload in workloads if workload.name in ledger_names]
-    return [
-        f"{template.name}-{workload.name}-0"
-        for workload in workloads
-        if data.workload in workload.name
-        for template in workload.claim_templates
-        if not template.name.endswith(_REBUILT_TEMPLATES)
-    ]
+def _list_data_claims(proposal: PlannedProposal, step: ReleaseStep, workload: Workload) -> list[KubeObject | None]:
+    """Return the claims in which a planned StatefulSet keeps its data, with None for each missing one."""
+    claims = map(KubeObject, proposal.running.namespace(step.cluster, step.namespace).claims)
+    existing = {claim.name: claim for claim in claims if is_claim_of(claim.name, workload.name)}
+    planned = {f"{template.name}-{workload.name}-0": template.name for template in workload.claim_templates}
+    if not existing.keys() <= planned.keys():  # the installed chart names them differently
+        return list(existing.values())
+    return [existing.get(name) for name, template in planned.items() if not template.endswith(_REBUILT_TEMPLATES)]
 
 
 def _classify_claim(proposal: PlannedProposal, step: ReleaseStep, claim: KubeObject | None) -> _VolumeState:
