@@ -96,7 +96,7 @@ Action = (
     StateAction
     | Literal["set-field", "delete-data", "remove-shared", "reinstall", "replace-release", "roll-back"]
     | Literal["back-up"]
-    | Literal["delete-keys", "import-bundle", "restore", "add-node", "use-prepared"]
+    | Literal["delete-keys", "delete-copy", "import-bundle", "restore", "add-node", "use-prepared"]
 )
 
 

@@ -66,7 +66,9 @@ async def test_records_stay_until_the_last_organization_leaves(operator: Operato
     output = await assert_succeeds(operator, f"{DESTROY} --as beta --purge-data")
     assert "organization alpha" in output and "Your part of network trade was removed" in output
     assert list_names(operator, "east", "ConfigMap", "bevel-tui") == records
-    await assert_succeeds(operator, f"{DESTROY} --as alpha --purge-data")
+    refused = await operator.run(f"{DESTROY} --as alpha --purge-data")
+    assert (refused.code, "--allow-destructive last-copy" in refused.output) == (2, True), refused
+    await assert_succeeds(operator, f"{DESTROY} --as alpha --purge-data --allow-destructive last-copy")
     assert not list_names(operator, "east", "ConfigMap", "bevel-tui")
 
 

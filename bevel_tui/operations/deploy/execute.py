@@ -225,6 +225,7 @@ async def _apply_changes(run: Run, ctx: RunContext) -> None:
 
     Stop at the first failure.
     """
+    from bevel_tui.operations.deploy.remove.confirm_departures import confirm_departures
     from bevel_tui.operations.deploy.remove.destroy import Removal, read_installed_releases
 
     removal_ids = {step.id for step in ctx.proposal.removed}
@@ -244,6 +245,7 @@ async def _apply_changes(run: Run, ctx: RunContext) -> None:
     await execute_plan(run, ctx, ctx.plan.steps)
     if not _has_succeeded(run, checks=False):
         return
+    await confirm_departures(run, ctx)
     await wait_for_removals(ctx)
     await removal.remove_steps(
         late_steps, _select_needs(removals.steps, removal_ids - {step.id for step in early_steps})

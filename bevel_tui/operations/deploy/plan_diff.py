@@ -37,7 +37,7 @@ from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.decision import Action, Decision, list_available_corrections, may_change
 from bevel_tui.plan.decide.effects.removed_objects import add_removal_effects
 from bevel_tui.plan.decide.gate import loss_gate
-from bevel_tui.plan.decide.gate.destructive_changes import is_harmless, starts_new_ledger
+from bevel_tui.plan.decide.gate.destructive_changes import describe_loss, is_harmless, starts_new_ledger
 from bevel_tui.plan.decide.gate.gate_table import Refusal
 from bevel_tui.plan.decide.moves.cluster_rules import list_forgotten_clusters
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
@@ -472,5 +472,5 @@ def _describe_removal(proposal: Proposal, step: Step) -> Change:
         needs = GENESIS
     cause = "it will be recreated" if step in proposal.removals.early else "no longer in the preset"
     if needs or not is_harmless(step):
-        cause += "; this deletes its volumes, keys and ledger data"
+        cause += f"; this deletes {describe_loss(step, proposal.removed)}"
     return Change(step.id.removeprefix(PREFIX), "remove", cause, "remove", (), needs)

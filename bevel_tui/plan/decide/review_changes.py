@@ -25,9 +25,10 @@ from bevel_tui.plan.decide.proposal import PlannedProposal, Proposal, ReviewedPr
 from bevel_tui.plan.decide.recovery.forked_ledger import list_additions_to_forks
 from bevel_tui.plan.decide.removals import decide_removals, remaining_organizations
 from bevel_tui.plan.decide.removals.decide_removals import describe_staying_releases
-from bevel_tui.plan.decide.removals.dropped_nodes import warn_about_dropped_nodes
+from bevel_tui.plan.decide.removals.dropped_nodes import select_removed
 from bevel_tui.plan.decide.removals.irreversible_stops import Decide, list_irreversible_stops
 from bevel_tui.plan.decide.removals.joined_validators import list_replaced_validators
+from bevel_tui.plan.decide.removals.last_copies import list_last_copies_in_deployment, list_last_copies_in_purge
 from bevel_tui.plan.decide.removals.lost_redundancy import warn_about_critical_clusters
 from bevel_tui.plan.decide.removals.unknown_voters import list_unverified_removals
 from bevel_tui.plan.decide.removals.unrecorded_nodes import list_forgotten_nodes
@@ -53,10 +54,11 @@ def review_deployment(proposal: PlannedProposal) -> ReviewedProposal:
     proposal = add_option_effects(name_listeners(relax_budgets(proposal)))
     proposal = review_prepared(proposal)
     proposal = proposal.add_effects(remaining_organizations.warn_about_stopped_services(proposal))
-    present = decide_removals.select_present(proposal, proposal.removals.steps, purge=True)
+    present = select_removed(proposal)
     proposal = proposal.add_effects(list_unverified_removals(proposal, present))
     proposal = proposal.add_effects(list_replaced_validators(proposal))
-    proposal = proposal.add_effects(warn_about_dropped_nodes(proposal, present))
+    proposal = proposal.add_effects(remaining_organizations.list_unfinished_departures(proposal))
+    proposal = proposal.add_effects(list_last_copies_in_deployment(proposal, present))
     proposal = proposal.add_effects(warn_about_critical_clusters(proposal))
     proposal = proposal.add_effects(check_stopped_peers(proposal))
     proposal = proposal.add_effects(announce_empty_starts(proposal))
@@ -102,6 +104,7 @@ def decide_destroy(proposal: PlannedProposal, decide: Decide) -> Proposal:
     effects = (
         *decide_removals.warn_about_unlisted_organizations(proposal, present),
         *remaining_organizations.list_departure_effects(proposal),
+        *list_last_copies_in_purge(proposal),
         *list_irreversible_stops(proposal, present, decide),
     )
     gated_effects = [*effects, *decide_removals.list_for_destroy(proposal, present)]

@@ -25,6 +25,23 @@ CONSENTER_LEAVES = "consenter-leaves"
 ADMISSION_UNDONE = "ordering-organization-leaves"
 #: `Effect.code`: nodes that may have blocks get the genesis of a different chain
 OTHER_CHAIN = "genesis-of-other-chain"
+#: `Effect.code`: a channel keeps an organization that the preset no longer has in it
+MEMBER_STAYS = "member-stays"
+#: prefix of the ``--allow-destructive`` values that accept this; the organization's name follows
+STAYS = "stays/"
+
+
+@dataclass(frozen=True, slots=True)
+class Departure:
+    """The organizations whose keys a run deletes or gives up, and what is known about the keys of the others."""
+
+    names: Collection[str]
+    #: the preset that the run deploys, or None for a purge, which changes nothing on the ledger
+    wanted: Network | None = None
+    #: the organizations that have lost their keys already
+    gone: Collection[str] = ()
+    #: the organizations that cannot be read, and whose nodes do not respond
+    unseen: Collection[str] = ()
 
 
 @dataclass(frozen=True, slots=True)

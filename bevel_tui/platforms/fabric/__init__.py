@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from bevel_tui.platforms.common.definition.planner import ExistingReleases
@@ -16,6 +16,7 @@ from bevel_tui.platforms.fabric.images import choose_ca_image, choose_tools_imag
 from bevel_tui.platforms.fabric.settings import Fabric, FabricRoles
 
 if TYPE_CHECKING:
+    from bevel_tui.platforms.common.membership import Departure
     from bevel_tui.platforms.common.permanent_facts import PermanentFacts
     from bevel_tui.platforms.common.private_stores import PrivateStore
     from bevel_tui.platforms.common.quorums import LedgerNode, Service
@@ -50,10 +51,16 @@ def _list_genesis_objects(network: Network) -> Sequence[str]:
     return [f"{channel.name}-genesis" for channel in channels(network)]
 
 
-def _list_lost_majorities(facts: PermanentFacts, gone: Collection[str], deleted: Collection[str]) -> Iterable[Effect]:
-    from bevel_tui.platforms.fabric.partners.majority import list_lost_majorities
+def _list_departure_risks(facts: PermanentFacts, departure: Departure) -> Iterable[Effect]:
+    from bevel_tui.platforms.fabric.rules.departures import list_departure_risks
 
-    return list_lost_majorities(facts, gone, deleted)
+    return list_departure_risks(facts, departure)
+
+
+def _map_channel_nodes(facts: PermanentFacts) -> dict[str, list[tuple[str, str]]]:
+    from bevel_tui.platforms.fabric.rules.departures import map_channel_nodes
+
+    return map_channel_nodes(facts)
 
 
 def _refuse_expired_partners(facts: PermanentFacts, now: float) -> None:
@@ -145,7 +152,8 @@ PLATFORM = Platform(
     gateway="haproxy",
     protocols=frozenset({"tls", "http"}),
     vault_ca=True,
-    list_lost_majorities=_list_lost_majorities,
+    list_departure_risks=_list_departure_risks,
+    map_channel_nodes=_map_channel_nodes,
     refuse_expired_partners=_refuse_expired_partners,
     list_notes=_list_notes,
     describe_releases=_describe_releases,

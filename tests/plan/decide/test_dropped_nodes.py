@@ -31,16 +31,12 @@ def make_preset(ledger, names=("mint", "bank"), **counts):
     return resolve_defaults(Network.model_validate(document))
 
 
-def propose_edit(ledger, *, is_stopped=True, **edits):
+def propose_edit(ledger, *, is_stopped=True, allowed=(), **edits):
     model = ClusterModel()
     model.deploy(make_preset(ledger)).enforce()
     if is_stopped:
         model.stop(make_preset(ledger))
-    return model.propose(make_preset(ledger, **edits))
-
-
-def list_dropped(proposal):
-    return [(effect.subject, effect.kind) for effect in proposal.effects if effect.code == "node-dropped"]
+    return model.propose(make_preset(ledger, **edits), allowed=allowed)
 
 
 @pytest.mark.parametrize(
@@ -53,10 +49,16 @@ def list_dropped(proposal):
         ("quorum", {"validators": 6}, "mint/validator-6"),
     ],
 )
-def test_a_node_that_is_not_resumed_gets_a_warning(ledger, counts, node):
-    proposal = propose_edit(ledger, **counts)
+def test_a_node_that_is_not_resumed_is_deleted_with_consent(ledger, counts, node):
+    release = node.partition("/")[2]
+    (detail,) = propose_edit(ledger, **counts).error.details
+    keys = "" if release == "validator-6" else "its keys and "  # GoQuorum's vote keeps reading that validator's Secret
+    assert detail == f"{node} would be removed, along with {keys}the data in its volumes"
+    proposal = propose_edit(ledger, allowed=(release,), **counts)
     assert proposal.error is None
-    assert list_dropped(proposal) == [(node, "warning")]
+    assert {step.id.rpartition("/")[2] for step in proposal.removed if proposal.permit.allows("delete", step.id)} == {
+        release
+    }
 
 
 @pytest.mark.parametrize("is_stopped", [True, False])
@@ -69,10 +71,3 @@ def test_a_majority_of_orderers_can_only_leave_while_running(is_stopped):
 @pytest.mark.parametrize("ledger", ["besu", "quorum"])
 def test_dropping_validators_that_a_stopped_ledger_cannot_vote_out_is_refused(ledger):
     assert propose_edit(ledger, validators=4).error.code is Code.DESTRUCTIVE
-
-
-@pytest.mark.parametrize("edits", [{"is_stopped": False, "peers": 1}, {"names": ["mint"]}])
-def test_data_that_would_be_deleted_is_not_said_to_remain(edits):
-    proposal = propose_edit("fabric", **edits)
-    assert proposal.error.code is Code.DESTRUCTIVE
-    assert list_dropped(proposal) == []

@@ -18,7 +18,7 @@ from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.plan.decide.absence.missing_nodes import NodeStatesOf, ServiceStates
 from bevel_tui.plan.observed.cluster_identities import SYSTEM
 from bevel_tui.plan.observed.ledger_members import LedgerMembers
-from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState, OneObject
+from bevel_tui.plan.observed.observed_state import NoAnswer, ObjectList, ObservedState, OneObject
 from bevel_tui.plan.observed.questions import (
     ChainHeight,
     ComparedBlocks,
@@ -90,6 +90,8 @@ async def _inspect_cluster(options: RunOptions, backends: BackendFactories, ques
     name = question.name
     network = question.network
     queries = [each for namespace in question.namespaces for each in list_namespace_questions(name, namespace)]
+    for api_version, kind in (("v1", "PersistentVolumeClaim"), ("apps/v1", "StatefulSet")):
+        queries += [ObjectList(name, api_version, kind, namespace) for namespace in question.namespaces]
     queries += [OneObject(name, ref) for ref in (SYSTEM, inventory_ref(network.name), founding_ref(network.name))]
     clusters: dict[str, ConnectedCluster] = {}
     try:

@@ -15,7 +15,7 @@ from bevel_tui.clusters.kube import contexts
 from bevel_tui.clusters.kube.contexts import ContextChoice
 from bevel_tui.clusters.operation import connect_cluster, evaluate_in
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.search_sites import list_site_readers
+from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.clusters.secret_references import environment_without_secrets
 from bevel_tui.clusters.state import inventory, received_bundles, recorded_state_store, stored_material
 from bevel_tui.clusters.state.find_networks import FoundNetwork, read_sites
@@ -28,6 +28,7 @@ from bevel_tui.network.ownership import with_all_managed
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.propose import make_command
+from bevel_tui.operations.deploy.readers.plan_readers import list_readers
 from bevel_tui.operations.deploy.recording.mark_prepared import mark_prepared
 from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
@@ -107,8 +108,12 @@ async def preview_cleanup(target: CleanupTarget, options: RunOptions) -> list[st
     site = target.site
     async with connect_cluster(site.cluster, site.context, site.kubeconfig) as access:
         rule = partial(target.decide, make_command("destroy", options))
-        cleanup, listing = await evaluate_in(access, rule, site.network, list_site_readers(options.kubeconfig))
+        cleanup, listing = await evaluate_in(access, rule, site.network, _list_readers(access, options))
     return [*(notice.text for notice in listing), *cleanup.proposal.staying]
+
+
+def _list_readers(access: ConnectedCluster, options: RunOptions) -> Readers:
+    return list_readers({access.name: access}, options, Backends())
 
 
 def clean_up(target: CleanupTarget, options: RunOptions, cancel: Cancellation) -> AsyncGenerator[AnyEvent]:
@@ -123,7 +128,7 @@ async def _run_cleanup(target: CleanupTarget, run: Run) -> bool:
     await run.open([cluster])
     access = run.clusters[cluster]
     rule = partial(target.decide, run.command)
-    decide = partial(evaluate_in, access, rule, network, list_site_readers(run.options.kubeconfig))
+    decide = partial(evaluate_in, access, rule, network, _list_readers(access, run.options))
     cleanup, listing = await decide()
     proposal = cleanup.proposal
     run.adopt(proposal)

@@ -7,8 +7,7 @@ no rule gets a permit. To guard against a new risk, add a fact or a rule, and it
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.kubernetes_objects.permit import Permit, Verb
@@ -73,7 +72,7 @@ def make_error(refusals: Iterable[Refusal]) -> BevelError | None:
     names = (refusal.effect.name for refusal in refused if not refusal.is_about_state)
     permissions = tuple(dict.fromkeys(filter(None, names)))
     refused = _drop_consequences(refused)
-    reasons = [reason for reason in dict.fromkeys(_list_reasons(refused)) if reason]
+    reasons = [reason for reason in dict.fromkeys(refusal.reason for refusal in refused) if reason]
     if len(reasons) > _MAX_REASONS:
         reasons[_MAX_REASONS:] = [f"and {len(reasons) - _MAX_REASONS} more"]
     first = refused[0]
@@ -95,17 +94,6 @@ def _drop_consequences(refused: Sequence[Refusal]) -> list[Refusal]:
 
 def _is_impossible(effect: Effect) -> bool:
     return effect.kind in {"never", "found"} or effect.action == "rename-cluster"
-
-
-def _list_reasons(refused: Sequence[Refusal]) -> Iterator[str]:
-    """Yield each refusal's reason. Deletions that one consent covers, such as an organization's, share a reason."""
-    deletions = Counter(refusal.effect.name for refusal in refused if refusal.effect.action == "delete-data")
-    for refusal in refused:
-        effect = refusal.effect
-        if effect.action == "delete-data" and deletions[effect.name] > 1:
-            yield Refusal(replace(effect, subject=effect.name, reason=""), refusal.row).reason
-        else:
-            yield refusal.reason
 
 
 def _join_remedies(refused: Sequence[Refusal], permissions: Sequence[str]) -> Remedy:

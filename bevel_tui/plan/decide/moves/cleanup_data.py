@@ -12,12 +12,15 @@ from collections.abc import Collection, Iterator, Sequence
 from functools import cached_property
 
 from bevel_tui.deferred_dataclass import dataclass
+from bevel_tui.network.ledger.services import list_ledger_nodes
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.moves import unique_data
+from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed import data_origins, fingerprints
 from bevel_tui.plan.observed.irreplaceable_objects import select_irreplaceable
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedNamespace, ObservedState, find_named, select_each
 from bevel_tui.plan.observed.placement import NetworkSite, Standing, find_standing
+from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
 from bevel_tui.plan.observed.release_records import release_of
 from bevel_tui.plan.observed.site_search import SiteContents
 from bevel_tui.plan.removal_order import step_object
@@ -46,17 +49,22 @@ def read_owner(obj: KubeObject) -> str:
 class CleanupData:
     """The network's data in the only cluster of `observed`.
 
-    `steps` is the plan of the whole network, and `others` holds its records in every context. Methods raise
+    `plan` is that of the whole network, and `others` holds its records in every context. Methods raise
     BevelError if the cluster's own contents cannot be read.
     """
 
     observed: ObservedState
     network: Network
-    steps: Sequence[Step]
+    plan: Plan
     site: NetworkSite
     others: Sequence[NetworkSite]
     #: the objects that the user has prepared, which are kept
     prepared: Collection[ObjectRef] = ()
+
+    @property
+    def steps(self) -> Sequence[Step]:
+        """The steps of the whole network."""
+        return self.plan.steps
 
     @cached_property
     def namespaces(self) -> list[ObservedNamespace]:
@@ -191,6 +199,8 @@ class CleanupData:
         """Return whether a voter of the live network is known to have the blocks that it has committed."""
         view = self.observed.namespace(self.site.cluster, step.namespace)
         is_moved = step.cluster == self.site.cluster
+        if step.id in self._foreign_readings:
+            return all(figures.height for figures in self._foreign_readings[step.id].values())
         claims = []
         for claim in map(KubeObject, view.claims) if is_moved else self._list_live_claims(step.cluster, view.name):
             is_own = unique_data.is_release_claim(step, claim.name)
@@ -199,6 +209,14 @@ class CleanupData:
         if is_moved:
             return bool(claims) and all(self._has_live_copy(view, claim) for claim in claims)
         return bool(claims) and all(map(data_origins.is_usable, claims)) and not self._has_moved_too(step.cluster)
+
+    @cached_property
+    def _foreign_readings(self) -> NodeReadings:
+        """The newest blocks of other operators' nodes, which can only be asked, because their clusters are unknown."""
+        known = {self.site.cluster, *self.site.homes, *self.live_sites}
+        node_ids = tuple(node.id for node in list_ledger_nodes(self.network) if node.cluster not in known)
+        readings = self.observed.answer(NewestBlocks(node_ids, self.network, self.plan)) if node_ids else {}
+        return {node_id: channels for node_id, channels in readings.items() if channels}
 
     def _has_moved_too(self, cluster: str) -> bool:
         """Return whether another cluster was replaced after this one last ran, so its volumes may have started empty."""

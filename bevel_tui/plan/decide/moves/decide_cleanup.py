@@ -15,6 +15,7 @@ from bevel_tui.network.ledger.stop_rule import make_sentence
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.gate import loss_gate
+from bevel_tui.plan.decide.gate.destructive_changes import describe_last_copy
 from bevel_tui.plan.decide.gateways.other_networks import find_other_networks
 from bevel_tui.plan.decide.keys.prepared_objects import find_prepared, keep_prepared
 from bevel_tui.plan.decide.moves.cleanup_data import CleanupData, LastCopy
@@ -77,7 +78,7 @@ def decide_cleanup(network: Network, command: Command, running: ObservedState) -
     planned = propose_plan(command, running, network, replace(plan, steps=steps))
     # keys that an older version has restored have no marks, and would pass for prepared ones
     prepared = [each for each in find_prepared(planned, with_earlier=True) if each.is_recognizable]
-    data = CleanupData(running, network, plan.steps, site, others, {each.product.ref for each in prepared})
+    data = CleanupData(running, network, plan, site, others, {each.product.ref for each in prepared})
     proposal = replace(keep_prepared(planned, prepared), shared=shared).conclude()
     proposal = _protect_snapshots(_add_owned_namespaces(proposal, data), cluster)
     for each in prepared:
@@ -92,7 +93,7 @@ def decide_cleanup(network: Network, command: Command, running: ObservedState) -
         foreign = data.list_foreign_nodes(deleted_namespaces)
         nodes = list_unstopped_nodes(running, site, [view.name for view in data.namespaces], foreign)
         loss_gate.enforce(loss_gate.evaluate(nodes, command.allowed))
-        _refuse_last_copies(data, last_copies, command)
+        loss_gate.enforce(loss_gate.evaluate(_describe_last_copies(data, last_copies), command.allowed))
     proposal = _protect_dns_records(proposal, cluster)
     order = removal_order(proposal.plan.steps)
     present = decide_removals.select_present(proposal, order, purge=True)
@@ -166,11 +167,8 @@ def _refuse_live_cluster(verdict: SiteStanding, others: Sequence[NetworkSite], l
     )
 
 
-def _refuse_last_copies(data: CleanupData, last_copies: Sequence[LastCopy], command: Command) -> None:
+def _describe_last_copies(data: CleanupData, last_copies: Sequence[LastCopy]) -> Iterator[Effect]:
     site = data.site
-    refused = [copy for copy in last_copies if copy.owner not in command.allowed]
-    if not refused:
-        return
     remedies: list[str | Remedy] = []
     if site.cluster not in data.live_sites:
         remedies.append(f"If cluster {site.cluster} has moved, use a kubeconfig that can also read the new cluster.")
@@ -180,14 +178,10 @@ def _refuse_last_copies(data: CleanupData, last_copies: Sequence[LastCopy], comm
                 "Back up this data, and restore any organization that has not moved yet: ", build_backup_command(site)
             )
         )
-    flags = " ".join(dict.fromkeys(f"--allow-destructive {copy.owner}" for copy in refused))
-    remedies.append(f"If you have a backup or no longer need the data, add: {flags}")
-    raise BevelError(
-        Code.DESTRUCTIVE,
-        f"Context {quoted(site.context)} has data that the live network is not known to have. Nothing was changed.",
-        details=tuple(f"{copy.owner} would lose {copy.description}" for copy in refused),
-        remedy=join_advice("\n", remedies),
-    )
+    advice = join_advice("\n", remedies or ["Keep this cluster until the live network has the data."])
+    for copy in last_copies:
+        effect = describe_last_copy(copy.owner, f"{copy.owner} would lose {copy.description}", consent=copy.owner)
+        yield replace(effect, remedy=advice, words={"context": quoted(site.context)})
 
 
 def _warn_about_loss(cluster: str, copy: LastCopy) -> Notice:

@@ -95,12 +95,20 @@ def list_for_deployment(proposal: PlannedProposal, removed: Sequence[Step]) -> l
     unshared = [step for step in removed if not proposal.shared.used_by(step)]
     effects = []
     if not starts_new_ledger(proposal.effects):
-        effects += describe_deletions([step for step in unshared if not is_harmless(step)], staying)
+        effects += describe_deletions([step for step in unshared if not is_harmless(step)], staying, removed)
         for step in unshared:
             if isinstance(step, NamespaceStep):
                 effects += _list_retained_data(proposal, step, removed, staying)
-    effects += _list_removals(proposal, (*proposal.former_steps, *proposal.plan.steps), removed, removed)
+    spared = [] if starts_new_ledger(proposal.effects) else [step.id for step in removed if _is_spared(step, staying)]
+    steps = (*proposal.former_steps, *proposal.plan.steps)
+    effects += _list_removals(proposal, steps, removed, removed, spared=spared)
     return [*effects, _describe_records(proposal.running.clusters.keys() - list_home_clusters(proposal))]
+
+
+def _is_spared(step: Step, staying: Collection[str]) -> bool:
+    """Return whether a removed release leaves its public objects behind, such as the block 0 of a retired channel."""
+    is_public = isinstance(step, ReleaseStep) and is_harmless(step) and any(product.keep for product in step.produces)
+    return is_public and step.organization in staying
 
 
 def list_for_destroy(proposal: PlannedProposal, present: Sequence[Step]) -> list[Effect]:
@@ -148,7 +156,9 @@ def list_for_rollback(
     The existing data of the steps in `inherited` is kept. So are the records in the `founded` clusters, which had them
     before the run.
     """
-    effects = _list_removals(proposal, proposal.plan.steps, created, created, spared=inherited)
+    effects = _list_removals(
+        proposal, proposal.plan.steps, created, created, spared=inherited, keeps_data=bool(inherited)
+    )
     return [*effects, _describe_records(name for name in proposal.running.clusters if name not in founded)]
 
 
@@ -160,6 +170,7 @@ def _list_removals(
     *,
     purge: bool = True,
     spared: Collection[str] = (),
+    keeps_data: bool = False,
 ) -> list[Effect]:
     """Return the effects of removing the steps in `removed`, out of all the network's `steps`.
 
@@ -171,7 +182,7 @@ def _list_removals(
     deleted = [step for step in removed if (purge or _can_be_recreated(step)) and step.id not in spared]
     effects.append(Effect(action="delete-data", steps=tuple(step.id for step in deleted)))
     unshared = [step for step in present if not proposal.shared.used_by(step)]
-    keeps_ledger = (not purge or bool(spared)) and proposal.former_state is not None
+    keeps_ledger = (keeps_data or not purge) and proposal.former_state is not None
     return effects + gateway_users.list_gateway_removals(proposal, steps, unshared, keeps_ledger=keeps_ledger)
 
 

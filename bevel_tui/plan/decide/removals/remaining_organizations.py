@@ -1,12 +1,12 @@
 """Determine how a run that deploys or removes only some organizations affects the others.
 
 ``--as`` limits what is changed, not what is checked. The rules compare the running nodes and existing keys before and
-after the run. An organization that cannot be observed is assumed to match its records.
+after the run. For a stop, an organization that cannot be read is assumed to match its records. A purge only relies on
+it if one of its nodes responds.
 """
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import replace
 from functools import partial
@@ -19,13 +19,13 @@ from bevel_tui.plan.decide.keys.lost_keys import has_keys
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.removals.joined_validators import list_lost_validators
 from bevel_tui.plan.decide.removals.lost_redundancy import describe_stopped_voters
+from bevel_tui.plan.decide.removals.seen_nodes import ask_nodes, observe_cluster
 from bevel_tui.plan.decide.removals.unknown_voters import list_possible_voters, list_unread_lists
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists
-from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState, pair_each
-from bevel_tui.plan.observed.other_clusters import observe_other_cluster
+from bevel_tui.plan.observed.observed_state import NoAnswer, pair_each
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.absence import make_need
-from bevel_tui.platforms.common.membership import QUORUM, QUORUM_LOST, Member, Membership
+from bevel_tui.platforms.common.membership import QUORUM, QUORUM_LOST, Departure, Member, Membership
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import LedgerNode
@@ -36,6 +36,8 @@ from bevel_tui.text.enumerations import join_names
 
 #: the `Effect.code` for a ledger service that has no quorum after the run
 LEDGER_STOPS = "ledger-stops"
+#: the `Effect.code` for a quorum that a purge leaves to voters that were not seen
+UNSEEN_VOTERS = "unseen-voters"
 
 
 class Presence(NamedTuple):
@@ -109,8 +111,41 @@ def _list_effects_on_organizations(proposal: PlannedProposal) -> list[Effect]:
     gone = {name for name in names if not presence[name].has_keys}
     if names <= gone | leaving:
         return []
-    losses = _list_lost_quorums(proposal, recorded_state, gone, leaving - gone) if proposal.command.purge else []
+    losses = []
+    if proposal.command.purge:
+        unread = {name for name in names - leaving if presence[name].releases is None}
+        departure = Departure(leaving - gone, gone=gone, unseen=_select_unseen(proposal, recorded_state, unread))
+        losses = _list_lost_quorums(proposal, recorded_state, departure)
     return losses or _warn_about_stopping_services(recorded_state, presence, leaving, is_purged=proposal.command.purge)
+
+
+def _select_unseen(proposal: PlannedProposal, recorded_state: PermanentFacts, unread: set[str]) -> set[str]:
+    """Return those of the `unread` organizations of which no node responds."""
+    node_ids = {node.id for node in list_ledger_nodes(recorded_state.applied) if node.organization in unread}
+    steps = [step for step in select_releases(proposal.former_steps or proposal.plan.steps) if step.id in node_ids]
+    readings = ask_nodes(proposal, recorded_state.applied, steps)
+    return unread - {step.organization for step in steps if step.id in readings}
+
+
+def list_unfinished_departures(proposal: PlannedProposal) -> list[Effect]:
+    """Return the risks of a deployment that drops organizations, but cannot remove them from their channels.
+
+    One that has lost its keys, or its cluster, has nothing left to sign with, so dropping it loses nothing more.
+    """
+    facts = proposal.former_state
+    if facts is None or any(effect.kind in {"found", "never"} for effect in proposal.effects):
+        return []
+    list_risks = platform(facts.applied.platform.type).list_departure_risks
+    former = {one.name: one for one in (*facts.deployed.organizations, *facts.applied.organizations)}
+    names = former.keys() - {one.name for one in proposal.network.organizations}
+    if list_risks is None or not names or not any(list_risks(facts, Departure(names, proposal.network))):
+        return []
+    presences = pair_each(partial(_find_presence, proposal, facts), (former[name] for name in sorted(names)))
+    gone = {organization.name for organization, presence in presences if not presence.has_keys}
+    if names - gone:  # an interrupted run may have removed them without recording it
+        facts = _add_ledger_lists(proposal, facts)
+    asked = {effect.name for effect in proposal.effects if effect.is_guarded}
+    return [one for one in list_risks(facts, Departure(names - gone, proposal.network, gone)) if one.name not in asked]
 
 
 def _warn_about_stopping_services(
@@ -153,7 +188,7 @@ def _find_presence(proposal: PlannedProposal, recorded_state: PermanentFacts, or
         return Presence(has_keys=False, releases=())
     name = namespace_of(recorded_state.applied, organization)
     try:
-        running = _observe_cluster(proposal, recorded_state, organization.cluster)
+        running = observe_cluster(proposal, recorded_state.applied, organization.cluster)
         if running is not None:
             namespace = running.namespace(organization.cluster, name)
             steps = (*proposal.former_steps, *proposal.plan.steps)
@@ -161,25 +196,6 @@ def _find_presence(proposal: PlannedProposal, recorded_state: PermanentFacts, or
     except BevelError:
         pass
     return Presence(has_keys=True, releases=None)
-
-
-def _observe_cluster(proposal: PlannedProposal, recorded_state: PermanentFacts, cluster: str) -> ObservedState | None:
-    """Return an observed state that includes the cluster.
-
-    For a cluster that the run does not change, return None unless it has the recorded UID.
-    """
-    running = proposal.running
-    if cluster in running.clusters:
-        return running
-    if cluster in proposal.attendance.away_clusters:
-        return None
-    is_listed = any(each.name == cluster for each in proposal.network.clusters)
-    namespaces = tuple(
-        namespace_of(recorded_state.applied, o) for o in recorded_state.applied.organizations if o.cluster == cluster
-    )
-    return observe_other_cluster(
-        running, proposal.network if is_listed else recorded_state.applied, cluster, namespaces
-    )
 
 
 def _select_running(nodes: Iterable[LedgerNode], presence: Mapping[str, Presence]) -> set[LedgerNode]:
@@ -200,46 +216,57 @@ def _list_stopping_services(
     return list(dict.fromkeys(names))
 
 
-def _list_lost_quorums(
-    proposal: PlannedProposal, recorded_state: PermanentFacts, gone: Collection[str], purged: set[str]
-) -> list[Effect]:
+def _list_lost_quorums(proposal: PlannedProposal, recorded_state: PermanentFacts, departure: Departure) -> list[Effect]:
     """Return an effect for each group of members that would no longer have a quorum after the purge.
 
     A purge deletes the members' keys, but does not remove the members from the ledger's configuration.
     """
-    list_majorities = platform(recorded_state.applied.platform.type).list_lost_majorities
-    if proposal.former_steps and (
-        list_majorities or needs_ledger_lists(recorded_state, recorded_state.applied, purged)
-    ):
-        with contextlib.suppress(NoAnswer):  # `list_unread_lists` decides whether the records are enough
-            former_plan = replace(proposal.plan, steps=proposal.former_steps)
-            recorded_state = replace(
-                recorded_state, listed=find_ledger_lists(proposal.running, recorded_state, former_plan)
-            )
+    purged = departure.names
+    list_risks = platform(recorded_state.applied.platform.type).list_departure_risks
+    if proposal.former_steps and (list_risks or needs_ledger_lists(recorded_state, recorded_state.applied, purged)):
+        recorded_state = _add_ledger_lists(proposal, recorded_state)  # `list_unread_lists` handles a failure
     lasting = [membership for membership in list_memberships(recorded_state) if not membership.is_interim]
-    effects = (_evaluate_purge(membership, gone, purged) for membership in lasting)
+    effects = (_evaluate_purge(membership, departure) for membership in lasting)
     risks = [effect for effect in effects if effect]
     if proposal.former_steps and not risks:
         voters = list_possible_voters(
             recorded_state, (step for step in proposal.all_steps if step.organization in purged)
         )
-        working = (one for one in lasting if len(_list_present(one, gone)) >= one.needed)
+        working = (one for one in lasting if len(_list_present(one, departure.gone)) >= one.needed)
         risks = list_unread_lists(proposal, recorded_state, voters, working)
-    if list_majorities and not risks:
-        return list(list_majorities(recorded_state, gone, purged))
+    if list_risks and not risks:
+        return list(list_risks(recorded_state, departure))
     return [replace(risk, action="delete-keys", name=QUORUM, consents=frozenset({QUORUM})) for risk in risks]
+
+
+def _add_ledger_lists(proposal: PlannedProposal, recorded_state: PermanentFacts) -> PermanentFacts:
+    """Return the facts with the ledger's own member lists, or unchanged if no node responds."""
+    try:
+        listed = find_ledger_lists(
+            proposal.running, recorded_state, replace(proposal.plan, steps=proposal.former_steps)
+        )
+    except NoAnswer:
+        return recorded_state
+    return replace(recorded_state, listed=listed)
 
 
 def _list_present(membership: Membership, gone: Collection[str]) -> list[Member]:
     return [member for member in membership.members if member.has_key and member.organization not in gone]
 
 
-def _evaluate_purge(membership: Membership, gone: Collection[str], purged: Collection[str]) -> Effect | None:
-    present = _list_present(membership, gone)
-    leaving = [member for member in present if member.organization in purged]
+def _evaluate_purge(membership: Membership, departure: Departure) -> Effect | None:
+    present = _list_present(membership, departure.gone)
+    leaving = [member for member in present if member.organization in departure.names]
     staying = [member for member in present if member.organization and member not in leaving]
-    if not leaving or not len(staying) < membership.needed <= len(present):
+    unseen = [member for member in staying if member.organization in departure.unseen]
+    if not leaving or not len(staying) - len(unseen) < membership.needed <= len(present):
         return None
+    if len(staying) >= membership.needed:
+        sentence = (
+            f"without {join_names(leaving)}, {membership.service} might stop permanently: it needs {membership.needed} "
+            f"of its {len(membership.members)} {membership.role}s, and {join_names(unseen)} cannot be seen from here"
+        )
+        return make_effect(UNSEEN_VOTERS, membership.service, sentence, "risk", QUORUM)
     sentence = (
         f"without {join_names(leaving)}, {membership.service} would stop permanently: it needs {membership.needed} of the "
         f"{len(membership.members)} {membership.role}s listed on the ledger, and {len(staying)} would remain"

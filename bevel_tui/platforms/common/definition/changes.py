@@ -13,7 +13,7 @@ from bevel_tui.records.network import Network, Organization
 if TYPE_CHECKING:
     from bevel_tui.platforms.common.access.contract_access import ContractAccess
     from bevel_tui.platforms.common.certificates.enrolment_records import EnrolmentModule
-    from bevel_tui.platforms.common.membership import Membership
+    from bevel_tui.platforms.common.membership import Departure, Membership
     from bevel_tui.platforms.common.naming import NamedRelease
     from bevel_tui.platforms.common.peer_lists import PeerListDrift
     from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
@@ -66,8 +66,10 @@ class ChangeMembers(PlatformNaming):
 
     Access it through `network.ledger.services`.
     """
-    list_lost_majorities: Callable[[PermanentFacts, Collection[str], Collection[str]], Iterable[Effect]] | None = None
-    """(facts, organizations without keys, organizations that lose theirs) -> risks that outsiders gain a veto."""
+    list_departure_risks: Callable[[PermanentFacts, Departure], Iterable[Effect]] | None = None
+    """Returns the risks for the channels that still list an organization after its keys are gone."""
+    map_channel_nodes: Callable[[PermanentFacts], Mapping[str, Collection[tuple[str, str]]]] | None = None
+    """Returns the (organization, release) pairs that store each channel. None for a ledger without channels."""
     refuse_expired_partners: Callable[[PermanentFacts, float], None] = lambda facts, now: None
     """Given the facts after a deployment and the Unix time, raises BevelError if it admits expired certificates."""
 

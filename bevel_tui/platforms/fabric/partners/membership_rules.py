@@ -7,8 +7,10 @@ its admission, a partner maintains its own part of the configuration. This modul
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from bevel_tui.deferred_dataclass import dataclass
+from bevel_tui.platforms.common.membership import MEMBER_STAYS, STAYS
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric.channel_members import Update, list_admitted, name_list, name_msp_list
 from bevel_tui.platforms.fabric.definitions.policies import is_channel_policy_met, is_custom_rule, list_named_msps
@@ -22,6 +24,7 @@ from bevel_tui.platforms.fabric.partners.preset_rules import WITHOUT_MAJORITY
 from bevel_tui.platforms.fabric.settings import ExternalOrganization
 from bevel_tui.records.effects import CHANNEL, PARTNER_DIFFERS, PARTNER_UNCHANGED, Effect, make_effect
 from bevel_tui.records.network import Network
+from bevel_tui.records.remedy import advise
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.text.printable import printable
 
@@ -79,12 +82,17 @@ class _SharedChannel:
     wanted: Network
 
     def list_unmanaged_partners(self) -> Iterator[Effect]:
-        """Warn about the partners of a channel that is no longer in the preset."""
+        """Yield the partners of a channel that is no longer in the preset. Dropping it with them needs consent."""
+        is_dropped_now = any(channel.name == self.name for channel in channels(self.recorded_state.applied))
         for name in list_admitted(self.name, self.planned.updates):
-            sentence = (
-                f"{name} can still use channel {self.name}; to remove it, put the channel back in the preset without it"
-            )
-            yield make_effect("member-stays", name, sentence, "warning")
+            sentence = f"{name} can still use channel {self.name}"
+            advice = f"Keep channel {self.name} in the preset until you have deployed it without {name}."
+            if is_dropped_now:
+                risk = make_effect(MEMBER_STAYS, name, sentence, "risk", STAYS + name, result=sentence)
+                yield replace(risk, remedy=advise(advice))
+            else:
+                sentence += "; to remove it, put the channel back in the preset without it"
+                yield make_effect(MEMBER_STAYS, name, sentence, "warning")
 
     def list_effects(self) -> Iterator[Effect]:
         """Yield the effects on a channel that is in the preset."""

@@ -8,8 +8,10 @@ This module does no I/O.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 
 from bevel_tui.platforms.common.absence import make_need
+from bevel_tui.platforms.common.membership import MEMBER_STAYS, STAYS
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.service_names import refuse_naming_change
@@ -49,6 +51,7 @@ from bevel_tui.platforms.fabric.rules.orderers.refusals import check_dropped_cha
 from bevel_tui.platforms.fabric.settings import Batch
 from bevel_tui.records.effects import CHANNEL, GENESIS, SETTING_KEPT, USER, Effect, make_effect
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.remedy import advise
 from bevel_tui.text.enumerations import join_names
 
 
@@ -74,7 +77,8 @@ def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Ef
             yield from _check_member_keys(recorded_state, members, channel.name, channel.participants)
         elif has_system_channel(wanted):
             yield from _check_consortium(recorded_state, channel.name, channel.participants)
-    yield from dict.fromkeys(effect for one in planner.unsigned for effect in _describe_unsigned(recorded_state, one))
+    unsigned = (effect for one in planner.unsigned for effect in _describe_unsigned(recorded_state, wanted, one))
+    yield from dict.fromkeys(unsigned)
     yield from (make_need(name, reason) for name, reason in planner.needed.items())
     yield from compare_with_ledger(recorded_state, wanted).effects
     yield from _describe_channels(recorded_state, planned, wanted)
@@ -181,11 +185,11 @@ def _check_consortium(recorded_state: PermanentFacts, channel: str, participants
         yield _make_refusal(channel, "outside-consortium", "none", ", ".join(participants), reason)
 
 
-def _describe_unsigned(recorded_state: PermanentFacts, unsigned: UnsignedUpdate) -> Iterator[Effect]:
+def _describe_unsigned(recorded_state: PermanentFacts, wanted: Network, unsigned: UnsignedUpdate) -> Iterator[Effect]:
     """Yield the effect of a channel update that cannot be signed by a majority.
 
     An update that adds a member or orderer is refused. One that removes a member or orderer is skipped, and only the
-    deployment that first requests the removal shows a warning.
+    deployment that first requests the removal reports that.
     """
     update = unsigned.update
     voters = ", ".join(unsigned.voters)
@@ -214,12 +218,20 @@ def _describe_unsigned(recorded_state: PermanentFacts, unsigned: UnsignedUpdate)
             f"{name}/{update.orderer} remains a consenter of channel {channel} and counts as down: {shortfall}. "
             "The channel's orderers can no longer be changed"
         )
-        yield make_effect("consenter-stays", name, sentence, "warning")
+        yield _describe_skipped_removal(wanted, "consenter-stays", name, sentence)
     elif update.kind == "member" and any(
         c.name == channel and name in c.participants for c in channels(recorded_state.applied)
     ):
         sentence = f"{name} remains in channel {channel} with valid keys: {shortfall}. No new organization can join the channel afterwards"
-        yield make_effect("member-stays", name, sentence, "warning")
+        yield _describe_skipped_removal(wanted, MEMBER_STAYS, name, sentence)
+
+
+def _describe_skipped_removal(wanted: Network, code: str, name: str, sentence: str) -> Effect:
+    """Return a risk, or a warning if the whole organization leaves. `departures` then knows whether it has keys."""
+    if all(organization.name != name for organization in wanted.organizations):
+        return make_effect(code, name, sentence, "warning")
+    advice = "Undo the change, or collect the signatures by hand (docs/fabric.md#change-a-channel-policy)."
+    return replace(make_effect(code, name, sentence, "risk", STAYS + name, result=sentence), remedy=advise(advice))
 
 
 def _describe_channels(recorded_state: PermanentFacts, planned: ChannelHistory, wanted: Network) -> Iterator[Effect]:
