@@ -65,6 +65,12 @@ class RecordedState(PermanentFacts):
         network = resolve_defaults(network)
         return cls(network, network).after(network, taken)
 
+    @classmethod
+    def infer(cls, network: Network, taken: TakenPorts | None = None) -> RecordedState:
+        """Like `of`, for a running network without a founding record, whose past is unknown."""
+        network = resolve_defaults(network)
+        return cls(network, network, is_inferred=True).after(network, taken)
+
     def after(self, network: Network, taken: TakenPorts | None = None) -> RecordedState:
         """Return the recorded state after a complete deployment of `network`. See `assign_permanent_ports` for `taken`."""
         return replace(predict_facts(self, network, taken), is_begun=False)

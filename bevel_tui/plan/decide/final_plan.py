@@ -159,7 +159,7 @@ def _infer_recorded_state(proposal: DraftProposal, preset: Network) -> tuple[Dra
     is_running = bool(created or has_bevel_defaults)
     stated = preset.model_copy(update={"clusters": proposal.network.clusters})
     network = infer_defaults(stated, running) if is_running else proposal.network
-    presumed = replace(RecordedState.of(network, proposal.shared.list_used_ports()), created=created)
+    presumed = replace(RecordedState.infer(network, proposal.shared.list_used_ports()), created=created)
     recorded_state = update_from_live_nodes(presumed, running) if proposal.command.goal.changes_releases else presumed
     if recorded_state is not presumed:
         network = resolve_defaults(stated, recorded_state.deployed, recorded_state.founding)

@@ -85,7 +85,7 @@ def _read_recorded_state(
         except stored_records.UNREADABLE as error:
             raise stored_records.describe_unreadable(network.name, error) from None
     if applied is not None:
-        return infer_exposure(replace(RecordedState.of(applied), has_created=False), running)
+        return infer_exposure(replace(RecordedState.infer(applied), has_created=False), running)
     bundled = running.answer(ImportedBundles(network.name)).founding
     return read_bundled_state(bundled, network) or _infer_adopted_state(network, running)
 
@@ -272,7 +272,7 @@ def _infer_adopted_state(network: Network, running: ObservedState) -> RecordedSt
             details=tuple(missing),
             remedy="First deploy the preset exactly as `adopt` generated it. Then add nodes.",
         )
-    return replace(RecordedState.of(founding), created=frozenset(organization.name for organization in existing))
+    return replace(RecordedState.infer(founding), created=frozenset(organization.name for organization in existing))
 
 
 def _list_missing_nodes(founding: Network, organization: Organization, running: ObservedState) -> list[str]:

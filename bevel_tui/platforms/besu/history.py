@@ -121,7 +121,13 @@ def _estimate_rollout_seconds(network: Network) -> int:
 
 
 def _with_validators(ledger: BesuHistory, validators: ValidatorHistory) -> BesuHistory:
-    return replace(ledger, of_founder=validators.of_founder, voters=validators.voters, voting=validators.voting)
+    return replace(
+        ledger,
+        of_founder=validators.of_founder,
+        voters=validators.voters,
+        voting=validators.voting,
+        sets=validators.sets,
+    )
 
 
 def after(recorded_state: PermanentFacts, network: Network) -> BesuHistory:
@@ -140,7 +146,8 @@ def after(recorded_state: PermanentFacts, network: Network) -> BesuHistory:
         and recorded_state.applied is recorded_state.founding
         and can_share_genesis(network)
     ):
-        return replace(ledger, has_shared_genesis=True, voting=None)
+        sets = ledger.sets if recorded_state.is_inferred else ledger.sets[-1:]
+        return replace(ledger, has_shared_genesis=True, voting=None, sets=sets)
     change = plan_change(recorded_state, network)
     has_other_limit = read_settings(network).gas_limit != read_settings(recorded_state.founding).gas_limit
     return replace(

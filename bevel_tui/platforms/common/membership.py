@@ -88,8 +88,10 @@ class Membership:
     readers: tuple[str, ...] | None = None
     #: the members that the deployment removes from the list; they are not included in `members`
     removed: tuple[Member, ...] = ()
-    #: the (organization, release) pairs that the list had at earlier times, or None if only the first preset tells
+    #: the (organization, release) pairs that the list has had, oldest first, or None if only the first preset tells
     former: tuple[frozenset[tuple[str, str]], ...] | None = None
+    #: whether `former` is the worst case that the records allow, because they have no history
+    is_former_presumed: bool = False
     #: whether the list only has to keep its quorum until the deployment changes it
     is_interim: bool = False
     #: whether the deployment sends a transaction whose signers depend on what the ledger reports

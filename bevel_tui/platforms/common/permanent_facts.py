@@ -64,6 +64,8 @@ class PermanentFacts:
     created: frozenset[str] = frozenset()
     is_complete: bool = True
     completed: Network | None = None
+    #: whether the ledger has run without a founding record, so that `founding` is only a guess; not stored
+    is_inferred: bool = field(default=False, compare=False)
     #: the preset of an unfinished run that was going to remove something, while `applied` is the one before it; not stored
     attempted: Network | None = field(default=None, compare=False)
     #: organizations that leave in this run and sign their own removal, each with its cluster; not stored

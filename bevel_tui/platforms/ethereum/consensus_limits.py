@@ -20,6 +20,9 @@ _MOST_FAILED_ROUNDS = 2
 #: a chain that needs more rounds than this is down for its clients, even if it resumes afterwards
 _MOST_DOUBTFUL_ROUNDS = 3
 
+#: the minimum number of validators that tolerates one failure
+BFT_VALIDATORS = 4
+
 
 def count_validators(network: Network) -> int:
     """Return the total number of validators across all organizations."""

@@ -1,24 +1,35 @@
-"""Track how many validators each organization of a running Besu or GoQuorum network has, and has ever had."""
+"""Track which validators a running Besu or GoQuorum network has, and has ever had.
+
+A node follows the validators that its own last block names, so every earlier set matters when a node starts on an older
+or empty volume. A set is recorded before the first vote for it, because a run can be killed at any time.
+"""
 
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import field, replace
+from itertools import groupby
 
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.platforms.common.history_hooks import HistoryHooks
-from bevel_tui.platforms.common.membership import Member
+from bevel_tui.platforms.common.membership import Member, list_nodes
 from bevel_tui.platforms.common.organizations import founder, identify_release
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
-from bevel_tui.platforms.ethereum.consensus_limits import count_validators
-from bevel_tui.platforms.ethereum.names import ethereum_roles
+from bevel_tui.platforms.ethereum.consensus_limits import BFT_VALIDATORS, count_validators
+from bevel_tui.platforms.ethereum.names import ethereum_roles, list_validators
 from bevel_tui.records.network import Network
 
 _VOTERS_KEY = "voters.json"
 _VOTING_KEY = "voting.json"
+_SETS_KEY = "validator-sets.json"
+#: the key of the validators in `LedgerLists.members`
+LIST_NAME = "validators"
 #: the release that publishes an organization's validators; nobody can vote for them until it has succeeded
 ANNOUNCEMENT = "announce-validators"
+
+#: (organization, release) pairs
+ValidatorSet = frozenset[tuple[str, str]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,6 +43,8 @@ class ValidatorHistory:
     of_founder: int = 0
     voters: Mapping[str, int] = field(default_factory=dict)
     voting: Mapping[str, int] | None = None
+    #: the result of `list_validator_sets`. Earlier versions did not record it
+    sets: tuple[ValidatorSet, ...] = field(default=(), kw_only=True)
     #: the validators that this run would vote out, and that are installed but not ready; not stored
     failed_leavers: tuple[Member, ...] = field(default=(), compare=False, kw_only=True)
 
@@ -85,6 +98,61 @@ def list_failed_leavers(recorded_state: PermanentFacts) -> tuple[Member, ...]:
     return _read_history(recorded_state).failed_leavers
 
 
+def has_recorded_sets(recorded_state: PermanentFacts) -> bool:
+    """Return whether `list_validator_sets` comes from the record."""
+    return bool(_read_history(recorded_state).sets)
+
+
+def list_validator_sets(recorded_state: PermanentFacts) -> tuple[ValidatorSet, ...]:
+    """Return the sets of validators that the chain may have had, oldest first, and without the steps between them.
+
+    Without a recorded history, the chain is taken to have shrunk as far as a preset allows, unless the records show that
+    its validators have never changed.
+    """
+    if has_recorded_sets(recorded_state):
+        return _read_history(recorded_state).sets
+    founding = recorded_state.founding
+    sets = [_list_wanted(founding)]
+    if _may_have_changed(recorded_state):
+        fewest = 1 if founding.platform.type == "besu" else BFT_VALIDATORS
+        sets.append(_list_first_validators(founding, min(fewest, validators_of(founding))))
+    return _drop_repeats([*sets, _list_wanted(recorded_state.deployed), _list_wanted(recorded_state.applied)])
+
+
+def _may_have_changed(recorded_state: PermanentFacts) -> bool:
+    """Return False only for the networks in which any change would have left `ValidatorHistory.voters` behind."""
+    founding = recorded_state.founding
+    is_tracked = founding.platform.type == "besu" and founding.has_current_defaults and founder(founding).state == "new"
+    return recorded_state.is_inferred or not is_tracked or bool(_read_history(recorded_state).voters)
+
+
+def _list_wanted(network: Network) -> ValidatorSet:
+    return frozenset(list_nodes(network, "validator"))
+
+
+def _list_first_validators(network: Network, count: int) -> ValidatorSet:
+    first = founder(network)
+    return frozenset((first.name, release.name) for release in list_validators(network, first, count))
+
+
+def _drop_repeats(sets: Iterable[ValidatorSet]) -> tuple[ValidatorSet, ...]:
+    return tuple(voters for voters, _ in groupby(sets) if voters)
+
+
+def _predict_sets(recorded_state: PermanentFacts, network: Network, *, is_new: bool) -> tuple[ValidatorSet, ...]:
+    if network.platform.joins_chain or network.platform.type != recorded_state.founding.platform.type:
+        return _read_history(recorded_state).sets
+    if is_new and not recorded_state.is_inferred:
+        return _drop_repeats([_list_first_validators(network, validators_of(network)), _list_wanted(network)])
+    sets = list(list_validator_sets(recorded_state))
+    listed = recorded_state.listed
+    addresses = listed.members.get(LIST_NAME)
+    if sets and addresses:  # somebody may have voted validators out manually
+        remaining = sets[-1] - {node for node, address in listed.node_keys.items() if address not in addresses}
+        sets += [] if remaining in sets else [remaining]
+    return _drop_repeats([*sets, _list_wanted(network)])
+
+
 def _count_wanted(network: Network) -> dict[str, int]:
     counts = {o.name: ethereum_roles(network, o).validators for o in network.organizations}
     return {name: count for name, count in counts.items() if count}
@@ -101,6 +169,7 @@ def after(recorded_state: PermanentFacts, network: Network) -> ValidatorHistory:
         max(count_peak_validators(recorded_state), validators_of(network)),
         list_voters(recorded_state, network),
         None if voting == _count_wanted(network) else voting,
+        sets=_predict_sets(recorded_state, network, is_new=is_new),
     )
 
 
@@ -134,13 +203,21 @@ def to_data(ledger: ValidatorHistory) -> dict[str, str]:
         data[_VOTERS_KEY] = json.dumps(ledger.voters, sort_keys=True)
     if ledger.voting is not None:
         data[_VOTING_KEY] = json.dumps(ledger.voting, sort_keys=True)
+    if ledger.sets:
+        data[_SETS_KEY] = json.dumps([sorted(voters) for voters in ledger.sets])
     return data
 
 
 def of_data(data: Mapping[str, str], founding: Network) -> ValidatorHistory:
     """Parse the history from ConfigMap data. Raise ValueError or TypeError if the data is invalid."""
     voting = _read_counts(data[_VOTING_KEY]) if _VOTING_KEY in data else None
-    return ValidatorHistory(int(data.get("validators") or 0), _read_counts(data.get(_VOTERS_KEY) or "{}"), voting)
+    voters = _read_counts(data.get(_VOTERS_KEY) or "{}")
+    sets = tuple(map(_read_set, json.loads(data.get(_SETS_KEY) or "[]")))
+    return ValidatorHistory(int(data.get("validators") or 0), voters, voting, sets=sets)
+
+
+def _read_set(pairs: Iterable[tuple[object, object]]) -> ValidatorSet:
+    return frozenset((str(organization), str(release)) for organization, release in pairs)
 
 
 def _read_counts(text: str) -> dict[str, int]:

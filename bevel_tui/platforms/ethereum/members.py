@@ -13,13 +13,19 @@ from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum.consensus_limits import quorum
-from bevel_tui.platforms.ethereum.history import count_voting, list_failed_leavers
+from bevel_tui.platforms.ethereum.history import (
+    LIST_NAME,
+    count_voting,
+    has_recorded_sets,
+    list_failed_leavers,
+    list_validator_sets,
+)
 from bevel_tui.platforms.ethereum.names import list_validators
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network, Organization
 
 #: the name of the list, and the ``--allow-destructive`` value that overrides the recorded validators
-VALIDATORS = "validators"
+VALIDATORS = LIST_NAME
 #: any node can be voted in as a validator
 ROLES = ("validator", "member")
 VOTE_OUT_FIRST = "set its validators to 0 and deploy first, so that they are voted out while still running"
@@ -55,6 +61,8 @@ def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterato
         count_needed=count_needed,
         readers=_list_readers(recorded_state),
         removed=tuple(voter for voter in voters if voter.node not in nodes),
+        former=list_validator_sets(recorded_state),
+        is_former_presumed=not has_recorded_sets(recorded_state),
         advice=_ADVICE,
         keeps_departed_members=False,
     )

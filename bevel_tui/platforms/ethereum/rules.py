@@ -9,15 +9,12 @@ from bevel_tui.platforms.common import organizations, shared_names
 from bevel_tui.platforms.common.versions.supported_node_versions import report_obstacle
 from bevel_tui.platforms.ethereum import names, node_versions
 from bevel_tui.platforms.ethereum.besu_settings import Besu
-from bevel_tui.platforms.ethereum.consensus_limits import count_validators, quorum
+from bevel_tui.platforms.ethereum.consensus_limits import BFT_VALIDATORS, count_validators, quorum
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.preset_problem import PresetProblem, error, warning
-
-#: the minimum number of validators that tolerates one failure
-BFT_VALIDATORS = 4
 
 
 def check_validators(network: Network) -> Iterator[PresetProblem]:

@@ -9,12 +9,14 @@ from bevel_tui.plan.decide.network_state import describe_as_checks
 from bevel_tui.plan.decide.recovery.ledger_copies import CATCHING_UP, check_voter_starts
 from bevel_tui.plan.decide.recovery.second_ledger import needs_deployment
 from bevel_tui.plan.observed import fingerprints, stored_positions, volume_marks
+from bevel_tui.plan.observed.stored_records import founding_ref
 from bevel_tui.platforms.common.chain_files import ChainPosition
 from bevel_tui.records.invocation import Invocation, set_invocation
 from bevel_tui.records.labels import RESTORED
 from tests.plan.decide.move_model import CLAIM, deploy_layout
 
 PEER = "east/bank-net/peer0"
+READY = {"replicas": 1, "readyReplicas": 1, "updatedReplicas": 1, "availableReplicas": 1}
 
 
 def recover(layout, *, volumes=True):
@@ -141,12 +143,17 @@ def test_a_run_only_waits_for_silent_validators_whose_pods_are_ready(ready, dang
 
 def grow(layout, **nodes):
     """Give organization mint more voters, and write blocks."""
-    model = deploy_layout(layout)
+    return resize(deploy_layout(layout), **nodes)
+
+
+def resize(model, **nodes):
+    """Change the number of mint's nodes, and write blocks."""
     mint, bank = model.network.organizations
     name = model.network.platform.type
     mint = mint.model_copy(update={name: getattr(mint, name).model_copy(update=nodes)})
     model.network = model.network.model_copy(update={"organizations": (mint, bank)})
-    model.deploy(model.network).enforce()
+    removed = [f"validator-{number}" for number in range(2, 5)]
+    model.deploy(model.network, allowed=(*removed, "validators", "quorum")).enforce()
     model.height = 9
     return model
 
@@ -215,6 +222,83 @@ def test_the_records_of_a_backup_show_whether_a_founder_has_seen_the_others_join
     assert list_dangers(model) == dangers
 
 
+def shrink_and_grow():
+    return pass_through_one_validator(deploy_layout("all-validators"))
+
+
+def pass_through_one_validator(model):
+    for node in model.list_objects("old", "StatefulSet"):  # a vote needs them
+        model.put("old", {**node, "spec": {"replicas": 1}, "status": READY})
+    return resize(resize(model, validators=1), validators=4)
+
+
+def forget_validator_sets(model):
+    """Leave the records of a version that did not store the sets."""
+    for context in ("old", "east"):
+        record = model.objects_in(context)[founding_ref("pay")]
+        data = dict(record["data"])
+        del data["validator-sets.json"]
+        model.put(context, {**record, "data": data})
+
+
+def lose_volume(model, release, *, is_restored):
+    model.delete_objects("old", lambda ref: ref.kind == "StatefulSet" and release in ref.name)
+    (claim,) = [claim for claim in model.list_objects("old", CLAIM) if release in claim.name]
+    time = "1969-12-31T18:00:00Z"
+    positions = stored_positions.format_positions({"": ChainPosition(3)}, time)
+    model.put("old", claim, annotations={RESTORED: time, stored_positions.ANNOTATION: positions})
+    if not is_restored:
+        model.delete_objects("old", lambda ref: ref == claim.ref)
+
+
+def list_refused(model):
+    return [refusal.effect.code for refusal in model.propose(model.network).refusals]
+
+
+@pytest.mark.parametrize("is_restored", [True, False], ids=["restored", "empty"])
+@pytest.mark.parametrize("records", ["current", "older", "older-then-deployed", "lost-then-deployed"])
+def test_a_validator_that_was_alone_between_two_equal_sets_needs_the_chain_first(records, is_restored):
+    model = shrink_and_grow()
+    if records.startswith("older"):
+        forget_validator_sets(model)
+    if records.startswith("lost"):
+        model.delete_records("old")
+        model.delete_records("east")
+    if records.endswith("deployed"):
+        model.deploy(model.network).enforce()
+    other = model.copy()
+    lose_volume(other, "validator-2", is_restored=is_restored)
+    assert list_refused(other) == []
+    lose_volume(model, "validator-1", is_restored=is_restored)
+    assert list_refused(model) == ["former-quorum"]
+    stop_and_save_member(model)
+    proposal = model.propose(model.network)
+    assert proposal.error is None
+    assert [transfer.target.name for transfer in check_voter_starts(proposal).transfers] == ["mint/validator-1"]
+
+
+def test_older_records_that_show_unchanged_validators_need_no_copy():
+    model = deploy_layout("all-validators")
+    model.height = 9
+    forget_validator_sets(model)
+    lose_volume(model, "validator-1", is_restored=True)
+    assert list_refused(model) == []
+
+
+def test_a_backup_with_todays_validators_is_outdated_if_they_have_changed_in_between():
+    model = deploy_layout("all-validators")
+    model.height = 5
+    backups = model.back_up()
+    pass_through_one_validator(model)
+    model.responding = ("east", "new")
+    model.height = 5
+    model.restore_backups(backups)
+    model.height = 9
+    (verdict,) = check_voter_starts(model.propose(model.preset("new"))).verdicts
+    assert [voter.is_outdated for voter in verdict.voters] == [None] * 4
+    assert verdict.danger == "former-quorum"
+
+
 def test_later_validators_of_a_grown_chain_start_one_at_a_time():
     model = grow("only-validator", validators=6)
     model.delete_objects("old", lambda ref: ref.kind == CLAIM and ref.name.endswith(("-2-0", "-3-0")))
@@ -223,15 +307,19 @@ def test_later_validators_of_a_grown_chain_start_one_at_a_time():
     assert [voter.node.release for stage in verdict.stages for voter in stage.voters] == ["validator-3"]
 
 
-def test_a_founder_needs_no_consent_once_it_gets_the_chain_of_a_stopped_member():
-    model = grow("only-validator", validators=4)
-    model.delete_objects("old", lambda ref: ref.kind in {CLAIM, "StatefulSet"} and "validator-1" in ref.name)
-    assert "--release member-bank-1 " in model.propose(model.network).error.remedy
+def stop_and_save_member(model):
     model.scale("east", 0)
     (claim,) = model.list_objects("east", CLAIM)
     token = stored_positions.read_idle_token(claim, model.list_objects("east", "StatefulSet"))
     positions = stored_positions.format_positions({"": ChainPosition(8)}, token)
     model.put("east", claim, annotations={stored_positions.ANNOTATION: positions})
+
+
+def test_a_founder_needs_no_consent_once_it_gets_the_chain_of_a_stopped_member():
+    model = grow("only-validator", validators=4)
+    model.delete_objects("old", lambda ref: ref.kind in {CLAIM, "StatefulSet"} and "validator-1" in ref.name)
+    assert "--release member-bank-1 " in model.propose(model.network).error.remedy
+    stop_and_save_member(model)
     proposal = model.propose(model.network)
     assert proposal.error is None
     assert [transfer.source.name for transfer in check_voter_starts(proposal).transfers] == ["bank/member-bank-1"]

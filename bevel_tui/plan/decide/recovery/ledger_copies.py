@@ -15,7 +15,7 @@ from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.network.changes.membership import list_memberships
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.recovery.node_participation import is_block_overdue, is_stopped, is_taking_part
-from bevel_tui.plan.decide.start_rules.bft_rule import check_bft_start, count_fewest_validators
+from bevel_tui.plan.decide.start_rules.bft_rule import check_bft_start
 from bevel_tui.plan.decide.start_rules.classify_nodes import (
     ClaimEvidence,
     can_skip_rules,
@@ -24,6 +24,7 @@ from bevel_tui.plan.decide.start_rules.classify_nodes import (
     has_used_volumes,
 )
 from bevel_tui.plan.decide.start_rules.equal_copies import ChainTransfer, plan_transfers, predict_positions
+from bevel_tui.plan.decide.start_rules.former_voters import PassingVoters, list_exact_sets, list_passing_voters
 from bevel_tui.plan.decide.start_rules.known_ledger import KnownLedger
 from bevel_tui.plan.decide.start_rules.raft_rule import check_raft_start, follows_former_consenters
 from bevel_tui.plan.decide.start_rules.start_verdict import LedgerCopy, StartVerdict
@@ -39,7 +40,7 @@ from bevel_tui.plan.observed.node_roles import (
 from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState, apply_to_each
 from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
 from bevel_tui.plan.observed.stored_positions import read_known_positions
-from bevel_tui.plan.observed.stored_records import find_applied_network, read_backup_time
+from bevel_tui.plan.observed.stored_records import UNREADABLE, find_applied_network, read_backup_time, read_facts
 from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import add_dependent_ids, list_rendered, map_needs, select_releases
 from bevel_tui.platforms import names_and_ports
@@ -67,7 +68,7 @@ class _ChannelVoters:
     service: Service
     former: tuple[NodeQuorum, ...]
     #: see `KnownLedger`
-    unrecorded_quorum: int = 0
+    passing: tuple[PassingVoters[LedgerNode], ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,9 +117,7 @@ def check_voter_starts(proposal: PlannedProposal, *, may_await_block: bool = Tru
         holders += _list_outsiders(facts, service)
         if not has_run:  # the other nodes may not exist yet
             holders = [copy for copy in holders if copy.block is not None or copy.node in service.quorum.parts]
-        ledger = KnownLedger(
-            service, holders, voters.former, has_heights=has_heights, unrecorded_quorum=voters.unrecorded_quorum
-        )
+        ledger = KnownLedger(service, holders, voters.former, has_heights=has_heights, passing=voters.passing)
         if service.channel:
             verdicts.append(check_raft_start(ledger))
         else:
@@ -168,8 +167,8 @@ class _ObservedNode:
         self.is_orderer = is_raft_voter(step)
         self.is_current_copy = step.id in proposal.current_copies
 
-    def is_sole_founder(self) -> bool:
-        return list_nodes(self._facts.founding, "validator") == [self._name]
+    def was_only_voter(self) -> bool:
+        return self.node.role == "validator" and {self._name} in _list_validator_sets(self._facts)
 
     def is_new(self) -> bool:
         return self._name not in list_nodes(self._facts.deployed)
@@ -194,6 +193,22 @@ class _ObservedNode:
     def is_join_lost(self, channel: str | None = None) -> bool:
         joins = [join for join in _list_joins(self._proposal, self.step) if channel in (None, join.release)]
         return any(_is_join_lost(self._proposal.running, join, self.step) for join in joins)
+
+
+def _list_validator_sets(facts: PermanentFacts) -> list[frozenset[tuple[str, str]]]:
+    memberships = _list_lasting_memberships(facts)
+    return [voters for each in memberships for voters in list_exact_sets(_read_former_names(facts, each))]
+
+
+def _list_lasting_memberships(facts: PermanentFacts) -> list[Membership]:
+    """Omit the lists that only matter during a change, and those without a quorum, which only admit nodes."""
+    return [each for each in list_memberships(facts) if each.needed and not each.is_interim]
+
+
+def _read_former_names(facts: PermanentFacts, membership: Membership) -> tuple[frozenset[tuple[str, str]], ...]:
+    if membership.former is None:
+        return (frozenset(list_nodes(facts.founding, membership.role)),)
+    return membership.former
 
 
 def _describe_claim(claim: KubeObject) -> ClaimEvidence:
@@ -293,31 +308,37 @@ def _list_channel_voters(
     empty = {(copy.node.organization, copy.node.release) for copy in copies if copy.volume == "empty"}
     never_started = empty.difference(list_nodes(facts.deployed))
     channels = []
-    for membership in list_memberships(facts):
-        if membership.is_interim or not membership.needed:  # a list without a quorum only admits nodes
-            continue
+    for membership in _list_lasting_memberships(facts):
         names = [member.node for member in (*membership.members, *membership.removed)]
-        quorum = _build_quorum(membership, nodes, [name for name in names if name not in never_started])
-        earlier_names = membership.former
-        if earlier_names is None:
-            earlier_names = (frozenset(list_nodes(facts.founding, membership.role)),)
-        former = [_build_quorum(membership, nodes, sorted(each)) for each in earlier_names if each]
-        former = [each for each in former if set(each.parts) != set(quorum.parts)]
-        service = Service("consensus", membership.service, quorum, membership.subject)
-        fewest = 0
-        if membership.former is None and former:  # only the founders are known
-            fewest = count_fewest_validators(list(former[0].list_nodes()), list(quorum.list_nodes()))
-        channels.append(_ChannelVoters(service, tuple(former), membership.count_needed(fewest) if fewest else 0))
+        voters = [_find_voter(membership, nodes, name) for name in names if name not in never_started]
+        history = []
+        for earlier_names in filter(None, _read_former_names(facts, membership)):
+            history.append(frozenset(_find_voter(membership, nodes, name) for name in earlier_names))
+        channels.append(_describe_voters(membership, _build_quorum(membership, voters), history))
     return channels
 
 
-def _build_quorum(
-    membership: Membership, nodes: Mapping[tuple[str, str], LedgerNode], names: Sequence[tuple[str, str]]
-) -> NodeQuorum:
-    voters = []
-    for organization, release in names:
-        outsider = LedgerNode(organization, "", "", release, membership.role, managed=False)
-        voters.append(nodes.get((organization, release), outsider))
+def _describe_voters(
+    membership: Membership, quorum: NodeQuorum, history: Sequence[frozenset[LedgerNode]]
+) -> _ChannelVoters:
+    service = Service("consensus", membership.service, quorum, membership.subject)
+    current = frozenset(quorum.list_nodes())
+    passing = []
+    if not service.channel:  # a channel's record has every set of its consenters
+        passing = list_passing_voters([*history, current], membership.count_needed)
+        history = list_exact_sets([*history, current])
+    former = [_build_quorum(membership, sorted(voters, key=str)) for voters in history if voters != current]
+    return _ChannelVoters(service, tuple(former), tuple(passing))
+
+
+def _find_voter(
+    membership: Membership, nodes: Mapping[tuple[str, str], LedgerNode], name: tuple[str, str]
+) -> LedgerNode:
+    organization, release = name
+    return nodes.get(name, LedgerNode(organization, "", "", release, membership.role, managed=False))
+
+
+def _build_quorum(membership: Membership, voters: Sequence[LedgerNode]) -> NodeQuorum:
     return NodeQuorum(membership.count_needed(len(voters)) or membership.needed, tuple(voters))
 
 
@@ -333,8 +354,8 @@ def _plan_transfers(
     if any(service.channel for service in services):
         return plan_transfers(proposal.running, proposal.network, targets)
     if len(voters) != 1:
-        founders = [steps[copy.node] for copy in copies if copy.is_sole_founder and copy.volume != "kept"]
-        targets = [step for step in targets if step in founders]
+        alone = [steps[copy.node] for copy in copies if copy.was_only_voter and copy.volume != "kept"]
+        targets = [step for step in targets if step in alone]
     stopped = [steps[copy.node] for copy in copies if copy.node.managed and copy.state != "running"]
     sources = [step for step in stopped if step not in targets]
     return plan_transfers(proposal.running, proposal.network, targets, sources)
@@ -419,7 +440,16 @@ def _is_copied_after_change(
     if not copy.backup or records.inventory_backup != copy.backup:
         return False
     saved = find_applied_network(proposal.network.name, [records])
-    return saved is not None and set(list_nodes(saved, copy.node.role)) == current
+    if saved is None or set(list_nodes(saved, copy.node.role)) != current:
+        return False
+    try:
+        saved_facts = read_facts(records.founding, saved)
+    except UNREADABLE:
+        return False
+    # The chain may have had other validators since, and then the same ones again.
+    then, now = (_list_lasting_memberships(each) for each in (saved_facts, facts))
+    is_dated = saved_facts.is_complete and not any(each.is_former_presumed for each in then)
+    return is_dated and [each.former for each in then] == [each.former for each in now]
 
 
 def _list_outsiders(facts: PermanentFacts, service: Service) -> list[LedgerCopy]:

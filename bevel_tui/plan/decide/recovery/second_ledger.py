@@ -137,8 +137,8 @@ def _explain_danger(verdict: StartVerdict) -> str:
     voters = _join_nodes(verdict.returning)
     if verdict.danger == "unequal-copies":
         return f"{voters} may have different copies of {ledger}."
-    if verdict.empty_founder is not None:
-        start = f"{verdict.empty_founder.node} would start {ledger} from block 0 with an empty volume"
+    if verdict.empty_sole_voter is not None:
+        start = f"{verdict.empty_sole_voter.node} would start {ledger} from block 0 with an empty volume"
     elif verdict.danger == "former-quorum":
         start = f"{voters} may continue {ledger} under its former voters, without the ones that were added later"
     elif all(voter.volume == "empty" for voter in verdict.voters):
@@ -175,8 +175,8 @@ def _advise_on_holders(proposal: PlannedProposal, verdict: StartVerdict) -> Reme
     foreign = [holder for holder in verdict.holders if not holder.node.managed]
     if verdict.danger in {"other-branch", "outdated-volume", "torn-log"}:
         return join_advice("", (_advise_deletion(proposal, steps[holder.node.id]) for holder in own))
-    has_sole_founder = any(voter.is_sole_founder for voter in verdict.returning)
-    is_sole_validator = not verdict.is_raft and (len(verdict.voters) == 1 or has_sole_founder)
+    has_former_sole_voter = any(voter.was_only_voter for voter in verdict.returning)
+    is_sole_validator = not verdict.is_raft and (len(verdict.voters) == 1 or has_former_sole_voter)
     if platform(proposal.network.platform.type).checks().recovery is None:
         return advise(
             f"Check in the logs of {_join_nodes(verdict.holders)} whether they have newer blocks, and back up their volumes."

@@ -5,7 +5,7 @@ Three properties of these chains shape this rule:
 - A validator downloads blocks from any node, even without a quorum. So validators can start in stages that are too
   small to commit a block, and each stage catches up before the next one starts.
 - A validator follows the validators that its own last block names. An empty one starts with those of the genesis, and
-  passes through every later set while it downloads. Only the first set and today's are recorded.
+  passes through every later set while it downloads. So does one whose volume is from an earlier set.
 - The chain produces blocks while it is idle. A new block proves that a quorum has all earlier ones, even if we may not
   ask its validators.
 """
@@ -25,7 +25,6 @@ from bevel_tui.plan.decide.start_rules.start_verdict import (
     find_highest,
     sort_by_height,
 )
-from bevel_tui.platforms.common.quorums import LedgerNode
 
 
 def check_bft_start(ledger: KnownLedger, *, may_await_block: bool = True) -> StartVerdict:
@@ -59,18 +58,6 @@ def check_bft_start(ledger: KnownLedger, *, may_await_block: bool = True) -> Sta
         return verdict
     danger, holders = _name_danger(ledger, missed, target, can_download=can_stage)
     return replace(verdict, danger=danger, holders=tuple(holders))
-
-
-def count_fewest_validators(founders: Collection[LedgerNode], current: Collection[LedgerNode]) -> int:
-    """Return the size of the smallest set of validators between the genesis and today's, or 0 if there was none.
-
-    Validators are voted in and out one at a time. This assumes that the chain never had fewer than at one of its ends.
-    """
-    if not founders or len(set(founders) ^ set(current)) <= 1:
-        return 0
-    if set(founders) < set(current):
-        return len(founders) + 1
-    return min(len(founders), len(current))
 
 
 def _plan_stages(
@@ -186,8 +173,8 @@ def _name_danger(
 
     # If no validator has a block or can download one first, the chain would restart at block 0.
     is_empty = all(voter.volume == "empty" or (voter.volume, voter.block) == ("replaced", 0) for voter in ledger.voters)
-    has_sole_founder = any(voter.is_sole_founder for voter in ledger.returning)
-    has_source = can_download and not has_sole_founder and (target > 0 or bool(unknown))
+    has_former_sole_voter = any(voter.was_only_voter for voter in ledger.returning)
+    has_source = can_download and not has_former_sole_voter and (target > 0 or bool(unknown))
     if is_empty and ledger.has_heights and not has_source:
         return "empty-quorum", [*known, *unknown]
     if unknown:

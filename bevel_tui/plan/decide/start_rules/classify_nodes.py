@@ -46,8 +46,8 @@ class NodeEvidence(Protocol):
     #: whether it is moving, with everything that its volumes had in the old cluster
     is_current_copy: bool
 
-    def is_sole_founder(self) -> bool:
-        """Return whether it is the only validator in the genesis block."""
+    def was_only_voter(self) -> bool:
+        """Return whether it may once have been the only validator."""
 
     def is_new(self) -> bool:
         """Return whether it was added after the last complete deployment."""
@@ -90,7 +90,7 @@ def _is_resuming(evidence: NodeEvidence, copy: LedgerCopy) -> bool:
     """
     if copy.volume != "replaced" or evidence.is_orderer:
         return False
-    if copy.is_sole_founder:  # it is a quorum at block 0, so it may have written its own chain instead of catching up
+    if copy.was_only_voter:  # it is a quorum at some block, so it may have written its own chain from there
         return False
     return all(claim.is_opened and not claim.is_catching_up for claim in evidence.list_claims())
 
@@ -138,7 +138,7 @@ def classify_node(evidence: NodeEvidence) -> LedgerCopy:
     elif evidence.is_left_out():
         state = "stopped"
     backup = max((claim.backup for claim in evidence.list_claims()), default="")
-    return LedgerCopy(evidence.node, volume, state, backup=backup, is_sole_founder=evidence.is_sole_founder())
+    return LedgerCopy(evidence.node, volume, state, backup=backup, was_only_voter=evidence.was_only_voter())
 
 
 def classify_on_channel(

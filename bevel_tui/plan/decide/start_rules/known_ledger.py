@@ -13,8 +13,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Sequence
 from typing import NamedTuple
 
+from bevel_tui.plan.decide.start_rules.former_voters import PassingVoters
 from bevel_tui.plan.decide.start_rules.start_verdict import LedgerCopy, StartVerdict, find_highest
-from bevel_tui.platforms.common.quorums import NodeQuorum, Service
+from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 
 
 class Electorate(NamedTuple):
@@ -36,7 +37,7 @@ class Electorate(NamedTuple):
 class KnownLedger:
     """What is known about one channel. `copies` is in installation order, and `former` has its earlier voters.
 
-    If the ledger has also had voters that nobody recorded, `unrecorded_quorum` is the fewest that it may have needed.
+    `passing` stands for the voters that it had during its changes, which nobody has recorded.
 
     In the methods, `started` are the voters that take part, and `synced` are the nodes that a stage has waited for.
     Each of those has block `target`, and every block that any other of them had.
@@ -49,16 +50,17 @@ class KnownLedger:
         former: Sequence[NodeQuorum] = (),
         *,
         has_heights: bool = True,
-        unrecorded_quorum: int = 0,
+        passing: Sequence[PassingVoters[LedgerNode]] = (),
     ) -> None:
         self.service = service
         self.copies = tuple(copies)
         self.has_heights = has_heights
         self.current = self._build_electorate(service.quorum)
         self.former = [self._build_electorate(quorum) for quorum in former]
-        self.has_unrecorded_voters = bool(unrecorded_quorum)
-        if unrecorded_quorum:  # any of today's voters may have been among them
-            self.former.append(self.current._replace(needed=unrecorded_quorum))
+        self.has_unrecorded_voters = bool(passing)
+        for change in passing:
+            members = frozenset(copy for copy in self.copies if copy.node in change.voters)
+            self.former.append(Electorate(members, change.needed, change.spare))
         self.voters = [copy for copy in copies if copy in self.current.members]
         #: the voters that the rules may delay or refuse
         self.returning = [voter for voter in self.voters if voter.is_returning]

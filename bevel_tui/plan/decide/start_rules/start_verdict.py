@@ -56,8 +56,8 @@ class LedgerCopy:
     is_unreachable: bool = False
     #: whether its next block is overdue, on a chain that also produces blocks while it is idle
     is_stalled: bool = False
-    #: whether it is the only validator in the genesis block, and so needs no other to continue from there
-    is_sole_founder: bool = False
+    #: whether it may once have been the only validator, and so needs no other to continue from a block of that time
+    was_only_voter: bool = False
     #: (number, hash) of the last block in a restored volume, or of a running voter's blocks with those numbers
     hashes: tuple[tuple[int, str], ...] = ()
     #: the step IDs of the nodes that cannot start before this one, because they need its release
@@ -120,9 +120,9 @@ class StartVerdict:
         return [voter for voter in self.voters if voter.is_returning]
 
     @property
-    def empty_founder(self) -> LedgerCopy | None:
-        """The genesis block's only validator, if it starts with an empty volume."""
-        return next((voter for voter in self.returning if voter.is_sole_founder and voter.volume == "empty"), None)
+    def empty_sole_voter(self) -> LedgerCopy | None:
+        """The validator that was once the only one, if it starts with an empty volume."""
+        return next((voter for voter in self.returning if voter.was_only_voter and voter.volume == "empty"), None)
 
     @property
     def is_raft(self) -> bool:

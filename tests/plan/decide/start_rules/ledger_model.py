@@ -9,8 +9,8 @@ The model assumes the following, and proves nothing about a world in which one o
 1. No node lies, and all copies are prefixes of one chain. Diverged copies are compared by hash, outside this model.
 2. A voter that has kept its volume has every block that it voted for. An orderer's height stands for its Raft log.
 3. No further volume is lost, and no stopped node starts, while the run is in progress.
-4. The voters have changed at most twice. Each new set has committed a block, and those that left stay down. No set was
-   smaller than both the first and the last.
+4. The voters have changed at most twice. Each new set has committed a block, and those that left stay down, or have
+   joined again. A set that was smaller than both the first and the last is in the records.
 5. An empty orderer joins from the last configuration block of any one other orderer, or else from block 0. The
    orderers of adopted organizations always join from block 0, which only `test_start_rules` covers.
 6. A backup copies peers before orderers. Where heights cannot be read, a copy is never ahead of one with the same or a

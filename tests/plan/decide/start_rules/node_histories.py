@@ -114,7 +114,7 @@ class Seat(NamedTuple):
 
     kind: str
     is_voter: bool
-    is_sole_founder: bool
+    was_only_voter: bool
     has_one_validator: bool
 
     @property
@@ -125,8 +125,8 @@ class Seat(NamedTuple):
 def find_seat(family: Family, index: int) -> Seat:
     has_validators = family.kind != "raft"
     founders = family.founders + family.departed or family.size
-    is_sole_founder = has_validators and founders == 1 and index == 0
-    return Seat(family.kind, index < family.size, is_sole_founder, has_validators and family.size == 1)
+    was_only_voter = has_validators and founders == 1 and index == 0
+    return Seat(family.kind, index < family.size, was_only_voter, has_validators and family.size == 1)
 
 
 # ---------------------------------------------------------------- what may be true
@@ -147,7 +147,7 @@ def list_histories(seat: Seat, volumes: Sequence[Volume]) -> Iterator[History]:
 def tell_truth(seat: Seat, history: History, *, is_skipped: bool) -> Node:
     """Return what the node has and does. Only a run that skips the rules may rely on assumption A."""
     volume = history.volume
-    could_catch_up = not (seat.is_orderer or seat.is_sole_founder or seat.has_one_validator)
+    could_catch_up = not (seat.is_orderer or seat.was_only_voter or seat.has_one_validator)
     is_resuming = volume.name == REFILLED.name and history.process == "stopped"
     is_intact = volume.is_intact or (is_skipped and is_resuming and could_catch_up)
     needs_join = seat.is_orderer and not (volume.is_joined and volume.can_run)
@@ -175,8 +175,8 @@ class Evidence:
         assert self.node.managed, "a cluster that is away cannot be read"
         return self.history
 
-    def is_sole_founder(self):
-        return self.seat.is_sole_founder
+    def was_only_voter(self):
+        return self.seat.was_only_voter
 
     def is_new(self):
         return self.history.volume.is_new

@@ -17,7 +17,8 @@ from dataclasses import replace
 from itertools import chain, combinations_with_replacement, groupby, product
 from typing import NamedTuple
 
-from bevel_tui.plan.decide.start_rules.bft_rule import check_bft_start, count_fewest_validators
+from bevel_tui.plan.decide.start_rules.bft_rule import check_bft_start
+from bevel_tui.plan.decide.start_rules.former_voters import PassingVoters, list_exact_sets, list_passing_voters
 from bevel_tui.plan.decide.start_rules.known_ledger import KnownLedger
 from bevel_tui.plan.decide.start_rules.raft_rule import check_raft_start, follows_former_consenters
 from bevel_tui.plan.decide.start_rules.start_verdict import LedgerCopy
@@ -110,7 +111,8 @@ BLIND_HOLDERS = ((), (running(None),), (restored(None),), (restored(None, "tuesd
 class Family(NamedTuple):
     """The worlds with `size` voters. If they have changed, `founders` were there before, and `departed` have left.
 
-    If they have changed twice, there were `middle` voters in between, from block 10.
+    If they have changed twice, there were `middle` voters in between, from block 10. Those may be fewer than at both
+    ends. `is_recorded` is whether a deployment asked for them, or the chain only passed through them.
     """
 
     kind: str
@@ -120,11 +122,16 @@ class Family(NamedTuple):
     founders: int = 0
     departed: int = 0
     middle: int = 0
+    is_recorded: bool = False
 
     def __str__(self) -> str:
         change = f"-from-{self.founders}+{self.departed}" if self.founders else ""
-        via = f"-via-{self.middle}" if self.middle else ""
+        via = f"-via-{self.middle}{'-recorded' * self.is_recorded}" if self.middle else ""
         return f"{self.kind}-{self.size}{change}{via}"
+
+    @property
+    def had_one_voter(self) -> bool:
+        return 1 in {self.founders + self.departed, self.middle}
 
     def build_ledger(self) -> Ledger:
         return self._replace(sights=(), holders=())._build_ledger_once()
@@ -144,8 +151,8 @@ class Family(NamedTuple):
 
     def list_views(self) -> Iterator[tuple[Sight, ...]]:
         """Yield the sights of all nodes, voters first, for each start of a voter on lost data."""
-        joined = max(self.middle, self.founders)
-        counts = (self.founders, joined - self.founders, self.size - joined)
+        fewer, more = sorted((self.middle, self.founders))
+        counts = (fewer, more - fewer, self.size - more)
         for groups in product(*(combinations_with_replacement(self.sights, count) for count in counts)):
             voters = tuple(chain.from_iterable(groups))
             if any(sight.state == "starting" and sight.volume != "kept" for sight in voters):
@@ -174,6 +181,9 @@ def list_families(size: int) -> list[Family]:
                 families.append(Family(kind, size, changing, changing_holders, founders, departed))
         if size in {3, 4}:  # growth from one voter in two steps
             families.append(Family(kind, size, FEW, ((), (HIDDEN,)), founders=1, middle=size - 1))
+    if size in {3, 4}:  # validators have left, and others with the same names have joined
+        for middle in range(1, size - 1):
+            families.append(Family("bft", size, FEW, ((), (HIDDEN,)), size, middle=middle, is_recorded=True))
     return families
 
 
@@ -186,15 +196,19 @@ def _make_node(index: int, is_own: bool = True) -> LedgerNode:
 
 
 @functools.cache
-def _list_quorums(family: Family, owners: tuple[bool, ...]) -> tuple[NodeQuorum, list[NodeQuorum], int]:
-    """Return the current quorum, the recorded former ones, and the product's bound for the unrecorded ones."""
+def _list_quorums(family: Family, owners: tuple[bool, ...]) -> tuple[NodeQuorum, list[NodeQuorum], list[PassingVoters]]:
+    """Return the current quorum, the former ones that the product knows, and what it assumes of the others."""
     count_needed = QUORUMS[family.kind]
     nodes = tuple(_make_node(index, is_own) for index, is_own in enumerate(owners))
     founders = (*nodes[: family.founders], *(_make_node(-1 - index) for index in range(family.departed)))
-    recorded = (founders, nodes[: family.middle]) if family.kind == "raft" else (founders,)
-    former = [NodeQuorum(count_needed(len(earlier)), earlier) for earlier in recorded if earlier]
-    fewest = 0 if family.kind == "raft" else count_fewest_validators(founders, nodes)
-    return NodeQuorum(count_needed(family.size), nodes), former, count_needed(fewest) if fewest else 0
+    recorded = (founders, nodes[: family.middle]) if family.kind == "raft" or family.is_recorded else (founders,)
+    history = [frozenset(voters) for voters in recorded if voters]
+    passing = []
+    if family.kind != "raft":
+        passing = list_passing_voters([*history, frozenset(nodes)], count_needed)
+        history = [voters for voters in list_exact_sets([*history, frozenset(nodes)]) if voters != set(nodes)]
+    former = [NodeQuorum(count_needed(len(voters)), tuple(voters)) for voters in history]
+    return NodeQuorum(count_needed(family.size), nodes), former, passing
 
 
 @functools.cache
@@ -220,7 +234,7 @@ def _describe(family: Family, index: int, sight: Sight) -> LedgerCopy:
         is_outdated=is_outdated,
         may_be_voting=sight.may_be_voting,
         needs_join=family.kind == "raft" and is_voter and sight.volume == "empty",
-        is_sole_founder=family.kind == "bft" and family.founders + family.departed == 1 and index == 0,
+        was_only_voter=family.kind == "bft" and family.had_one_voter and index == 0,
     )
 
 
@@ -228,9 +242,9 @@ def ask_rule(family: Family, view: Sequence[Sight], ledger_type: type[KnownLedge
     """Return the start that the rule permits without consent, if there is one."""
     shape = family._replace(sights=(), holders=())  # a cheap key for the caches
     copies = [_describe(shape, index, sight) for index, sight in enumerate(view)]
-    current, former, unrecorded = _list_quorums(shape, tuple(sight.is_own for sight in view[: family.size]))
+    current, former, passing = _list_quorums(shape, tuple(sight.is_own for sight in view[: family.size]))
     service = Service("consensus", "the ledger", current)
-    ledger = ledger_type(service, copies, former, has_heights=family.kind != "blind", unrecorded_quorum=unrecorded)
+    ledger = ledger_type(service, copies, former, has_heights=family.kind != "blind", passing=passing)
     verdict = check_raft_start(ledger) if family.kind == "raft" else check_bft_start(ledger)
     if verdict.danger:
         return None

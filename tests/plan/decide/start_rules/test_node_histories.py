@@ -66,7 +66,7 @@ FAULTS = {
     "a new node cannot lose data": (ONE_VALIDATOR, 'volume == "replaced" and evidence.is_new()', "evidence.is_new()"),
     "an orderer resumes on a new volume": (ONE_ORDERER, " or evidence.is_orderer", ""),
     "the last validator resumes": (Family("bft", 1, founders=1, departed=1), "has_one_validator or ", ""),
-    "the sole founder resumes": (Family("bft", 2, founders=1), "if copy.is_sole_founder:", "if False:"),
+    "the sole founder resumes": (Family("bft", 2, founders=1), "if copy.was_only_voter:", "if False:"),
     "an unused volume resumes": (BFT, "claim.is_opened and ", ""),
     "an interrupted stage resumes": (BFT, " and not claim.is_catching_up", ""),
     "a running orderer needs no join": (ONE_ORDERER, " and not may_need_join", ""),

@@ -51,7 +51,7 @@ class RecordedVotersOnly(KnownLedger):
     """Ignores the validators that a chain had between the genesis and today."""
 
     def __init__(self, *arguments, **options):
-        super().__init__(*arguments, **{**options, "unrecorded_quorum": 0})
+        super().__init__(*arguments, **{**options, "passing": ()})
 
 
 def list_views(forks):
@@ -78,6 +78,13 @@ def test_the_check_finds_a_quorum_of_validators_that_were_never_recorded():
     family = Family("bft", 4, (running(20), restored(10)), [()], founders=1, middle=3)
     forks = list_forks(family, partial(ask_rule, ledger_type=RecordedVotersOnly))
     assert describe(running(20), restored(10), restored(10), running(20)) in list_views(forks)
+
+
+@pytest.mark.parametrize("returning", [restored(10), EMPTY], ids=str)
+def test_the_check_finds_a_validator_that_was_alone_between_two_equal_sets(returning):
+    family = Family("bft", 4, (running(20), returning), [()], founders=4, middle=1, is_recorded=False)
+    assert describe(returning, *[running(20)] * 3) in list_views(list_forks(family))
+    assert not list(list_forks(family._replace(is_recorded=True)))
 
 
 def test_the_check_finds_an_orderer_that_rejoins_from_block_0():
@@ -115,6 +122,10 @@ EVERYDAY = {
     "two founders of four lose their volumes after growth": (Family("bft", 6, founders=4), (EMPTY, EMPTY, *[UP] * 4)),
     "a later validator loses its volume after growth": (Family("bft", 4, founders=1), (UP, EMPTY, UP, UP, HIDDEN)),
     "two later validators are restored after growth": (Family("bft", 4, founders=1, middle=3), (UP, OLD, OLD, UP)),
+    "a validator that was never alone is restored after a shrinking": (
+        Family("bft", 4, founders=4, middle=1, is_recorded=True),
+        (UP, OLD, UP, UP),
+    ),
     "one operator with a token after growth": (Family("bft", 6, founders=4), (EMPTY, UP, *[HIDDEN] * 4)),
     "an orderer loses its volume after a replacement": (
         Family("raft", 3, founders=2, departed=1),

@@ -148,7 +148,7 @@ def test_orderers_of_a_channel_that_has_grown(copies, expected):
     assert summarize(check("trade", copies, has_grown=True)) == expected
 
 
-FOUNDER = empty("v1", is_sole_founder=True)
+FOUNDER = empty("v1", was_only_voter=True)
 OTHERS = [kept(f"v{number}", 9) for number in (2, 3, 4)]
 
 
