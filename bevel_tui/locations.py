@@ -69,6 +69,11 @@ def list_journals() -> list[Path]:
     return [path for _, path in sorted(journals, reverse=True)]
 
 
+def deployed_ledgers() -> Path:
+    """Return the folder that remembers which ledger each preset file has deployed from this machine."""
+    return state() / "ledgers"
+
+
 def logs() -> Path:
     """Return the folder for tracebacks and the TUI's debug logs."""
     return state() / "logs"

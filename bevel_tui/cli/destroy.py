@@ -36,6 +36,7 @@ if TYPE_CHECKING:
     metavar="NAME",
     multiple=True,
     help="Pass `quorum` to allow a purge that permanently stops the ledger for the remaining organizations, "
+    "`ledger/ID` to purge another ledger than the one that the preset file has deployed, "
     "or `no-resume` to allow a stop that cannot be undone without another cluster.",
 )
 @options.forget

@@ -29,6 +29,7 @@ def command(output: str) -> None:
         "logs": locations.logs(),
         "sandboxes": locations.sandboxes(),
         "local": locations.local_networks(),
+        "ledgers": locations.deployed_ledgers(),
         "charts": locations.charts(),
     }
     if output == "json":

@@ -29,6 +29,8 @@ Kind = Guarded | Announced
 
 #: the name that the user passes to allow a new ledger
 GENESIS = "genesis"
+#: prefix of the names that confirm which ledger a command deletes; it is followed by the ledger's ID
+LEDGER = "ledger/"
 #: prefix of the names that override a rule for one contract
 CONTRACT = "contract/"
 #: prefixes of the names that allow a contract's name to leave its address, and its `init` function to be called again

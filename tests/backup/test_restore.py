@@ -26,8 +26,8 @@ CONTEXT = NETWORK.clusters[0].context
 SPACE = "supplychain-bes"
 
 
-async def deploy(running: RunningSandbox) -> None:
-    last = [event async for event in api.deploy(NETWORK, make_options(running))][-1]
+async def deploy(running: RunningSandbox, *allowed: str) -> None:
+    last = [event async for event in api.deploy(NETWORK, make_options(running, allow_destructive=allowed))][-1]
     assert isinstance(last, RunFinished) and last.exit_code == 0, last
 
 
@@ -54,7 +54,7 @@ async def test_a_restored_organization_has_its_keys_and_its_genesis(tmp_path: Pa
             backup = api.unseal_backup(one, [str(key).encode()])
             assert await api.restore_backup(backup, CONTEXT, kubeconfig=kubeconfig) > 0
             assert await api.restore_backup(backup, CONTEXT, kubeconfig=kubeconfig) == 0
-        await deploy(empty)
+        await deploy(empty, "old-nodes")
         assert [await data(empty, *one) for one in wanted] == before
 
 

@@ -9,7 +9,14 @@ from bevel_tui.backup.backup_file import Backup
 from bevel_tui.backup.decide.restore_target import decide_target
 from bevel_tui.plan.observed.cluster_identities import Home
 from bevel_tui.plan.observed.stored_records import StoredHistory, founding_ref, inventory_ref
-from tests.plan.decide.placement_models import deploy_model, make_network, model_move, model_restore_drill, read_site
+from tests.plan.decide.placement_models import (
+    OLD_NODES,
+    deploy_model,
+    make_network,
+    model_move,
+    model_restore_drill,
+    read_site,
+)
 from tests.sequences.backup_steps import assert_succeeds, back_up, restore, run_backup_scenario
 from tests.sequences.operator import PRESET, SPARE
 
@@ -67,7 +74,7 @@ def test_deployed_drill_is_never_chosen(contexts):
     model = model_restore_drill("e")
     original = read_site(model, "e")
     model.objects.pop("e")
-    model.deploy(make_network("spare")).enforce()
+    model.deploy(make_network("spare"), allowed=OLD_NODES).enforce()
     sites = [original if context == "e" else read_site(model, context) for context in contexts]
     assert choose(take_backup("e"), *sites) == "unclear"
 

@@ -63,12 +63,12 @@ def cluster(folder: Path) -> AbstractAsyncContextManager[RunningSandbox]:
     return serve([ClusterSpec(CONTEXT)], speed=50, state_dir=folder, domains=DOMAINS)
 
 
-async def events(running: RunningSandbox) -> list[object]:
-    return [event async for event in api.deploy(NETWORK, make_options(running))]
+async def events(running: RunningSandbox, *allowed: str) -> list[object]:
+    return [event async for event in api.deploy(NETWORK, make_options(running, allow_destructive=allowed))]
 
 
-async def deploy(running: RunningSandbox) -> None:
-    last = (await events(running))[-1]
+async def deploy(running: RunningSandbox, *allowed: str) -> None:
+    last = (await events(running, *allowed))[-1]
     assert isinstance(last, RunFinished) and last.exit_code == 0, last.error
 
 
@@ -108,10 +108,10 @@ async def test_volumes_come_back_in_an_empty_cluster_with_other_storage(
         assert filled == len(backup.volumes)
         assert max(pods_at_once) > 1, "nodes are restored one after another"
         assert await api.restore_volumes(backup, CONTEXT, tmp_path, PRIVATE, kubeconfig=kubeconfig) == 0
-        assert "cluster east contains nothing that belongs to carrier" in str(await events(empty))
+        assert "cluster east contains nothing that belongs to carrier" in str(await events(empty, "old-nodes"))
         _, carrier = await api.take_backup(NETWORK, kubeconfig=str(running.kubeconfig))
         await api.restore_backup(carrier, CONTEXT, kubeconfig=kubeconfig)
-        await deploy(empty)
+        await deploy(empty, "old-nodes")
         again, _ = await save(empty, tmp_path / "again", "supplychain-ca")
         assert contents(again, tmp_path / "again").items() <= contents(backup, tmp_path).items()
 

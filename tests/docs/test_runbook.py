@@ -8,6 +8,7 @@ import pytest
 from tests.docs.pages import ROOT, list_commands
 from tests.sandbox.older_volumes import write_blocks
 from tests.sequences.command_checker import REFUSED
+from tests.sequences.commands import OLD_NODES
 from tests.sequences.disasters import lose_first_cluster, restore_first_cluster
 from tests.sequences.operator import PRESET, SPARE
 from tests.sequences.operator_environment import Setup, make_scratch_folder, open_environment
@@ -61,7 +62,7 @@ async def replace_a_volume_and_a_secret(operator):
 async def replace_the_only_validator(operator):
     await lose_first_cluster(operator)
     await restore_first_cluster(operator)
-    assert (await operator.deploy()).code == REFUSED
+    assert (await operator.deploy(OLD_NODES)).code == REFUSED
     node = {"CONTEXT": "west", "ORG": "beta", "NAMESPACE": "beta-bes", "NODE": "member-beta-1"}
     await follow_section(operator, "Besu's only validator is lost", **node)
 

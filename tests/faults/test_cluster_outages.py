@@ -144,7 +144,7 @@ class OutageDrill:
         has_volume_warning = any("stored only on these volumes" in warning for warning in warnings)
         assert has_volume_warning == (testbed.network.platform.type == "fabric"), warnings
         moved = use_contexts(testbed.network, [f"{self.cluster.name}=spare"])
-        code, reasons = read_outcome(await testbed.deploy(network=moved))
+        code, reasons = read_outcome(await testbed.deploy(network=moved, allow_destructive=("old-nodes",)))
         assert code == 0, reasons
         snapshot = await api.snapshot([moved], kubeconfig=testbed.kubeconfig, probe=True)
         assert self.describe(snapshot) == ("Healthy", "Ledger accepts transactions", set())

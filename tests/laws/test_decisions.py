@@ -210,14 +210,14 @@ def test_a_cluster_returns_from_an_older_backup():
     for site in SITES:
         world.cluster_by_context[site] = f"second-{site}"
         world.restore(network, site, site)
-    assert world.deploy(network).error is None
+    assert world.deploy(network, allowed=("old-nodes",)).error is None
     world.cluster_by_context["west"] = "third-west"
     world.restore(network, "backup", "west")
-    assert world.propose(network).error is None
+    assert world.propose(network, allowed=("old-nodes",)).error is None
 
 
 @ledgers
-def test_documented_operations_need_no_consent(ledger):
+def test_documented_operations_need_no_consent_except_to_give_up_a_cluster(ledger):
     world, network = deploy_in_turn((ledger,)), make_network(ledger)
     for command in COMMANDS.values():
         assert world.propose(network, **command).error is None
@@ -225,7 +225,8 @@ def test_documented_operations_need_no_consent(ledger):
     assert world.propose(network, "destroy").error is None
     assert world.propose(network).error.code is Code.DESTRUCTIVE  # the keys are missing
     world.restore(network, "west", "west")
-    assert world.deploy(network).error is None
+    assert [refusal.effect.name for refusal in world.propose(network).refusals] == ["old-nodes"]
+    assert world.deploy(network, allowed=("old-nodes",)).error is None
     world.stop(network)
     resumed = world.deploy(network)
     assert resumed.error is None and not resumed.removed

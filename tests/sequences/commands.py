@@ -23,6 +23,8 @@ from tests.sequences.operator import PRESET, Operator
 
 #: A run that cannot succeed ends early, because each virtual minute of waiting costs a second.
 TIMEOUT_OPTION = "--timeout 4m"
+#: confirms that a cluster which does not respond is gone
+OLD_NODES = "--allow-destructive old-nodes"
 
 #: By operation, the words after `bevel-tui`. `{first}` and `{last}` are organizations, and `{key}` is a public key.
 COMMAND_LINES = {

@@ -1,4 +1,4 @@
-"""Operations that lose whole clusters while clients write, and that restore them without giving any consent."""
+"""Operations that lose whole clusters while clients write, and that restore them without accepting an older volume."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from random import Random
 
 from tests.sandbox.older_volumes import write_blocks
 from tests.sequences.command_checker import REFUSED
-from tests.sequences.commands import TIMEOUT_OPTION
+from tests.sequences.commands import OLD_NODES, TIMEOUT_OPTION
 from tests.sequences.invariants import ViolationError
 from tests.sequences.operations import operation
 from tests.sequences.operator import SPARE, Operator
@@ -69,7 +69,7 @@ async def disaster(operator: Operator, _: Random) -> bool:
     """Lose the first cluster, restore it and deploy. The witness reports it if that forks the ledger."""
     await lose_first_cluster(operator)
     await restore_first_cluster(operator)
-    result = await operator.deploy(TIMEOUT_OPTION)
+    result = await operator.deploy(OLD_NODES, TIMEOUT_OPTION)
     if result.code not in (0, REFUSED):
         raise ViolationError("a recovery succeeds or is refused", str(result))
     return True

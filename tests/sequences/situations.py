@@ -20,7 +20,7 @@ from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from tests.platforms.besu.partners import make_file, make_genesis, make_settings
 from tests.sequences.cluster_changes import MANUAL_MARK, OFFICE_RANGE
 from tests.sequences.command_checker import REFUSED
-from tests.sequences.commands import TIMEOUT_OPTION
+from tests.sequences.commands import OLD_NODES, TIMEOUT_OPTION
 from tests.sequences.invariants import ViolationError
 from tests.sequences.operations import list_node_sets, operation
 from tests.sequences.operator import PRESET, SPARE, Operator
@@ -286,7 +286,7 @@ async def deploy_drill(operator: Operator, _: Random) -> bool:
     """Start the nodes of the drill. Only a network with one cluster is complete there."""
     place = f"--context {operator.preset['clusters'][-1]['name']}={SPARE} --kubeconfig drill.kubeconfig"
     await _require_success(
-        operator, "a drill can be deployed", f"bevel-tui deploy --preset {PRESET} {place} {TIMEOUT_OPTION}"
+        operator, "a drill can be deployed", f"bevel-tui deploy --preset {PRESET} {place} {OLD_NODES} {TIMEOUT_OPTION}"
     )
     return True
 

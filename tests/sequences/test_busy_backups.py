@@ -16,6 +16,7 @@ from tests.sequences.backup_steps import (
     restore,
     run_backup_scenario,
 )
+from tests.sequences.commands import OLD_NODES
 from tests.sequences.operator import PRESET, SPARE
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
@@ -76,13 +77,13 @@ async def restore_whole_fabric_network(operator):
     assert sorted(read_heights(operator, "orderer", "audit")) == heights
 
     with fill_up_disks(operator):
-        failed = await operator.deploy()
+        failed = await operator.deploy(OLD_NODES)
     assert failed.code == 1 and "No space left on device" in failed.output, failed.output
     assert sorted(read_heights(operator, "orderer", "audit")) == heights
     assert not any(operator.objects(SPARE, "StatefulSet"))
 
     with cut_streams(operator.servers[SPARE], {"tar": ["lose-end"], "unpack": [None, "break"], "gzip": ["break"]}):
-        await assert_succeeds(operator.deploy())
+        await assert_succeeds(operator.deploy(OLD_NODES))
     assert read_heights(operator, "", "audit") == []
     write_blocks(operator.world, 2)
     await operator.wait(40)
@@ -107,13 +108,13 @@ async def replace_peer_that_is_ahead(operator):
     await back_up(operator, "ahead", "--as beta --release peer0")
     (saved,) = read_heights(operator, "orderer", "goods")
     assert read_heights(operator, "peer0", "goods", "west") == [saved + 3]
-    assert (await operator.deploy()).code == 2
+    assert (await operator.deploy(OLD_NODES)).code == 2
 
     claims = [name for context, _, name, _ in operator.volumes() if context == "west" and "peernode" in name]
     await assert_succeeds(operator.run(f"{kubectl} delete pvc {' '.join(claims)}"))
     await restore(operator, "nightly", "beta", "west")
     assert read_heights(operator, "peer0", "goods", "west") == [saved]
-    await assert_succeeds(operator.deploy())
+    await assert_succeeds(operator.deploy(OLD_NODES))
 
 
 @pytest.mark.repeated
@@ -135,10 +136,10 @@ async def restore_only_validator(operator, options):
 
     server = operator.servers[SPARE]
     with cut_streams(server, {"unpack": ["stall"]}):
-        assert (await operator.deploy("--timeout 300")).code == 4
+        assert (await operator.deploy(OLD_NODES, "--timeout 300")).code == 4
     assert max(read_heights(operator, "validator"), default=0) < newest
 
-    output = await assert_succeeds(operator.deploy())
+    output = await assert_succeeds(operator.deploy(OLD_NODES))
 
     assert "Copying the newer blocks of beta/member-beta-1 to alpha/validator-1." in output, output
     await assert_succeeds(operator.run(f"bevel-tui status {PRESET}"))
@@ -164,11 +165,11 @@ async def restore_four_validators(operator):
     if operator.platform == "besu":  # an idle GoQuorum chain has only one block a minute
         assert min(heights) < max(heights)
 
-    await assert_succeeds(operator.deploy())
+    await assert_succeeds(operator.deploy(OLD_NODES))
     await assert_succeeds(operator.run(f"bevel-tui status {PRESET}"))
 
 
 @pytest.mark.repeated
 @pytest.mark.parametrize("platform", ["besu", "quorum"])
-def test_four_validators_are_restored_without_consent(platform):
+def test_four_validators_are_restored_without_accepting_a_fork(platform):
     run_backup_scenario(platform, 1, restore_four_validators)

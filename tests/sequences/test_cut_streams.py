@@ -23,6 +23,7 @@ from tests.sequences.backup_steps import (
     restore,
     run_backup_scenario,
 )
+from tests.sequences.commands import OLD_NODES
 from tests.sequences.operator import PRESET, SPARE
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
@@ -128,16 +129,16 @@ async def transfer_into_a_small_volume(operator):
     volumes = operator.servers[SPARE].volumes
 
     volumes.capacity = 500_000
-    failed = await operator.deploy()
+    failed = await operator.deploy(OLD_NODES)
     assert failed.code == 1 and "edit pvc" in failed.output, failed.output
     assert read_heights(operator, "validator") == heights
     assert any(path.endswith("validator.sst") for path in volumes.read_files(target))
 
     volumes.capacity = 900_000
     with cut_streams(operator.servers[SPARE], {"unpack": ["break"] * 4}):
-        assert (await operator.deploy()).code == 1
+        assert (await operator.deploy(OLD_NODES)).code == 1
     assert read_heights(operator, "validator") == [0]
-    await assert_succeeds(operator.deploy())
+    await assert_succeeds(operator.deploy(OLD_NODES))
 
 
 @pytest.mark.repeated
@@ -172,7 +173,7 @@ async def restore_cut_archives(operator):
     claims = list_claims(operator, "beta-net")
     assert claims.keys() == others | {PEER} and UNFINISHED not in claims[PEER].labels
 
-    await assert_succeeds(operator.deploy())
+    await assert_succeeds(operator.deploy(OLD_NODES))
     await assert_succeeds(operator.run(f"bevel-tui status {PRESET}"))
 
 

@@ -2,7 +2,7 @@
 
 After a data loss, the organization's own objects are gone, so comparing them with a backup cannot show that it is the
 wrong backup. Two other sources are therefore checked as well: the network's records, which outlive the namespace and
-show which network and keys were deployed, and the key fingerprints on the namespace and its claims.
+show which ledger and keys were deployed, and the key fingerprints on the namespace and its claims.
 """
 
 from __future__ import annotations
@@ -21,6 +21,7 @@ from bevel_tui.backup.decide.backup_source import (
 )
 from bevel_tui.backup.decide.damaged_volumes import describe_marked_states
 from bevel_tui.backup.decide.restore_conflicts import OrganizationIdentity, contradicts, identity_of
+from bevel_tui.backup.decide.same_ledger import compare_identities, is_unverified
 from bevel_tui.backup.decide.stale_copies import list_stale_secrets
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.kubernetes_objects.permit import Permit
@@ -222,7 +223,10 @@ def _compare_records(backup: Backup, running: ObservedState, restore: Effect) ->
             replace(restore, subject=f"namespace {space}", owner=owner)
             for space, owner in _find_owners(backup, running)
         ]
+    conflicts += compare_identities(backup, history)
     consent = replace(restore, facts=Fact.CONTRADICTS_RECORDS, name=name, consents=frozenset({name}))
+    if not conflicts and is_unverified(backup, running, list_namespaces(backup)):
+        return [replace(consent, facts=Fact.LACKS_RECORDS)]
     return [*(replace(consent, subject=subject) for subject in conflicts), *owners]
 
 

@@ -20,6 +20,7 @@ from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.state import inventory
 from bevel_tui.network.changes.history import RecordedState, to_data
 from bevel_tui.plan.observed import cluster_identities, fingerprints
+from bevel_tui.plan.observed.ledger_identity import LedgerIdentity, format_identity
 from bevel_tui.plan.observed.stored_records import (
     LEAVING_KEY,
     STOPPED_PREFIX,
@@ -48,14 +49,15 @@ def document(
     network: str,
     keys: Mapping[str, fingerprints.Fingerprint] | None = None,
     homes: Mapping[str, cluster_identities.Home] | None = None,
+    identity: LedgerIdentity | None = None,
 ) -> MutableObject:
     """Build the ConfigMap for a network's recorded state.
 
     The ConfigMap does not have the network label, because that label is used to select inventories. It does have a
     label for each organization with keys, because diagnosis needs that information but does not read ConfigMap values.
-    `keys` holds the organizations' fingerprints, and `homes` the clusters' identities.
+    `keys` holds the organizations' fingerprints, `homes` the clusters' identities, and `identity` the ledger's.
     """
-    data = to_data(recorded_state) | cluster_identities.format_homes(homes or {})
+    data = to_data(recorded_state) | cluster_identities.format_homes(homes or {}) | format_identity(identity)
     if keys:
         data[fingerprints.KEY] = json.dumps(keys, sort_keys=True)
     created = {f"{CREATED}{name}": "true" for name in sorted(recorded_state.created)}

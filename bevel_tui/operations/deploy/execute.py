@@ -13,6 +13,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.state import interrupted_checks
+from bevel_tui.clusters.state.deployed_ledgers import remember_ledger
 from bevel_tui.clusters.state.lease import delete_dead_lease
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy import gateways_first
@@ -73,6 +74,7 @@ async def execute(run: Run, proposal: Proposal) -> None:
     else:
         await mark_damage.mark_emptied_stores(run, await mark_damage.find_emptied_stores(run))
         await retire_predecessors(run)  # a lost cluster may have come back
+        _remember_ledger(run)
         if ctx.checks.pending_clusters:
             ctx.emit(Notice(text=interrupted_checks.AGAIN))
         elif ctx.checks.failed_marks and run.network.probe.pods:
@@ -113,6 +115,7 @@ async def _change_clusters(
         await retire_predecessors(run)
         await mark_prepared(run, run.proposal)
         await gather_all(write_records(ctx.clusters[name], records) for name, records in outdated_records.items())
+        _remember_ledger(run)
         await store_material.reset_for_new_ledger(run)
         await prepare_returning_volumes(ctx)
         await mark_volumes.mark_before_changes(
@@ -144,6 +147,13 @@ async def _change_clusters(
             await interrupted_checks.remove_marks((ctx.clusters[name] for name in newly_marked), network)
         elif not run.cancel.stopping.is_set():  # a stopped run may have lost its Leases
             await store_material.refresh_after_deployment(run, is_complete=_is_complete(run))
+
+
+def _remember_ledger(run: Run) -> None:
+    """Note the recorded ledger on this machine, unless the caller wants no files there."""
+    proposal = run.proposal
+    if run.options.journal and proposal.new_record is not None and proposal.new_identity is not None:
+        remember_ledger(proposal.running, proposal.new_identity.id)
 
 
 def _is_complete(run: Run) -> bool:

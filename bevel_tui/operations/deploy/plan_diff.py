@@ -39,6 +39,7 @@ from bevel_tui.plan.decide.effects.removed_objects import add_removal_effects
 from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.gate.destructive_changes import describe_loss, is_harmless, starts_new_ledger
 from bevel_tui.plan.decide.gate.gate_table import Refusal
+from bevel_tui.plan.decide.identity.choose_identity import describe_ledger
 from bevel_tui.plan.decide.moves.cluster_rules import list_forgotten_clusters
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.obstacle import format_obstacle
@@ -372,6 +373,8 @@ async def preview_removal(network: Network, options: RunOptions) -> Preview:
             if each.row.outcome == "refuse"
         ]
         notes = tuple(notice.text for notice in list_removals(proposal))
+        if options.purge_data and (ledger := describe_ledger(proposal.running)):
+            notes = (ledger, *notes)
         return Preview(compared.effects, (*refused, *removals), notes, shown=describe_shown(compared))
 
 

@@ -13,6 +13,7 @@ from bevel_tui.clusters.observe import observe
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.clusters.state import lease
+from bevel_tui.clusters.state.deployed_ledgers import find_preset_file, read_deployed_ledgers
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.readers.plan_readers import list_readers
@@ -26,12 +27,14 @@ from bevel_tui.plan.decide.proposal import Proposal, propose_plan
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import list_own_clusters, list_required_clusters
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.effects import GENESIS
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.tasks import gather_all
 
 
 def make_command(name: CommandName, options: RunOptions, plan: Plan | None = None, scope: Scope = "plan") -> Command:
     """Build a `Command` from the options that affect its decisions."""
+    may_delete_ledger = options.purge_data or GENESIS in options.allow_destructive
     return Command(
         name,
         scope=scope,
@@ -45,6 +48,8 @@ def make_command(name: CommandName, options: RunOptions, plan: Plan | None = Non
         corrections=options.corrections,
         has_own_charts=options.charts is not None,
         sets_owner=options.set_owner,
+        preset_file=find_preset_file() if may_delete_ledger else "",
+        deployed_ledgers=read_deployed_ledgers() if may_delete_ledger else (),
         plan=plan,
     )
 

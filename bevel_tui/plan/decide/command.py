@@ -11,6 +11,7 @@ from bevel_tui.network.changes.permanent_facts import resolve_network
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.observed.ledger_identity import DeployedLedger, draw_id
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import ShownEffects
 from bevel_tui.records.errors import BevelError
@@ -105,6 +106,11 @@ class Command:
     checks_inside: bool = False
     #: the run has already waited for terminating namespaces, and won't wait again
     has_waited: bool = False
+    #: the ID that a deployment records if the ledger is new or has none. It is drawn here, so that `decide` stays pure
+    new_ledger_id: str = field(default_factory=draw_id, kw_only=True, compare=False)
+    #: the absolute path of the preset file, and what this machine remembers. Only read for a command that deletes a ledger
+    preset_file: str = field(default="", kw_only=True)
+    deployed_ledgers: tuple[DeployedLedger, ...] = field(default=(), kw_only=True, repr=False)
     #: a plan supplied by the caller, which is used as is
     plan: Plan | None = None
     planner: Planner = field(default_factory=make_caching_planner, compare=False, repr=False)

@@ -38,6 +38,7 @@ from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.other_clusters import find_newer_records
 from bevel_tui.plan.observed.recorded_state_loader import (
     find_attempted_network,
+    has_created_genesis,
     infer_defaults,
     infer_exposure,
     load_recorded_state,
@@ -45,6 +46,7 @@ from bevel_tui.plan.observed.recorded_state_loader import (
     update_from_live_nodes,
 )
 from bevel_tui.plan.unapplied_changes import list_unapplied_changes
+from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.commands import DEPLOY
 from bevel_tui.records.effects import GENESIS, SETTING_KEPT, Effect, Fact, format_value
@@ -182,7 +184,8 @@ def _plan_new_network(proposal: DraftProposal) -> PlannedProposal:
         proposal = choose_small_sizes(proposal)
         refuse_new_network(proposal.network, has_own_charts=command.has_own_charts)
     taken_ports = proposal.shared.list_used_ports()
-    new_record = RecordedState.of(proposal.network, taken_ports)
+    make_record = RecordedState.infer if _has_unrecorded_ledger(proposal) else RecordedState.of
+    new_record = make_record(proposal.network, taken_ports)
     _refuse_expired_partners(proposal, new_record)
     # a new network is only replanned if other networks use its ports, or if its platform plans from the recorded state
     is_changed = any(taken_ports.values()) or new_record.ledger is not None
@@ -190,6 +193,14 @@ def _plan_new_network(proposal: DraftProposal) -> PlannedProposal:
     partner_effects = platform(proposal.network.platform.type).list_partner_effects(proposal.network, "create")
     effects = (*list_rpc_effects(None, proposal.network), *partner_effects)
     return _plan_run(replace(proposal, plan=plan), NOT_DEPLOYED, new_record, RemovalSteps()).add_effects(effects)
+
+
+def _has_unrecorded_ledger(proposal: DraftProposal) -> bool:
+    """Return whether a deployment finds a genesis without records, and so writes the first record of an older ledger."""
+    is_founder_own = founder(proposal.network) in proposal.own_organizations
+    return (
+        proposal.command.goal.runs_preset and is_founder_own and has_created_genesis(proposal.network, proposal.running)
+    )
 
 
 def _plan_existing_network(proposal: DraftProposal, stored: RecordedState) -> PlannedProposal:

@@ -38,6 +38,7 @@ _CODES = {
     "use-unfinished": "ledger-interrupted-backup",
     "rename-cluster": "ledger-other-cluster",
     "use-cluster": "ledger-other-cluster",
+    "use-ledger": "ledger-other-cluster",
     "use-data": "ledger-other-keys",
 }
 

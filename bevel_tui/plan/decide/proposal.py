@@ -33,6 +33,7 @@ from bevel_tui.plan.decide.neighbour_networks import OtherNetworks
 from bevel_tui.plan.decide.obsolete_releases import PREFIX, RemovalSteps, list_added_steps
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.catch_up_records import CatchUp
+from bevel_tui.plan.observed.ledger_identity import LedgerIdentity
 from bevel_tui.plan.observed.observed_state import ObservedNamespace, ObservedState
 from bevel_tui.plan.step_queries import locate_release, select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -146,6 +147,8 @@ class PlannedProposal(DraftProposal):
     #: the IDs of the moving nodes whose volumes are proven to have everything that they had in the old cluster.
     #: Without that proof, the rules treat a restored volume as outdated
     current_copies: frozenset[str] = frozenset()
+    #: the ledger's identity after a deployment. None for other commands
+    new_identity: LedgerIdentity | None = None
     #: the objects that the user has created in place of generated ones, as (cluster, object) pairs
     prepared: frozenset[tuple[str, ObjectRef]] = frozenset()
 

@@ -17,6 +17,8 @@ from bevel_tui.plan.decide.final_plan import plan_command
 from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.gateways.gateway_startup import correct_stuck_gateways
 from bevel_tui.plan.decide.gateways.listener_names import name_listeners
+from bevel_tui.plan.decide.identity.choose_identity import choose_identity, replaces_ledger
+from bevel_tui.plan.decide.identity.expected_ledger import list_unexpected_ledgers
 from bevel_tui.plan.decide.keys.prepared_objects import find_prepared, keep_prepared, review_prepared
 from bevel_tui.plan.decide.moves import cluster_rules
 from bevel_tui.plan.decide.neighbours.share_clusters import share_clusters
@@ -63,6 +65,7 @@ def review_deployment(proposal: PlannedProposal) -> ReviewedProposal:
     proposal = proposal.add_effects(check_stopped_peers(proposal))
     proposal = proposal.add_effects(announce_empty_starts(proposal))
     proposal = review_departures(proposal, present)
+    proposal = replace(proposal, new_identity=choose_identity(proposal))
     comparisons = list_additions_to_forks(proposal)
     proposal = proposal.add_effects([effect for effect in comparisons if effect.action != "add-node"])
     effects = [
@@ -72,6 +75,7 @@ def review_deployment(proposal: PlannedProposal) -> ReviewedProposal:
         *decide_removals.list_for_deployment(proposal, present),
         *remaining_organizations.list_partial_changes(proposal),
         *list_forgotten_nodes(proposal),
+        *(list_unexpected_ledgers(proposal) if replaces_ledger(proposal) else ()),
         *(effect for effect in comparisons if effect.action == "add-node"),
     ]
     proposal = proposal.evaluate(effects)
@@ -97,7 +101,9 @@ def decide_destroy(proposal: PlannedProposal, decide: Decide) -> Proposal:
     """Decide what a stop or a purge removes, and whether it may. `decide` predicts the resumption."""
     present = decide_removals.select_present(proposal, removal_order(proposal.all_steps), purge=proposal.command.purge)
     other_ledger = cluster_rules.list_other_ledger(proposal)
-    if other_ledger:
+    if proposal.command.purge and not other_ledger:
+        other_ledger = list_unexpected_ledgers(proposal)
+    if loss_gate.evaluate(other_ledger, proposal.command.allowed):
         return proposal.evaluate(other_ledger).conclude()
     prepared = find_prepared(proposal, with_earlier=True) if proposal.command.purge else []
     proposal = keep_prepared(proposal, prepared)

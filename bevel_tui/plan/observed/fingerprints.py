@@ -108,6 +108,11 @@ def matches(recorded: Fingerprint, objects: Iterable[Object]) -> bool:
     return any(recorded.get(entry) == digest for entry, digest in _hash_entries(objects).items())
 
 
+def has_common_entry(objects: Iterable[Object], others: Iterable[Object]) -> bool:
+    """Return whether both have an object with the same name and the same key or genesis."""
+    return matches(_hash_entries(objects), others)
+
+
 def list_secrets(fingerprint: Fingerprint) -> set[str]:
     """Return the names of the Secrets in a fingerprint."""
     return {entry.split("/")[1] for entry in fingerprint if entry.startswith("Secret/")}

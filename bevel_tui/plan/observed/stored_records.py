@@ -16,6 +16,7 @@ from dataclasses import field, replace
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.network.changes.history import (
     COMPLETED_KEY,
+    CREATED_KEY,
     GENERATION_KEY,
     PENDING_KEY,
     STAGE_KEY,
@@ -323,6 +324,11 @@ def is_unfinished(founding: Mapping[str, str]) -> bool:
     Earlier versions never recorded this.
     """
     return founding.get(STAGE_KEY, "complete") != "complete"
+
+
+def has_keys_recorded(founding: Mapping[str, str]) -> bool:
+    """Return whether a founding record says that some organization has had its keys while a genesis existed."""
+    return founding.get(CREATED_KEY) != "[]"
 
 
 def has_pending_work(founding: Mapping[str, str]) -> bool:

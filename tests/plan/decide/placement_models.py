@@ -10,6 +10,9 @@ from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.stored_records import founding_ref, inventory_ref, make_history
 from tests.laws.cluster_model import ClusterModel
 
+#: the consent that a move needs in these models, because a search of the kubeconfig finds no other cluster
+OLD_NODES = ("old-nodes",)
+
 
 @functools.cache
 def make_network(*contexts, dns="manual"):
@@ -48,7 +51,7 @@ def model_restore_drill(*contexts, **settings):
 def model_move(**settings):
     """Cluster west has moved from context w to context spare."""
     model = model_restore_drill("e", "w", **settings)
-    model.deploy(make_network("e", "spare", **settings)).enforce()
+    model.deploy(make_network("e", "spare", **settings), allowed=OLD_NODES).enforce()
     return model
 
 

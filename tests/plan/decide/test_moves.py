@@ -107,7 +107,8 @@ def test_the_only_validator_moves_without_consent_if_its_copy_is_known_to_be_cur
 def test_the_only_validator_needs_consent_to_move_if_the_old_cluster_is_lost():
     model = deploy_only_validator_and_member_with_blocks()
     model.responding = ("east", "new")
-    assert list_required_consents(model.move) == {"older-volume"}
+    assert list_required_consents(model.move) == {"old-nodes"}
+    assert list_required_consents(model.deploy_to, allowed=("old-nodes",)) == {"older-volume"}
 
 
 def test_cleanup_of_a_member_needs_consent_if_the_validators_have_lost_their_volumes():
@@ -210,13 +211,32 @@ def test_pods_stuck_in_terminating_need_consent_only_during_the_move():
     assert find_refusal(model.deploy_to) is None
 
 
-def test_recovery_from_a_lost_cluster_warns_that_it_was_not_checked():
+def test_recovery_from_a_silent_cluster_needs_consent_once():
     model = deploy_layout(layout="whole-besu")
     backups = model.back_up()
     model.responding = ("new",)
     warnings = model.restore_backups(backups)
     assert len(warnings) == len(backups)
-    assert "old-cluster-unchecked" in {effect.code for effect in model.deploy_to().effects}
+    assert list_required_consents(model.deploy_to) == {"old-nodes"}
+    assert "old-cluster-unchecked" in {effect.code for effect in model.deploy_to(allowed=("old-nodes",)).effects}
+    assert find_refusal(model.deploy_to) is None
+
+
+def test_a_retired_cluster_does_not_vouch_for_the_silent_one_that_followed_it():
+    model = deploy_layout(layout="member")
+    model.move()
+    backups = model.back_up("new")
+    model.responding = ("east", "old", "third")
+    model.restore_backups(backups, "third")
+    assert list_required_consents(model.deploy_to, "third") == {"old-nodes"}
+
+
+def test_an_old_cluster_that_was_emptied_needs_no_consent():
+    model = deploy_layout(layout="member")
+    backups = model.back_up()
+    model.delete_objects("old", lambda ref: True)
+    model.restore_backups(backups)
+    assert find_refusal(model.deploy_to) is None
 
 
 def test_running_nodes_of_a_lost_cluster_are_reported_once_it_responds_again():
@@ -224,7 +244,7 @@ def test_running_nodes_of_a_lost_cluster_are_reported_once_it_responds_again():
     backups = model.back_up()
     model.responding = ("new",)
     model.restore_backups(backups)
-    model.deploy_to()
+    model.deploy_to(allowed=("old-nodes",))
     assert not describe_as_checks(model.propose(model.preset("new"), "check"))
     model.responding = ("new", "old")
     (check,) = describe_as_checks(model.propose(model.preset("new"), "check"))
@@ -371,7 +391,7 @@ def recover_while_old_cluster_is_unreachable(layout, **backup_options):
     backups = model.back_up(**backup_options)
     model.responding = ("east", "new")
     model.restore_backups(backups)
-    model.deploy_to()
+    model.deploy_to(allowed=("old-nodes",))
     model.responding += ("old",)
     model.scale("old", replicas=0)
     return model

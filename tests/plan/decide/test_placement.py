@@ -21,7 +21,14 @@ from bevel_tui.plan.observed.placement import Standing, find_standing, select_na
 from bevel_tui.plan.observed.stored_records import founding_ref, inventory_ref
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ObjectRef
-from tests.plan.decide.placement_models import deploy_model, make_network, model_move, model_restore_drill, read_site
+from tests.plan.decide.placement_models import (
+    OLD_NODES,
+    deploy_model,
+    make_network,
+    model_move,
+    model_restore_drill,
+    read_site,
+)
 
 COMMANDS = {
     "stop": {"name": "destroy"},
@@ -86,9 +93,8 @@ def test_an_assigned_copy_replaces_a_lost_cluster():
 
 @pytest.mark.parametrize("command", COMMANDS)
 def test_only_deploy_accepts_a_restored_copy(command):
-    assert is_refused(model_restore_drill("e", "w"), make_network("e", "spare"), **COMMANDS[command]) == (
-        command != "deploy"
-    )
+    options = {**COMMANDS[command], "allowed": OLD_NODES}
+    assert is_refused(model_restore_drill("e", "w"), make_network("e", "spare"), **options) == (command != "deploy")
 
 
 @pytest.mark.parametrize("command", COMMANDS)
@@ -130,14 +136,14 @@ def test_consent_does_not_allow_deploying_to_a_retired_cluster():
 
 def test_consent_selects_a_disputed_cluster_and_retires_the_other():
     model = remove_move_records(model_move())
-    assert model.deploy(make_network("e", "w"), allowed=("cluster/west",)).error is None
+    assert model.deploy(make_network("e", "w"), allowed=("cluster/west", *OLD_NODES)).error is None
     assert resolve_name(model, named=["spare"], reachable=["e", "w"]) == [Standing.RETIRED]
 
 
 def test_a_cluster_moves_back_through_a_restore():
     model = model_move()
     model.restore(make_network("e", "spare"), "spare", "w")
-    assert model.deploy(make_network("e", "w")).error is None
+    assert model.deploy(make_network("e", "w"), allowed=OLD_NODES).error is None
     assert read_site(model, "e").homes["west"] == Home("w", 2)  # its second move
     assert is_refused(model, make_network("e", "spare"))
 
@@ -155,7 +161,7 @@ def test_a_deployed_drill_cannot_retire_production():
 
 def test_the_only_cluster_is_retired_only_once_it_records_a_successor():
     model = model_restore_drill("e")
-    model.deploy(make_network("spare")).enforce()
+    model.deploy(make_network("spare"), allowed=OLD_NODES).enforce()
     old, new = read_site(model, "e"), read_site(model, "spare")
     assert [find_standing(site, (old, new)).standing for site in (old, new)] == [Standing.MEMBER, Standing.UNCONFIRMED]
     old = replace(old, history=replace(old.history, successor=new.homes["east"]))

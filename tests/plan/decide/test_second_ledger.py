@@ -30,17 +30,21 @@ def recover(layout, *, volumes=True):
     return model
 
 
+def propose_recovery(model, *allowed):
+    return model.propose(model.preset("new"), allowed=("old-nodes", *allowed))
+
+
 def list_dangers(model, *allowed):
-    return [refusal.effect.code for refusal in model.propose(model.preset("new"), allowed=allowed).refusals]
+    return [refusal.effect.code for refusal in propose_recovery(model, *allowed).refusals]
 
 
 def test_only_the_text_of_a_refusal_depends_on_the_command_line():
     model = recover("all-orderers")
-    expected = model.propose(model.preset("new"))
+    expected = propose_recovery(model)
     assert "--kubeconfig" not in expected.error.remedy
     set_invocation(Invocation("deploy", options=(("--kubeconfig", "mine.yaml"),)))
     try:
-        proposal = model.propose(model.preset("new"))
+        proposal = propose_recovery(model)
         remedy = proposal.error.remedy
     finally:
         set_invocation(None)
@@ -64,7 +68,7 @@ def test_a_silent_peer_needs_a_consent_that_deletes_nothing():
     model = recover("all-orderers")
     model.heights = {PEER: None}
     assert list_dangers(model) == ["unknown-height"]
-    assert model.deploy_to(allowed=("older-volume",)).removed == ()
+    assert model.deploy_to(allowed=("old-nodes", "older-volume")).removed == ()
 
 
 def test_a_lost_volume_holds_nothing():
@@ -294,7 +298,7 @@ def test_a_backup_with_todays_validators_is_outdated_if_they_have_changed_in_bet
     model.height = 5
     model.restore_backups(backups)
     model.height = 9
-    (verdict,) = check_voter_starts(model.propose(model.preset("new"))).verdicts
+    (verdict,) = check_voter_starts(propose_recovery(model)).verdicts
     assert [voter.is_outdated for voter in verdict.voters] == [None] * 4
     assert verdict.danger == "former-quorum"
 

@@ -25,6 +25,7 @@ from bevel_tui.plan.decide.keys.lost_keys import has_keys
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removals.decide_removals import list_home_clusters
 from bevel_tui.plan.observed import fingerprints, stored_records
+from bevel_tui.plan.observed.ledger_identity import read_identity
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each, pair_each, select_each
 from bevel_tui.plan.observed.recorded_state_loader import has_created_genesis, list_genesis_names, update_step_progress
 from bevel_tui.plan.step_queries import list_rendered, select_releases
@@ -134,9 +135,9 @@ async def settle_before_removal(run: Run) -> None:
     for name in run.leases:
         stored = records.get(name)
         if stored is not None and stored.inventory and stored.founding and not stored.founding_backup:
-            await write_records(
-                run.clusters[name], [recorded_state_store.document(recorded_state, run.plan.network_name, keys, homes)]
-            )
+            identity = read_identity(stored.founding)
+            document = recorded_state_store.document(recorded_state, run.plan.network_name, keys, homes, identity)
+            await write_records(run.clusters[name], [document])
 
 
 async def _store_recovered(

@@ -27,6 +27,7 @@ from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import DONE
 from bevel_tui.plan.decide.consent import require_consent
 from bevel_tui.plan.decide.gate import loss_gate
+from bevel_tui.plan.decide.identity.choose_identity import find_identity
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removals.decide_removals import list_installed_releases, records_id
 from bevel_tui.plan.decide.removals.removal_listing import describe_removal, list_removals
@@ -120,9 +121,8 @@ async def _delete_network_records(run: Run, access: ConnectedCluster, last_inven
     with explain_api_errors(access.client):
         has_founding = bool((await recorded_state_store.read_history(access.client, name)).founding)
         if not has_founding and proposal.last.record is not None and not run.options.purge_data:
-            await recorded_state_store.write_config_map(
-                access.client, recorded_state_store.document(proposal.last.record, name)
-            )
+            record = recorded_state_store.document(proposal.last.record, name, identity=find_identity(proposal.running))
+            await recorded_state_store.write_config_map(access.client, record)
         await delete_records(access, name, proposal.permit, last_inventory)
 
 

@@ -11,6 +11,7 @@ from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.plan.decide.identity.choose_identity import find_identity
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removals.decide_removals import list_home_clusters, records_id
 from bevel_tui.plan.observed import cluster_identities, operators
@@ -31,8 +32,9 @@ def make_founding_document(proposal: Proposal, record: FoundingRecord) -> Mutabl
     """Return the ConfigMap for a founding record, or None for a caller-supplied plan, which has no such record."""
     if record.state is None:
         return None
+    identity = proposal.new_identity or find_identity(proposal.running)
     return recorded_state_store.document(
-        record.state, proposal.running.network, record.fingerprints, _list_homes(proposal)
+        record.state, proposal.running.network, record.fingerprints, _list_homes(proposal), identity
     )
 
 

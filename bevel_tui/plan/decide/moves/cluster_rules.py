@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
 
 from bevel_tui.network.model import Network, Organization
+from bevel_tui.plan.decide.identity.expected_ledger import list_mixed_ledgers
 from bevel_tui.plan.decide.keys.lost_keys import has_keys
 from bevel_tui.plan.decide.moves.placement_rules import list_misplacements
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps
@@ -49,7 +50,8 @@ def list_wrong_clusters(proposal: PlannedProposal) -> list[Effect]:
         if subject and (subject != cluster_identities.UNKNOWN or _has_unverified_data(proposal, name)):
             words = {"network": running.network, "context": quoted(cluster.context)}
             effects.append(Effect(action="use-cluster", subject=subject, cluster=name, words=words))
-    return [*list_misplacements(proposal), *effects]
+    effects = [*list_misplacements(proposal), *effects]
+    return effects if effects or proposal.command.goal.only_copies else list_mixed_ledgers(proposal)
 
 
 def list_other_ledger(proposal: PlannedProposal) -> list[Effect]:

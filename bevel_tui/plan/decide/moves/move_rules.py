@@ -1,7 +1,7 @@
 """Refuse to start nodes in a new cluster while the old one runs them, or may have newer data than the new one.
 
-A read that fails in the old cluster counts against the move. The exception is disaster recovery: if the old cluster
-does not respond at all, the deployment warns and continues.
+A read that fails in the old cluster counts against the move. So does a cluster that does not respond at all, because
+its nodes may only be cut off from this machine.
 """
 
 from __future__ import annotations
@@ -15,9 +15,11 @@ from itertools import product
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.plan.decide.moves import unique_data
 from bevel_tui.plan.decide.moves.old_nodes import (
+    OLD_NODES,
     OldCluster,
     check_old_cluster,
     describe_silent_cluster,
+    describe_unchecked_nodes,
     list_scaled_up,
 )
 from bevel_tui.plan.decide.moves.placement_rules import build_backup_command, describe_cluster_problem
@@ -54,7 +56,7 @@ def check_moves(proposal: PlannedProposal) -> PlannedProposal:
     effects = list(dict.fromkeys(map(_describe_older_volume, older)))
     warnings = []
     for move in moves:
-        if move.is_adoption and move.sources and not move.old_clusters:
+        if move.is_adoption and move.has_silent_source and OLD_NODES in proposal.command.allowed:
             sentence = describe_silent_cluster(move.cluster).rstrip(".")
             warnings.append(make_effect("old-cluster-unchecked", move.cluster, sentence, "warning"))
     if OLDER_VOLUME in proposal.command.allowed:
@@ -64,6 +66,8 @@ def check_moves(proposal: PlannedProposal) -> PlannedProposal:
 
 
 def _check_old_nodes(proposal: PlannedProposal, move: Move) -> Iterator[Effect]:
+    if move.is_adoption and move.has_silent_source:
+        yield describe_unchecked_nodes(move.cluster)
     for old in move.old_clusters:
         if move.is_in_progress and not old.site.history.is_cleaned_up:
             yield from check_old_cluster(proposal.running, old)

@@ -87,6 +87,18 @@ def describe_silent_cluster(cluster: str) -> str:
     )
 
 
+def describe_unchecked_nodes(cluster: str) -> Effect:
+    """Return the effect of starting nodes in place of those in a cluster that does not respond."""
+    problem = f"The nodes in the original cluster {cluster} may still be running with the same keys, which can fork the ledger."
+    reason = f"the original cluster {cluster} is not responding or is not in the kubeconfig"
+    remedy = (
+        "If that cluster still exists, make it reachable through your kubeconfig, and run the command again.\n"
+        "If it is lost, destroy or disconnect it so that its nodes can never start again. Whatever only its volumes have "
+        f"is then given up. Afterwards, add: --allow-destructive {OLD_NODES}"
+    )
+    return describe_cluster_problem(cluster, problem, reason, remedy, OLD_NODES)
+
+
 def list_scaled_up(cluster: str, site: NetworkSite, workloads: Sequence[Workload]) -> list[Effect]:
     """Return an effect if any of an old cluster's `workloads` has or will get a pod."""
     nodes = []

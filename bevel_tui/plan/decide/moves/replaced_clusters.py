@@ -47,7 +47,8 @@ class Move:
 
     cluster: str
     old_clusters: tuple[OldCluster, ...]
-    sources: tuple[SourceCluster, ...]
+    #: whether the cluster that it replaces does not respond, or is in no context
+    has_silent_source: bool
     #: whether this deployment makes the cluster a member of the network
     is_adoption: bool
     #: the nodes that this deployment starts in the cluster for the first time
@@ -118,7 +119,14 @@ def _find_move(proposal: PlannedProposal, name: str) -> Move | None:
         is_adoption = True
         arriving = _list_arriving(proposal, name, is_adoption=True)
     identity = own.uid or _find_server(results, own)
-    return Move(name, old_clusters, sources, is_adoption, tuple(arriving), identity, unmarked)
+    has_silent_source = bool(sources) and not _has_found_source(sources[0], sites, old_clusters)
+    return Move(name, old_clusters, has_silent_source, is_adoption, tuple(arriving), identity, unmarked)
+
+
+def _has_found_source(source: SourceCluster, sites: Sequence[NetworkSite], old_clusters: Sequence[OldCluster]) -> bool:
+    """A cluster that an earlier move has retired says nothing about the one that followed it."""
+    is_found = any(source.is_at(site) for site in sites if site.uid)
+    return is_found or any(source.is_at(old.site) or old.site.history.successor is None for old in old_clusters)
 
 
 def _needs_mark(old: NetworkSite, own: NetworkSite, *, is_adoption: bool) -> bool:
