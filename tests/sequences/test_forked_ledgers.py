@@ -151,6 +151,32 @@ def test_member_on_another_branch_downloads_the_chain_of_the_validators(platform
     run_backup_scenario(platform, 1, repair_forked_member)
 
 
+async def refuse_addition_to_another_operators_fork(operator):
+    """Beta's only node agrees with itself. Only alpha's validators show that it is on another branch."""
+    await assert_succeeds(operator.deploy())
+    validators, members = (find_nodes(operator.world, role) for role in ("validator", "member"))
+    archives = [node.save() for node in validators]
+    await operator.wait(3000)
+    await scale(operator.world, members, 0)
+    await restart_from(operator.world, validators, archives)
+    await scale(operator.world, members, 1)
+    await operator.wait(120)
+    await operator.deploy("--as beta --set-owner")
+    grown = copy.deepcopy(operator.preset)
+    grown["organizations"][1]["besu"]["members"] += 1
+    operator.write_preset(grown, "beta gets one more node")
+    for has_context in (True, False):  # without it, only the public endpoints respond
+        if not has_context:
+            operator.drop_context("east")
+        refused = await operator.deploy("--as beta")
+        assert refused.code == 2 and "--allow-destructive foreign-fork" in unwrap(refused.output), refused.output
+
+
+@pytest.mark.repeated
+def test_a_fork_is_found_among_the_nodes_of_other_operators():
+    run_backup_scenario("besu", 2, refuse_addition_to_another_operators_fork)
+
+
 def unwrap(output):
     return " ".join(output.split())
 

@@ -25,6 +25,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_stat
 from bevel_tui.masking.redaction import mask_text
 from bevel_tui.network.ledger.ledger_forks import ChannelReadings, list_next_queries, select_hashes
 from bevel_tui.network.ledger.peer_states import list_state_queries
+from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.platforms.common.definition.recovery import BlockDigest, BlockDigests, HashReader
 from bevel_tui.platforms.common.node_questions import NotAskedError, QuestionSession
 from bevel_tui.platforms.common.quorums import LedgerNode
@@ -124,7 +125,8 @@ class HashQuerier:
     """Queries nodes through port forwards.
 
     `clients` and `clock_offsets` are keyed by cluster. `known` has the hashes that need no query, by (organization,
-    release) and block number. Without `resources`, each query opens its own connection.
+    release) and block number. Without `resources`, each query opens its own connection. The nodes in `public` are queried
+    at their public endpoints instead.
     """
 
     network: Network
@@ -133,6 +135,7 @@ class HashQuerier:
     resources: SharedResources | None = None
     clock_offsets: Mapping[str, float] = field(default_factory=dict)
     known: Mapping[tuple[str, str], Mapping[int, str]] = field(default_factory=dict)
+    public: Mapping[LedgerNode, NodeAccess] = field(default_factory=dict)
     _slots: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_MAX_OWN_CONNECTIONS))
 
     async def compare_blocks(
@@ -206,6 +209,8 @@ class HashQuerier:
         self, state: NodeState | NodePod, blocks: Sequence[tuple[str, int]]
     ) -> tuple[BlockDigests, str]:
         try:
+            if state.node in self.public:
+                return await self.reader.read_public_hashes(self.public[state.node], blocks), ""
             async with self._open_session(state) as session:
                 return await self.reader.read_hashes(session, blocks), ""
         except _FAILURES as error:

@@ -11,10 +11,12 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.block_hashes import HashQuerier, NodePod
 from bevel_tui.clusters.nodes.node_sessions import ForwardedSession, open_release, read_head
+from bevel_tui.network.model import Network
+from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.node_roles import list_consensus_sets
 from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
 from bevel_tui.plan.step_queries import select_releases
-from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable
+from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
 from bevel_tui.platforms.common.checks import HeadReader
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.protocols.streams import ProbeError
@@ -74,14 +76,23 @@ async def _add_hashes(
 async def _read_public(
     clusters: Mapping[str, ConnectedCluster], question: NewestBlocks, reader: HeadReader, endpoint: Endpoint
 ) -> Sequence[LedgerMetrics] | None:
+    node = await find_public_access(clusters, question.network, question.plan, endpoint)
+    if node is None or node.target is None:
+        return None
+    return await reader.read(node.target, node.trust, over_tls=node.endpoint.over_tls)
+
+
+async def find_public_access(
+    clusters: Mapping[str, ConnectedCluster], network: Network, plan: Plan, endpoint: Endpoint
+) -> NodeAccess | None:
+    """Return the way to an endpoint through its gateway, or None if there is none."""
     # Only this endpoint is looked up, because the names and addresses of a lost cluster may not exist.
     steps = []
-    for step in question.plan.steps:
+    for step in plan.steps:
         steps.append(replace(step, endpoints=_select_endpoint(step, endpoint)) if isinstance(step, CheckStep) else step)
-    ledger = ClusterLedger(question.network, replace(question.plan, steps=tuple(steps)), clusters)
-    for node in await ledger.nodes(endpoint.probe):
-        if node.target is not None:
-            return await reader.read(node.target, node.trust, over_tls=node.endpoint.over_tls)
+    ledger = ClusterLedger(network, replace(plan, steps=tuple(steps)), clusters)
+    with suppress(*_FAILURES):
+        return next((node for node in await ledger.nodes(endpoint.probe) if node.target is not None), None)
     return None
 
 

@@ -6,7 +6,7 @@ fork begins after the last block on which they agree. A node that reports no has
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from itertools import combinations
 
 from bevel_tui.deferred_dataclass import dataclass
@@ -45,6 +45,21 @@ class Divergence:
 def select_hashes(readings: ChannelReadings) -> ChannelHashes:
     """Return each node's block hashes."""
     return {node: reading.hashes for node, reading in readings.items()}
+
+
+def select_comparable(readings: ChannelReadings, others: Collection[LedgerNode]) -> ChannelReadings:
+    """Omit those of the `others` that could not be compared, or that have another genesis.
+
+    Nothing confirms that their context or hostname leads to this ledger. Nodes that differ are asked for block 0 too.
+    """
+    first_hashes = {node: reading.hashes[0] for node, reading in readings.items() if 0 in reading.hashes}
+    own_hashes = {block_hash for node, block_hash in first_hashes.items() if node not in others}
+    has_one_genesis = len(set(first_hashes.values())) <= 1
+    strangers = {
+        node for node, block_hash in first_hashes.items() if not has_one_genesis and block_hash not in own_hashes
+    }
+    unusable = {node for node in others if node in readings and (node in strangers or readings[node].uncompared)}
+    return {node: reading for node, reading in readings.items() if node not in unusable}
 
 
 def describe_timeouts(readings: ChannelReadings) -> str:

@@ -78,6 +78,8 @@ class ComparedBlocks(Question[Mapping[str, ChannelReadings]]):
     nodes: tuple[LedgerNode, ...]
     network: Network = field(compare=False, repr=False)
     plan: Plan = field(compare=False, repr=False)
+    #: the nodes that the run does not manage. Those that this machine can reach are compared too
+    others: tuple[LedgerNode, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

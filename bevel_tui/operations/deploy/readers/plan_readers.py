@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping
+import contextlib
+from collections.abc import Collection, Mapping
 from functools import partial
 
 from bevel_tui.clusters.connect_clusters import close_connections, connect_all, connect_each
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.kube import logins
 from bevel_tui.clusters.nodes.chain_height import read_chain_height
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import Readers, list_namespace_questions, read_answers, start_observation
 from bevel_tui.clusters.read_revisions import unpack_record
 from bevel_tui.clusters.search_sites import list_site_readers
 from bevel_tui.network.ledger.ledger_forks import ChannelReadings
+from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.plan.decide.absence.missing_nodes import NodeStatesOf, ServiceStates
 from bevel_tui.plan.observed.cluster_identities import SYSTEM
@@ -31,7 +34,8 @@ from bevel_tui.plan.observed.questions import (
 from bevel_tui.plan.observed.step_questions import UnpackedRecord
 from bevel_tui.plan.observed.stored_records import founding_ref, inventory_ref
 from bevel_tui.records.chain_head import ChainHead
-from bevel_tui.records.errors import Code
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.tasks import gather_all
 
 #: The timeout for inspecting a cluster that the run does not otherwise need.
 _INSPECT_TIMEOUT_SECONDS = 15
@@ -56,7 +60,12 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
     async def compare_blocks(question: ComparedBlocks) -> Mapping[str, ChannelReadings]:
         from bevel_tui.clusters.nodes.compared_blocks import read_compared_blocks  # only needed for a new node
 
-        return await read_compared_blocks(clusters, question)
+        names = {node.cluster for node in question.others} - clusters.keys()
+        opened = await _connect_if_possible(options, backends, question.network, names)
+        try:
+            return await read_compared_blocks(clusters | opened, question)
+        finally:
+            await close_connections(opened.values())
 
     async def read_states(question: NodeStatesOf) -> ServiceStates:
         from bevel_tui.clusters.nodes.service_states import read_service_states  # only needed for an edit
@@ -84,6 +93,22 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
         HasDnsRecords: read_dns,
         UnpackedRecord: unpack_record,
     }
+
+
+async def _connect_if_possible(
+    options: RunOptions, backends: BackendFactories, network: Network, names: Collection[str]
+) -> dict[str, ConnectedCluster]:
+    """Connect to the clusters that the kubeconfig happens to reach without asking the user to log in."""
+    opened: dict[str, ConnectedCluster] = {}
+
+    async def connect(name: str) -> None:
+        with contextlib.suppress(TimeoutError, BevelError):
+            async with asyncio.timeout(_INSPECT_TIMEOUT_SECONDS):
+                opened.update(await connect_all(network, [name], options.kubeconfig, backends.connect))
+
+    with logins.listing():
+        await gather_all(map(connect, names))
+    return opened
 
 
 async def _inspect_cluster(options: RunOptions, backends: BackendFactories, question: OtherCluster) -> ObservedState:

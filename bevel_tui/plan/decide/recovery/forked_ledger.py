@@ -1,8 +1,9 @@
 """Refuse to start a node that has to download a ledger while the running nodes have different blocks.
 
 Such a node takes its blocks from whichever node it reaches first, so it may follow the branch that has to be given up.
-The running nodes are compared, and so are the stopped ones that the run would start, if a backup has read their last
-block. The repair therefore passes: once one branch's nodes are stopped and have no volumes, the rest agree.
+All running nodes that this machine can reach are compared, whoever runs them. So are the stopped ones that the run would
+start, if a backup has read their last block.
+The repair therefore passes: once one branch's nodes are stopped and have no volumes, the rest agree.
 
 A node that is too slow to send its block does not count as agreeing, since another attempt can settle that. Any other
 node that cannot be compared, for example without permission, only causes a warning.
@@ -35,6 +36,9 @@ from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.text.enumerations import join_names
 
+#: the ``--allow-destructive`` value that lets a node download the ledger although another operator's nodes differ
+FOREIGN_FORK = "foreign-fork"
+
 
 def list_additions_to_forks(proposal: PlannedProposal) -> list[Effect]:
     """Return an effect for each forked channel that a node would start to download. Nodes are only queried if one would."""
@@ -52,7 +56,9 @@ def list_additions_to_forks(proposal: PlannedProposal) -> list[Effect]:
     nodes = [node for node in list_ledger_nodes(facts.applied) if node.role in reader.PORTS and node.id in steps]
     ready = select_each(lambda node: is_taking_part(running, steps[node.id]), nodes)
     former_plan = replace(proposal.plan, steps=proposal.former_steps)
-    hashes = running.answer(ComparedBlocks(tuple(ready), facts.applied, former_plan)) if len(ready) > 1 else {}
+    others = _list_other_nodes(proposal, facts.applied, reader.PORTS.keys())
+    comparison = ComparedBlocks(tuple(ready), facts.applied, former_plan, others)
+    hashes = running.answer(comparison) if len(ready) + len(others) > 1 else {}
     planned_ids = {step.id for step in proposal.plan.steps}
     stopped = [node for node in nodes if node not in ready and node.id in planned_ids]
     stopped = [node for node in stopped if not proposal.attendance.is_absent(node.organization)]
@@ -62,8 +68,11 @@ def list_additions_to_forks(proposal: PlannedProposal) -> list[Effect]:
         holders = hashes.get(channel, {})
         newcomers = [node for node in candidates if node not in holders]
         divergences = find_divergences(select_hashes(holders))
-        if newcomers and divergences:
-            effects.append(_describe_addition(proposal, newcomers, divergences[0].describe(channel)))
+        own_divergences = find_divergences(select_hashes({node: holders[node] for node in ready if node in holders}))
+        if newcomers and divergences and not own_divergences:
+            effects.append(_describe_foreign_fork(proposal, newcomers, divergences[0].describe(channel)))
+        if newcomers and own_divergences:
+            effects.append(_describe_addition(proposal, newcomers, own_divergences[0].describe(channel)))
         elif newcomers and (timeouts := describe_timeouts(holders)):
             effects.append(replace(_describe_addition(proposal, newcomers, timeouts), code="ledger-uncompared"))
         elif newcomers and ready:
@@ -75,6 +84,20 @@ def list_additions_to_forks(proposal: PlannedProposal) -> list[Effect]:
             if diverged is not None:
                 effects.append(_describe_resumption(proposal, newcomers, diverged, resumed[diverged]))
     return list(dict.fromkeys(effects))
+
+
+def _list_other_nodes(proposal: PlannedProposal, applied: Network, roles: Collection[str]) -> tuple[LedgerNode, ...]:
+    """Return the nodes that are not this operator's, or whose cluster the run cannot use."""
+    steps = select_releases(proposal.former_steps)
+    other_ids = {step.id for step in steps if not proposal.running.is_own(step) and not step.is_gone}
+    nodes = [node for node in list_ledger_nodes(applied) if node.role in roles and node.id in other_ids]
+    return tuple(node for node in nodes if not proposal.attendance.is_silent(node.organization))
+
+
+def _describe_foreign_fork(proposal: PlannedProposal, nodes: list[LedgerNode], fork: str) -> Effect:
+    """The user may be unable to repair this fork, and another operator must not be able to block a recovery."""
+    effect = _describe_addition(proposal, nodes, fork)
+    return replace(effect, code="fork-elsewhere", name=FOREIGN_FORK, consents=frozenset({FOREIGN_FORK}))
 
 
 def _warn_about_uncompared(members: list[LedgerNode], holders: ChannelReadings) -> list[Effect]:

@@ -12,6 +12,7 @@ from bevel_tui.platforms.common.volumes import StorageFormat
 from bevel_tui.records.network import Network
 
 if TYPE_CHECKING:
+    from bevel_tui.platforms.common.access.ledger_access import NodeAccess
     from bevel_tui.platforms.common.chain_files import StoredChains
     from bevel_tui.platforms.common.node_questions import QuestionSession
     from bevel_tui.platforms.common.private_stores import PrivateBlock, PrivateStore
@@ -96,6 +97,10 @@ class HashReader(Protocol):
 
     async def read_hashes(self, session: QuestionSession, blocks: Sequence[tuple[str, int]]) -> BlockDigests:
         """Return the digests of the (channel, number) pairs, omitting the blocks that the node refuses or doesn't have."""
+        ...
+
+    async def read_public_hashes(self, node: NodeAccess, blocks: Sequence[tuple[str, int]]) -> BlockDigests:
+        """Like `read_hashes`, at a node's public endpoint. The result is empty if only members may read blocks."""
         ...
 
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
+from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.platforms.common.definition.recovery import BlockDigest, BlockDigests
 from bevel_tui.platforms.common.node_questions import QuestionSession
 from bevel_tui.platforms.fabric.health.node_client import connect_node, read_signer
@@ -45,6 +46,11 @@ async def read_hashes(session: QuestionSession, blocks: Sequence[tuple[str, int]
         elif digest := _digest_block(read_bytes(response, 2), number, session.node.role):
             digests[channel, number] = digest
     return digests
+
+
+async def read_public_hashes(node: NodeAccess, blocks: Sequence[tuple[str, int]]) -> BlockDigests:
+    """Return nothing, because a request needs an identity from the node's own cluster."""
+    return {}
 
 
 def _digest_block(block: bytes, number: int, role: str) -> BlockDigest | None:
