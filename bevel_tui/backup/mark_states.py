@@ -28,9 +28,9 @@ async def mark_states(
     clusters: Mapping[str, ConnectedCluster],
     tell: Callable[[str], None],
 ) -> list[NodeCopy]:
-    """Return `copies` with the marks of their peers. Raises BevelError or ApiError."""
+    """Return `copies` with the marks of their peers."""
     node_ids = {copy.node.id for copy in copies}
-    peers = await store_damage(proposal.network, proposal.steps, clusters, node_ids, min_compared=0)
+    peers = await store_damage(proposal.network, proposal.steps, clusters, node_ids, is_survey=True)
     marked = []
     unknown = []
     for copy in copies:

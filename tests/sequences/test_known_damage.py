@@ -73,7 +73,7 @@ async def test_stop_needs_the_evidence_and_the_mark_outlives_it(operator):
         assert refused.code == 1 and "did not stop" in " ".join(refused.output.split()), refused.output
     assert {KubeObject(pod).uid for pod in operator.objects("east", "Pod")} == pods
 
-    await assert_succeeds(operator, DESTROY)
+    assert "Peer beta/peer0 has lost a state database" in await assert_succeeds(operator, DESTROY)
     assert read_marks(operator) == MARKED
     await operator.deploy()
     await operator.wait(120)

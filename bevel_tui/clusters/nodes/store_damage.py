@@ -69,22 +69,25 @@ async def store_damage(
     clusters: Mapping[str, ConnectedCluster],
     stopping_ids: Collection[str],
     *,
-    min_compared: int = _MIN_PEERS,
+    is_survey: bool = False,
 ) -> dict[str, PeerDamage]:
     """Mark the peers among `steps` whose state is damaged, and return what is known about each, by step ID.
 
     Nothing is read unless a peer is among `stopping_ids`. All peers are then examined, because the proof against one needs
-    the others. They are compared if at least `min_compared` can take part. Raises BevelError or ApiError if the evidence of
-    a stopping peer would be lost.
+    the others. Raises BevelError or ApiError if the evidence of a stopping peer would be lost.
+
+    A survey refuses nothing, and leaves that to each peer's turn. It also compares peers that are too few to outvote one.
     """
     releases = {step.id: step for step in select_releases(steps) if _is_own_peer(step) and step.cluster in clusters}
     if releases.keys().isdisjoint(stopping_ids):
         return {}
+    if is_survey:
+        stopping_ids = ()
     peers = {step.id: PeerDamage(step, clusters[step.cluster]) for step in releases.values()}
     await gather_all(_examine(network, peer, is_stopping=peer.step.id in stopping_ids) for peer in peers.values())
     # Two peers that have lost the same database agree with each other, and must not outvote a healthy one.
     witness_ids = {step_id for step_id, peer in peers.items() if peer.pod.is_ready and peer.mark is None}
-    if len(witness_ids) >= min_compared:
+    if is_survey or len(witness_ids) >= _MIN_PEERS:
         await _compare_peers(network, steps, clusters, peers, witness_ids)
     await gather_all(_store_mark(peer, is_stopping=peer.step.id in stopping_ids) for peer in peers.values())
     return peers

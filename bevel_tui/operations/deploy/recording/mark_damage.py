@@ -10,7 +10,7 @@ from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.recovery.emptied_stores import list_emptied_stores
 from bevel_tui.platforms.common.quorums import LedgerNode
-from bevel_tui.records.commands import next_command
+from bevel_tui.records.commands import DIAGNOSE, next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.remedy import advise
@@ -18,6 +18,8 @@ from bevel_tui.records.steps import ReleaseStep, Step
 
 #: `Notice.code`: a Tessera has started with an empty database
 PAYLOADS_LOST = "payloads-lost"
+#: `Notice.code`: a peer's claims are marked
+PEER_DAMAGED = "peer-damaged"
 
 
 async def mark_before_stops(run: Run, changing_steps: Iterable[Step]) -> None:
@@ -29,7 +31,11 @@ async def mark_before_stops(run: Run, changing_steps: Iterable[Step]) -> None:
     for step in proposal.removed:
         if not proposal.permit.allows("delete", step.id):
             stopping_ids.add(step.id.removeprefix(PREFIX))
-    await store_damage(run.network, (*proposal.former_steps, *run.plan.steps), run.clusters, stopping_ids)
+    peers = await store_damage(run.network, (*proposal.former_steps, *run.plan.steps), run.clusters, stopping_ids)
+    for peer in peers.values():
+        if peer.mark:
+            text = f"Peer {peer.mark.describe(peer.name)}. A restart does not repair that. For the steps, run: {DIAGNOSE.spell()}"
+            run.emit(Notice(level="warning", cluster=peer.step.cluster, text=text, code=PEER_DAMAGED))
 
 
 async def find_emptied_stores(run: Run) -> dict[LedgerNode, ReleaseStep]:
