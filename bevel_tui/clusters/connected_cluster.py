@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Mapping
+from dataclasses import replace
 from pathlib import Path
 
 from bevel_tui.clusters.interfaces import ClusterClient
@@ -23,3 +25,10 @@ class ConnectedCluster:
     client: ClusterClient
     simulation: Simulation | None = None
     unverified: bool = False
+    #: the command's ``--allow-destructive`` values, for `keep_volumes`. None if the command has no such option
+    allowed: frozenset[str] | None = None
+
+
+def add_consents(clusters: Mapping[str, ConnectedCluster], allowed: Collection[str]) -> dict[str, ConnectedCluster]:
+    """Return connections through which pods may stop although that deletes the volumes that `allowed` names."""
+    return {name: replace(access, allowed=frozenset(allowed)) for name, access in clusters.items()}

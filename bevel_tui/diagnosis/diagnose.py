@@ -24,6 +24,7 @@ from bevel_tui.diagnosis.finding import Pending, find_access
 from bevel_tui.diagnosis.finish import finish_finding
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
+from bevel_tui.diagnosis.relations.endangered_volumes import hold_back_stops
 from bevel_tui.diagnosis.relations.network_presence import is_run_active
 from bevel_tui.diagnosis.relations.rollouts import downgrade_rollout_crashes, is_transient
 from bevel_tui.diagnosis.remedies.lost_cluster_remedies import explain_lost_cluster
@@ -46,7 +47,7 @@ def diagnose(snapshot: Snapshot, kubeconfig: str | None = None) -> Diagnosis:
     The root causes of a broken path come first, then the others by severity, each followed by its consequences. If
     `kubeconfig` is given, the suggested commands use it instead of the default one.
     """
-    drafts = add_evidence(snapshot, find_problems(snapshot))
+    drafts = hold_back_stops(snapshot, add_evidence(snapshot, find_problems(snapshot)))
     findings = (finish_finding(draft, find_access(snapshot, draft.cluster, kubeconfig), snapshot) for draft in drafts)
     return add_symptoms(Diagnosis(findings=tuple(findings)))
 
@@ -110,7 +111,7 @@ def diagnose_objects(cluster: ClusterSnapshot, pending: Pending) -> tuple[Findin
     severities.
     """
     alone = Snapshot(cluster.now, (cluster,))
-    findings = (*collect_findings(cluster, pending), *report_wrong_clocks(alone))
+    findings = tuple(hold_back_stops(alone, (*collect_findings(cluster, pending), *report_wrong_clocks(alone))))
     if len(findings) < 2 or all(finding.severity == "info" for finding in findings):
         return findings
     unordered = {finding.id: finding for finding in findings}

@@ -62,6 +62,8 @@ OWNER_CHANGES = "owner-changes"
 PERMANENT_CHANGE = "permanent-change"
 #: `Effect.code`: an existing object takes the place of one that a deployment would generate
 OBJECT_PREPARED = "object-prepared"
+#: `Effect.code`: a pod stops although its claim is being deleted
+VOLUME_LOST = "volume-lost"
 #: effects that describe the current state, so they are shown even if nothing would change
 STANDING_EFFECTS = frozenset(
     {USER_STAYS, PARTNER_DIFFERS, PARTNER_UNCHANGED, ALLOWLIST_DIFFERS, SETTING_DIFFERS, OWNER_CHANGES}
@@ -99,6 +101,7 @@ Action = (
     | Literal["set-field", "delete-data", "remove-shared", "reinstall", "replace-release", "roll-back"]
     | Literal["back-up"]
     | Literal["delete-keys", "delete-copy", "import-bundle", "restore", "add-node", "use-prepared"]
+    | Literal["stop-pod"]
 )
 
 

@@ -14,7 +14,7 @@ from datetime import UTC, datetime
 from functools import partial
 
 from bevel_tui.clusters.connect_clusters import close_connections, connect_responding
-from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.connected_cluster import ConnectedCluster, add_consents
 from bevel_tui.clusters.nodes.store_damage import store_damage
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.operation import NetworkOperation, StopSignal
@@ -42,7 +42,12 @@ from bevel_tui.records.events import Notice
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.renewal import self_signed
 from bevel_tui.renewal.certificate_copies import replace_copies
-from bevel_tui.renewal.decide.decide_renewal import RenewalProposal, decide_renewal, list_due_renewals
+from bevel_tui.renewal.decide.decide_renewal import (
+    RenewalProposal,
+    decide_renewal,
+    list_due_renewals,
+    require_kept_volumes,
+)
 from bevel_tui.renewal.decide.due_certificates import RenewalScope
 from bevel_tui.renewal.identity_secrets import (
     distribute_administrator_certificate,
@@ -101,6 +106,11 @@ async def renew(
         operation = NetworkOperation(select_present(network, silent), clusters)
         async with operation.hold(partial(decide_renewal, scope=wanted), stop_signal) as proposal:
             restarting_ids = await _list_restarting_ids(proposal, clusters)
+            await evaluate(
+                partial(require_kept_volumes, proposal, restarting_ids, wanted.allowed),
+                start_observation(proposal.network, clusters),
+                clusters,
+            )
             unguarded_ids = await approve_restarts(proposal, clusters, restarting_ids, wanted.allowed, time.time())
             await store_damage(proposal.network, proposal.steps, clusters, restarting_ids)
             for line in proposal.list_reports():
@@ -128,6 +138,7 @@ def execute(
 
     The nodes in `unguarded_ids` restart even if the ledger cannot spare them.
     """
+    clusters = add_consents(clusters, wanted.allowed)
     if proposal.organizations:
         return _renew_with_cas(proposal, clusters, stop_signal, wanted, unguarded_ids)
     return self_signed.renew(proposal, clusters, stop_signal, unguarded_ids)

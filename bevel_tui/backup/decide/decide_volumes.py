@@ -15,14 +15,17 @@ from bevel_tui.backup.backup_file import SavedVolume
 from bevel_tui.backup.decide.restarting_tools import describe_how_to_pause, find_restarting_tool
 from bevel_tui.backup.decide.volume_nodes import WORKLOAD_KINDS, OrganizationLocation, VolumeNode, list_volume_nodes
 from bevel_tui.deferred_dataclass import dataclass
+from bevel_tui.kubernetes_objects.deleted_claims import DeletedClaim
 from bevel_tui.kubernetes_objects.workload_pods import refuse_orphans
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.operations.object_parts import select_fields
 from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.volumes.pull_secrets import list_missing_pull_secrets
+from bevel_tui.plan.decide.volumes.volume_losses import advise_on_claims, describe_volume_losses
 from bevel_tui.plan.observed import data_origins, volume_marks
 from bevel_tui.plan.observed.data_origins import DataOrigin
+from bevel_tui.plan.observed.held_claims import read_claims_of_workloads
 from bevel_tui.plan.observed.observed_state import (
     Forbidden,
     ObservedState,
@@ -174,8 +177,14 @@ def _plan_organization(
     loss_gate.enforce(loss_gate.evaluate(collect_each(partial(_list_restarts, running), nodes)))
     usable: list[tuple[VolumeNode, dict[str, KubeObject]]] = []
     problems: list[str] = []
+    deleted: list[DeletedClaim] = []
     for node, claims in pair_each(partial(_read_claims, running), nodes):
         unsaveable = find_unsaveable_claims(node, claims)
+        if any(claim.is_being_deleted for claim in claims.values()):
+            held = read_claims_of_workloads(running, node.cluster, node.replicas)
+            deleted += held
+            for refusal in loss_gate.evaluate(describe_volume_losses(running, held, accepts_consent=False)):
+                unsaveable = {name: f"{namespace}/{name} is not saved: {refusal.reason}." for name in claims}
         problems += unsaveable.values()
         saveable = {name: claim for name, claim in claims.items() if name not in unsaveable}
         if saveable:
@@ -188,9 +197,8 @@ def _plan_organization(
         total = sum(len(node.claims) for node in nodes)
         context = running.clusters[organization.cluster].context
         command = kubectl(namespace, "get pvc").for_context(context)
-        remedy = advise(
-            "Keep the earlier backups, which may contain these volumes. To inspect the claims, run: ", command
-        )
+        advice = advise_on_claims(running, deleted) if deleted else advise("To inspect the claims, run: ", command)
+        remedy = "Keep the earlier backups, which may contain these volumes. " + advice
         incomplete = report_unsaved_claims(organization.name, problems, total, remedy)
     return OrganizationVolumes(copies, incomplete=incomplete, pull_secrets=tuple(pull_secrets))
 
@@ -227,15 +235,11 @@ def find_unsaveable_claims(node: VolumeNode, claims: Mapping[str, KubeObject]) -
 
     An empty object in `claims` means the claim is missing.
     """
-    # a deleted claim survives only while its pod is running, so stopping the node would destroy the data
-    must_keep_running = not node.is_stopped and any(claim.is_being_deleted for claim in claims.values())
     problems = {}
     for name, claim in claims.items():
         path = f"{node.namespace}/{name}"
         if not claim:
             problems[name] = f"PersistentVolumeClaim {path} is missing."
-        elif must_keep_running:
-            problems[name] = f"{path} is not saved, because stopping {node.release} would delete a Terminating claim."
         elif claim.is_being_deleted:
             problems[name] = f"PersistentVolumeClaim {path} is being deleted."
         elif UNFINISHED in claim.labels:

@@ -15,6 +15,7 @@ from typing import Any, TypeVar
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.catch_up_watch import POLL_SECONDS
+from bevel_tui.clusters.nodes.keep_volumes import keep_volumes
 from bevel_tui.clusters.nodes.node_pods import NodePods, find_pod_rebuild, has_started, is_ready
 from bevel_tui.clusters.wait_until_gone import wait_for_pods
 from bevel_tui.kubernetes_objects.workload_pods import refuse_orphans
@@ -49,13 +50,14 @@ async def read_pods(node: NodePods) -> list[Pod]:
 async def delete_pods(access: ConnectedCluster, pods: Sequence[Object]) -> set[str]:
     """Delete pods so that their controllers replace them, and return their UIDs.
 
-    Raise BevelError if nothing would replace one of them. May raise ApiError.
+    Raise BevelError if nothing would replace one of them, or a volume would be lost. May raise ApiError.
     """
     refuse_orphans(access.name, [pod for pod in map(Pod, pods) if pod.is_orphaned])
     uids = set()
-    for pod in map(Pod, pods):
-        await access.client.delete(ObjectRef("v1", "Pod", pod.name, pod.namespace), uid=pod.uid)
-        uids.add(pod.uid)
+    async with keep_volumes(access, list(map(Pod, pods))):
+        for pod in map(Pod, pods):
+            await access.client.delete(ObjectRef("v1", "Pod", pod.name, pod.namespace), uid=pod.uid)
+            uids.add(pod.uid)
     return uids
 
 
@@ -70,10 +72,12 @@ async def run_while_stopped(node: NodePods, work: Callable[[], Awaitable[T]], *,
     If the node was ready before, wait until it is working again, or only until it is ready if it cannot rejoin the others.
     Workloads with no replicas are left alone. May raise NodeStartedExternally, BevelError, ApiError or any error from `work`.
     """
-    was_ready = _are_ready(node, await read_pods(node))
+    former_pods = await read_pods(node)
+    was_ready = _are_ready(node, former_pods)
     try:
-        for workload, count in _list_running_workloads(node):
-            await _scale(node, workload, 0, str(count))
+        async with keep_volumes(node.access, former_pods):
+            for workload, count in _list_running_workloads(node):
+                await _scale(node, workload, 0, str(count))
         try:
             async with asyncio.timeout(_STOP_TIMEOUT):
                 await _wait_for_pods(node, lambda pods: not pods)

@@ -1,4 +1,4 @@
-"""Rules for claims that have no volume (PVC-*).
+"""Rules for claims that have no volume, or are about to lose it (PVC-*).
 
 Typical causes are a missing StorageClass, a provisioner error, a zone without nodes, and a lost volume.
 """
@@ -6,9 +6,9 @@ Typical causes are a missing StorageClass, a provisioner error, a zone without n
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
-from bevel_tui.diagnosis.finding import Pending, cluster_rule, locate, may_be_created
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, cluster_rule, locate, may_be_created, snapshot_rule
 from bevel_tui.diagnosis.knowledge.advice import load_advice
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import report_message
@@ -28,11 +28,15 @@ from bevel_tui.diagnosis.preflight.storage import (
     find_default_class,
 )
 from bevel_tui.diagnosis.relations.awaited_controllers import AwaitedProgram, find_program
+from bevel_tui.diagnosis.relations.endangered_volumes import advise_on_claims, list_network_claims
+from bevel_tui.diagnosis.relations.network_presence import is_run_active
+from bevel_tui.kubernetes_objects.deleted_claims import DeletedClaim
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.findings import Clue, FindingDraft
 from bevel_tui.records.objects import KubeObject, ObjectReference, Pod
 from bevel_tui.records.remedy import Remedy, make_remedy
-from bevel_tui.records.snapshot import ClusterSnapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
+from bevel_tui.text.enumerations import join_names
 from bevel_tui.text.quantities import number
 
 _CLAIM = "PersistentVolumeClaim"
@@ -94,6 +98,34 @@ def _list_classes(snapshot: ClusterSnapshot) -> str:
     return ", ".join(sorted(entry.name for entry in snapshot.of("StorageClass"))) or "none"
 
 
+@snapshot_rule
+def report_deleted_claims(snapshot: Snapshot) -> Iterator[FindingDraft]:
+    """Report PVC-DELETED for the claims that are being deleted, except during a run, which may delete them on purpose.
+
+    Each network gets one finding for each namespace, and one command for all of them.
+    """
+    for network in snapshot.networks:
+        claims = list_network_claims(snapshot, network)
+        if not claims or is_run_active(snapshot, network.name):
+            continue
+        remedy = advise_on_claims(snapshot, claims)
+        for cluster, namespace in dict.fromkeys((one.cluster, str(one.claim.namespace)) for one in claims):
+            own = [one for one in claims if (one.cluster, one.claim.namespace) == (cluster, namespace)]
+            evidence = [f"claim {one.claim.name}: Terminating, volume {one.volume_ref.name}" for one in own]
+            item = ClusterItem(cluster, _CLAIM, namespace, own[0].claim.name)
+            yield item.report("PVC-DELETED", _describe_deletion(own), remedy, evidence=evidence)
+
+
+def _describe_deletion(claims: Sequence[DeletedClaim]) -> str:
+    names = join_names([one.claim.name for one in claims], most=3)
+    subject = f"The claim {names} is" if len(claims) == 1 else f"The claims {names} are"
+    if all(one.can_be_rebound and one.is_reserved for one in claims):
+        return f"{subject} being deleted. The data is safe, but each volume still needs a new claim."
+    if all(one.is_kept for one in claims):
+        return f"{subject} being deleted, so each pod's next restart gives it an empty volume."
+    return f"{subject} being deleted, so each volume is lost as soon as its pod stops."
+
+
 #: how long provisioner errors are considered transient
 _PROVISIONING_GRACE_SECONDS = 10.0
 
@@ -135,7 +167,7 @@ def report_unprovisioned_claims(snapshot: ClusterSnapshot, pending: Pending) -> 
     Provisioner errors are reported only if the claim's StorageClass exists.
     """
     for claim in snapshot.of(_CLAIM):
-        if claim.phase not in {"Lost", "Pending"}:
+        if claim.phase not in {"Lost", "Pending"} or claim.is_being_deleted:
             continue
         messages = _list_messages(snapshot, claim, "ProvisioningFailed", "ClaimLost", "ClaimMisbound")
         if claim.phase == "Lost":

@@ -10,6 +10,7 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import partial
 
+from bevel_tui.clusters.connected_cluster import add_consents
 from bevel_tui.clusters.observe import observe
 from bevel_tui.clusters.shared_connections import end_observation, share_connections
 from bevel_tui.clusters.silent_contexts import forget_silence, remember_silence
@@ -62,7 +63,8 @@ async def _observe_and_decide(run: Run) -> Proposal:
     if run.command.plan is not None or has_unset_or_special_secrets(run.preset):
         resolve_secrets(run.plan)  # report a missing or invalid password before querying any cluster
     connected = await connect_present(run.preset, run.command, run.options.kubeconfig, run.backends.connect)
-    run.preset, run.command, run.clusters = connected
+    run.preset, run.command, clusters = connected
+    run.clusters = add_consents(clusters, run.command.allowed)
     readers = list_deployment_readers(run.clusters, run.options, run.backends, partial(_start_steps, run))
     running = await observe(run.preset, run.clusters, run.command, readers)
     proposal = decide(run.preset, running, run.command)

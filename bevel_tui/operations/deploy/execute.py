@@ -130,6 +130,7 @@ async def _change_clusters(
                 await _apply_changes(run, ctx)
             await mark_damage.mark_emptied_stores(run, emptied_stores)
             if _has_succeeded(run, checks=False):
+                await _give_new_claims(run, ctx)
                 await _finish_catch_ups(run, ctx)
                 await _finish_revocations(run)
             is_complete = _is_complete(run)
@@ -167,6 +168,19 @@ def _leaves_unfinished(proposal: Proposal) -> bool:
     if facts is None or facts.is_complete:
         return False
     return bool(proposal.skipped) or (bool(proposal.attendance.skipped_clusters) and facts.completed is None)
+
+
+async def _give_new_claims(run: Run, ctx: RunContext) -> None:
+    """Restart the pods whose retained volumes still need new claims. Raises BevelError."""
+    if not ctx.proposal.nodes.reclaiming or (run.control and run.control.rollback):
+        return
+    from bevel_tui.operations.deploy.install.new_claims import give_new_claims
+
+    if not run.cancel.stopping.is_set():
+        await run.cancel.unless_stopped(give_new_claims(ctx))
+    if run.cancel.stopping.is_set():
+        code = Code.TIMEOUT if run.cancel.expired else Code.INTERRUPTED
+        raise BevelError(code, "Stopped before every volume had a new claim.", remedy="Run the same command again.")
 
 
 async def _finish_catch_ups(run: Run, ctx: RunContext) -> None:

@@ -364,7 +364,7 @@ async def preview_removal(network: Network, options: RunOptions) -> Preview:
     async with propose(network, options, "destroy") as (proposal, clusters):
         if proposal.conflict is not None:
             raise proposal.conflict
-        loss_gate.enforce(refusal for refusal in proposal.refusals if refusal.is_about_state)
+        loss_gate.enforce(one for one in proposal.refusals if one.is_about_state or one.effect.action == "stop-pod")
         compared = await apply_rule(add_removal_effects, proposal, clusters, {UnpackedRecord: unpack_record})
         removals = [Change(step.id, "remove", "the network is being removed", "remove") for step in proposal.removed]
         refused = [

@@ -11,10 +11,13 @@ from dataclasses import field
 
 from bevel_tui.clusters.kube.guarded_client import is_irreplaceable
 from bevel_tui.deferred_dataclass import dataclass
+from bevel_tui.kubernetes_objects.deleted_claims import CLAIM, DeletedClaim
 from bevel_tui.kubernetes_objects.permit import Permit
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.gate import loss_gate
+from bevel_tui.plan.decide.volumes.volume_losses import describe_volume_losses
 from bevel_tui.plan.observed import stored_records
+from bevel_tui.plan.observed.held_claims import read_claims_of_pods, read_claims_of_workloads
 from bevel_tui.plan.observed.observed_state import ObservedState, Question, apply_to_each
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.actions import Action
@@ -23,6 +26,7 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import (
     KubeObject,
     Object,
+    Pod,
     Workload,
 )
 from bevel_tui.records.problem import Problem, ProblemError
@@ -53,6 +57,8 @@ class RepairProposal:
     permit: Permit = field(default_factory=Permit)
     #: the revision to restore if the rollback fails
     deployed_revision: int | None = None
+    #: the workloads with volumes whose pods the rollback may stop
+    stopped: tuple[ObjectRef, ...] = ()
 
 
 def decide_repair(action: Action, running: ObservedState) -> RepairProposal:
@@ -69,6 +75,8 @@ def decide_repair(action: Action, running: ObservedState) -> RepairProposal:
             Problem(f"{kind} {action.name} no longer exists.", "Reinstall its release." if kind == "Job" else "")
         )
     _require_same_object(action, obj, f"{kind} {action.name}")
+    if kind == "Pod":
+        _issue_permit(_describe_stops(running, read_claims_of_pods(running, action.cluster, [Pod(obj)])))
     return RepairProposal((obj,))
 
 
@@ -95,7 +103,22 @@ def _decide_rollback(action: Action, running: ObservedState) -> RepairProposal:
         effects.append(
             _describe_rollback_effect(action.name, "start the node with different rules than its chain uses")
         )
-    return RepairProposal(earlier, _issue_permit(effects), deployed.revision if deployed else None)
+    stopped = _list_stopped_workloads(action, [*present, *earlier])
+    effects += _describe_stops(running, read_claims_of_workloads(running, action.cluster, stopped))
+    return RepairProposal(earlier, _issue_permit(effects), deployed.revision if deployed else None, stopped)
+
+
+def _list_stopped_workloads(action: Action, objects: Iterable[Object]) -> tuple[ObjectRef, ...]:
+    """Return the workloads of a release with volumes. Reapplying a revision may restart any of them."""
+    views = list(map(KubeObject, objects))
+    if {"StatefulSet", CLAIM}.isdisjoint(obj.kind for obj in views):
+        return ()
+    workloads = (obj for obj in views if obj.kind in {"StatefulSet", "Deployment"})
+    return tuple(dict.fromkeys(ObjectRef("apps/v1", obj.kind, obj.name, action.namespace) for obj in workloads))
+
+
+def _describe_stops(running: ObservedState, claims: Iterable[DeletedClaim]) -> list[Effect]:
+    return describe_volume_losses(running, claims, accepts_consent=False)
 
 
 def _issue_permit(effects: list[Effect]) -> Permit:

@@ -19,6 +19,7 @@ from bevel_tui.clusters.helm.choose_driver import choose
 from bevel_tui.clusters.helm.guarded_driver import GuardedDriver
 from bevel_tui.clusters.jobs import replace_job
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.nodes.keep_volumes import keep_volumes, read_workload_pods
 from bevel_tui.clusters.nodes.node_control import delete_pods
 from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.nodes.store_damage import store_damage
@@ -67,7 +68,7 @@ async def perform(action: Action, kubeconfig: str | None) -> ActionDone:
         if action.network:
             await require_member(action.network, access)
         async with _take_turn(action, access, kubeconfig):
-            proposal = await evaluate_in(access, partial(decide_repair, action), readers=readers)
+            proposal = await evaluate_in(access, partial(decide_repair, action), action.network or "", readers)
             return await execute(proposal, access, action)
     except ProblemError as refusal:
         return ActionDone(ok=False, message=f"{refusal.problem.cause} {refusal.problem.remedy}".rstrip())
@@ -200,7 +201,8 @@ async def _roll_back(access: ConnectedCluster, action: Action, proposal: RepairP
         with proposal.permit.use(action.name, action.context, namespace):
             return await helm.run(rollback)
 
-    outcome = await apply(action.revision)
+    async with keep_volumes(access, await read_workload_pods(access, proposal.stopped)):
+        outcome = await apply(action.revision)
     if outcome.ok:
         await _replace_outdated_pods(access, action, proposal)
         release = action.subject or action.name

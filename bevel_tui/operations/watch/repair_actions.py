@@ -15,12 +15,14 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.stop_states import evaluate_restart
 from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.diagnosis.refused_deployments import explain_refusal, list_deploy_refusals
+from bevel_tui.diagnosis.relations.endangered_volumes import list_deleted_claims
 from bevel_tui.diagnosis.relations.network_presence import find_deployed, list_observed_steps
 from bevel_tui.diagnosis.remedies.keep_evidence import store_evidence_first
 from bevel_tui.diagnosis.rules.dependencies import list_missing
 from bevel_tui.diagnosis.rules.manual_changes import find_consuming_pods
 from bevel_tui.kubernetes_objects.argocd import get_argocd_application
 from bevel_tui.kubernetes_objects.changed_objects import DELETED, describe_edit, name_object
+from bevel_tui.kubernetes_objects.deleted_claims import select_endangered
 from bevel_tui.operations.watch.release_and_vault_details import list_revisions
 from bevel_tui.plan.decide.effects.access_rules import ACCESS_KINDS
 from bevel_tui.plan.decide.steps.manual_changes import restarts_pods
@@ -58,7 +60,10 @@ def offer_actions(
         return ()
     selected = _SelectedObject(snapshot, cluster_snapshot, kind, namespace, name, kubeconfig)
     actions = (*selected.offer_checks(), *selected.offer_restarts(), *selected.offer_release_actions())
-    return tuple(_add_objection(snapshot, action) for action in actions)
+    # A refused action would still show its command. The finding about the claim has the way forward.
+    deleted = list_deleted_claims(cluster_snapshot)
+    harmless = (action for action in actions if not select_endangered(action.advice, deleted))
+    return tuple(_add_objection(snapshot, action) for action in harmless)
 
 
 @dataclass(frozen=True, slots=True)

@@ -375,9 +375,11 @@ def _reduce_mapping(obj: MutableObject) -> None:
 
 
 def _reduce_volume(obj: MutableObject) -> None:
-    """Keep only a PersistentVolume's claim, node affinity and StorageClass."""
-    _keep_fields(get_mutable(obj, "spec"), ("claimRef", "nodeAffinity", "storageClassName"))
-    _keep_fields(get_mutable(obj, "spec", "claimRef"), ("namespace", "name"))
+    """Keep only a PersistentVolume's claim, node affinity, StorageClass and reclaim policy."""
+    _keep_fields(
+        get_mutable(obj, "spec"), ("claimRef", "nodeAffinity", "storageClassName", "persistentVolumeReclaimPolicy")
+    )
+    _keep_fields(get_mutable(obj, "spec", "claimRef"), ("namespace", "name", "uid"))
 
 
 def _reduce_storage_class(obj: MutableObject) -> None:

@@ -31,6 +31,7 @@ from bevel_tui.plan.decide.steps.postponed_jobs import announce_postponed
 from bevel_tui.plan.decide.steps.returning_nodes import plan_returns
 from bevel_tui.plan.decide.steps.revocations import plan_revocations
 from bevel_tui.plan.decide.steps.step_actions import choose_actions
+from bevel_tui.plan.decide.volumes.claim_rules import check_deleted_claims
 from bevel_tui.plan.decide.volumes.storage_formats import check_storage_formats
 from bevel_tui.plan.observed.observed_state import NotObserved, ObservedState
 from bevel_tui.records.events import Notice
@@ -42,6 +43,7 @@ _NODE_RULES: tuple[Rule, ...] = (
     describe_steps,
     announce_permanent_changes,
     plan_catch_ups,
+    check_deleted_claims,
     check_storage_formats,
     plan_revocations,
     check_missing_nodes,

@@ -268,6 +268,10 @@ class NodeWork:
     catch_ups: Mapping[str, CatchUp] = field(default_factory=dict)
     #: the cluster of each organization that revokes certificates or checks its revocation lists
     revoking: Mapping[str, str] = field(default_factory=dict)
+    #: the workloads that lose pods, as in `Effect.objects`
+    stopped: frozenset[str] = frozenset()
+    #: the IDs of the releases whose retained volumes get new claims
+    reclaiming: frozenset[str] = frozenset()
 
     def __add__(self, other: NodeWork) -> NodeWork:
         return NodeWork(
@@ -275,6 +279,8 @@ class NodeWork:
             unguarded_ids=self.unguarded_ids | other.unguarded_ids,
             catch_ups={**self.catch_ups, **other.catch_ups},
             revoking={**self.revoking, **other.revoking},
+            stopped=self.stopped | other.stopped,
+            reclaiming=self.reclaiming | other.reclaiming,
         )
 
 

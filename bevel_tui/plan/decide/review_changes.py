@@ -36,6 +36,7 @@ from bevel_tui.plan.decide.removals.unknown_voters import list_unverified_remova
 from bevel_tui.plan.decide.removals.unrecorded_nodes import list_forgotten_nodes
 from bevel_tui.plan.decide.single_node_clusters import relax_budgets
 from bevel_tui.plan.decide.steps.stopped_peers import check_stopped_peers
+from bevel_tui.plan.decide.volumes.claim_rules import list_losses_of_stop
 from bevel_tui.plan.decide.volumes.empty_starts import announce_empty_starts
 from bevel_tui.plan.decide.volumes.root_owned_volumes import warn_about_root_owned_volumes
 from bevel_tui.plan.observed.observed_state import ObservedState
@@ -115,6 +116,8 @@ def decide_destroy(proposal: PlannedProposal, decide: Decide) -> Proposal:
     )
     gated_effects = [*effects, *decide_removals.list_for_destroy(proposal, present)]
     proposal = replace(proposal, effects=effects).evaluate(gated_effects)
+    losses = list_losses_of_stop(proposal, present, loss_gate.list_kept_steps(proposal.refusals))
+    proposal = proposal.add_effects(losses).evaluate(losses)
     shared_ids = loss_gate.list_kept_steps(proposal.refusals, ["share"])
     kept_ids = shared_ids | {namespace_id(cluster, str(ref.namespace)) for cluster, ref in proposal.prepared}
     kept_ids |= {each.step.id for each in prepared if not isinstance(each.step, ReleaseStep)}

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from functools import partial
 
 from bevel_tui.deferred_dataclass import dataclass
@@ -10,14 +10,16 @@ from bevel_tui.kubernetes_objects.workload_pods import refuse_orphans
 from bevel_tui.network.changes.change_rules import list_effects
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.observed.observed_state import apply_to_each
+from bevel_tui.plan.decide.volumes.volume_losses import refuse_volume_losses
+from bevel_tui.plan.observed.held_claims import read_claims_of_workloads
+from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each, collect_each
 from bevel_tui.plan.observed.organization_certificates import OrganizationCertificates, find_preparing_container
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.membership import ADMISSION_UNDONE, CONSENTER_JOINS, CONSENTER_LEAVES
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.renewal import Renewal
-from bevel_tui.records.steps import Step
+from bevel_tui.records.steps import ObjectRef, Step
 from bevel_tui.renewal.decide.certificate_secrets import CertificateSecret, find_due_secrets
 from bevel_tui.renewal.decide.due_certificates import RenewalScope, list_due_organizations
 
@@ -75,6 +77,19 @@ def decide_renewal(proposal: Proposal, scope: RenewalScope) -> RenewalProposal:
     apply_to_each(partial(_refuse_orphaned_nodes, proposal), sorted(names))
     apply_to_each(lambda organization: find_preparing_container(organization, proposal.running), due)
     return renewal
+
+
+def require_kept_volumes(
+    renewal: RenewalProposal, restarting_ids: Collection[str], allowed: Collection[str], running: ObservedState
+) -> None:
+    """Raise BevelError if restarting the nodes in `restarting_ids`, or a CA that is due, would delete a volume."""
+    releases = [step for step in select_releases(renewal.steps) if step.id in restarting_ids]
+    stopped = [(step.cluster, list_rendered(step, "StatefulSet")) for step in releases]
+    for due in (due for due in renewal.organizations if due.ca_due):
+        name = due.own.authority_workload(renewal.network, due.organization)
+        stopped.append((due.organization.cluster, (ObjectRef("apps/v1", "StatefulSet", name, due.namespace),)))
+    claims = collect_each(lambda pair: read_claims_of_workloads(running, *pair), stopped)
+    refuse_volume_losses(running, claims, allowed)
 
 
 def _refuse_orphaned_nodes(proposal: Proposal, organization: str) -> None:

@@ -121,6 +121,8 @@ def find_node(view: WatchCache, pod: Object, chosen: Mapping[str, str]) -> tuple
     for name, claim in claims.items():
         if not claim:
             return None, f'persistentvolumeclaim "{name}" not found'
+        if claim.is_being_deleted:
+            return None, f'persistentvolumeclaim "{name}" is being deleted'
     nodes = view.read_all("Node")
     if any(claim.phase != "Bound" for claim in claims.values()):
         return None, _format_unschedulable(len(nodes), "pod has unbound immediate PersistentVolumeClaims")

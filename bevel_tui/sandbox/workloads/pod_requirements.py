@@ -213,3 +213,10 @@ def find_multi_attach_error(view: WatchCache, pod: Object) -> str:
             volume = claim.spec.get("volumeName")
             return f'Multi-Attach error for volume "{volume}" Volume is already used by pod(s) {", ".join(other_pods)}'
     return ""
+
+
+def identify_data(claim: Object) -> str:
+    """Return what identifies the data behind a claim: the UID of the claim that its volume was provisioned for."""
+    view = KubeObject(claim)
+    volume = view.spec.text("volumeName")
+    return volume.removeprefix("pvc-") if volume.startswith("pvc-") else view.uid

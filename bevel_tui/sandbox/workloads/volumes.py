@@ -63,10 +63,10 @@ class Volumes(Controller):
             self._add(object_key(claim))
 
     def _queue_unbound(self, change: str, _kind: str, volume: MutableObject) -> None:
-        """Queue all unbound claims when an unclaimed volume appears."""
+        """Queue all unbound claims, and the volume's former one, when an unclaimed volume appears."""
         if change != "DELETED" and not JsonView(volume).value("spec", "claimRef", "uid"):
             for claim in self.view.all("PersistentVolumeClaim"):
-                if KubeObject(claim).phase != "Bound":
+                if KubeObject(claim).phase != "Bound" or claim["spec"].get("volumeName") == volume["metadata"]["name"]:
                     self._add(object_key(claim))
 
     def _queue_claims(self, change: str, _kind: str, pod: MutableObject) -> None:
@@ -80,12 +80,28 @@ class Volumes(Controller):
             await self._release_volume(uid)
             self._released.discard(uid)
         claim = self.view.get("PersistentVolumeClaim", *key)
-        if claim is None or claim["metadata"].get("deletionTimestamp"):
+        if claim is None:
+            return
+        await self._notice_lost_binding(claim)
+        if claim["metadata"].get("deletionTimestamp"):
             return
         if KubeObject(claim).phase in {"Bound", "Lost"}:
             await self._expand_volume(claim)
         elif not await self._bind_existing(claim):
             await self._provide_volume(claim)
+
+    async def _notice_lost_binding(self, claim: MutableObject) -> None:
+        """Mark a bound claim as lost once its volume is only reserved for its name, and make that volume available.
+
+        [kubernetes: pkg/controller/volume/persistentvolume, syncBoundClaim and syncVolume]
+        """
+        volume = self.view.read("PersistentVolume", None, KubeObject(claim).spec.text("volumeName"))
+        holder = volume.spec.part_as(ObjectReference, "claimRef")
+        if self.binder and KubeObject(claim).phase == "Bound" and holder.name and not holder.uid:
+            await self.writer.update_status(volume, phase="Available")
+            await self.writer.update_status(claim, phase="Lost")
+            message = "Two claims are bound to the same volume, this one is bound incorrectly"
+            self._record_event(claim, "Warning", "ClaimMisbound", message)
 
     async def _provide_volume(self, claim: MutableObject) -> None:
         name = claim["spec"].get("storageClassName")

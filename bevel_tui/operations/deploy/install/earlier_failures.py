@@ -14,6 +14,7 @@ from dataclasses import field, replace
 
 from bevel_tui.clusters.jobs import recreate_job
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.nodes.keep_volumes import keep_volumes
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.diagnosis.object_fields import events_about, reports_back_off
 from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
@@ -95,7 +96,8 @@ class EarlierFailures:
         namespace = self.objects.step.namespace
         access = self.objects.access
         try:
-            is_deleted = await access.client.delete(ObjectRef("v1", "Pod", name, namespace), uid=pod.uid)
+            async with keep_volumes(access, [pod]):
+                is_deleted = await access.client.delete(ObjectRef("v1", "Pod", name, namespace), uid=pod.uid)
         except ApiError as error:
             if error.status == 409:  # the pod has already been replaced
                 return
@@ -129,7 +131,8 @@ class EarlierFailures:
     async def _delete_waiting_pod(self, pod: Pod) -> None:
         ref = ObjectRef("v1", "Pod", pod.name, self.objects.step.namespace)
         try:
-            is_deleted = await self.objects.access.client.delete(ref, uid=pod.uid)
+            async with keep_volumes(self.objects.access, [pod]):
+                is_deleted = await self.objects.access.client.delete(ref, uid=pod.uid)
         except ApiError as error:
             if error.status not in {403, 409}:
                 raise

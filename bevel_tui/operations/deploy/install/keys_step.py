@@ -11,8 +11,10 @@ import secrets
 from collections.abc import Mapping
 from datetime import UTC, datetime, timedelta
 
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.nodes.keep_volumes import delete_reader
 from bevel_tui.operations.deploy.install.object_steps import build_secret, replace_data
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
@@ -87,14 +89,14 @@ async def _write_passwords(ctx: RunContext, step: PasswordsStep) -> Result:
     if not await create_missing(client, build_secret(ctx, step, data)):
         return await _write_passwords(ctx, step)
     if step.applied_by is not None:
-        await _restart_reader(client, step.applied_by, step.name)
+        await _restart_reader(ctx.access(step), step.applied_by, step.name)
     return Result("ok")
 
 
-async def _restart_reader(client: ClusterClient, pod: ObjectRef, secret: str) -> None:
-    volumes = Pod(await client.get(pod)).pod_spec.volumes
+async def _restart_reader(access: ConnectedCluster, pod: ObjectRef, secret: str) -> None:
+    volumes = Pod(await access.client.get(pod)).pod_spec.volumes
     if any(volume.text("secret", "secretName") == secret for volume in volumes):
-        await client.delete(pod)
+        await delete_reader(access, pod)
 
 
 async def _make_entries(client: ClusterClient, password: Password) -> dict[str, str]:

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.nodes.keep_volumes import delete_reader
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.records.commands import kubectl
@@ -43,7 +44,7 @@ async def write_secret(ctx: RunContext, step: SecretStep) -> Result:
         return Result("unchanged")
     await replace_data(client, existing_secret, data)
     if step.applied_by is not None:
-        await client.delete(step.applied_by)
+        await delete_reader(ctx.access(step), step.applied_by)
     return Result("ok")
 
 

@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 from functools import partial
 
+from bevel_tui.clusters.nodes.keep_volumes import keep_volumes, read_workload_pods
 from bevel_tui.clusters.nodes.node_control import read_pods
 from bevel_tui.clusters.nodes.node_pods import NodePods, has_started
 from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
@@ -31,10 +32,12 @@ from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.gateways import gateway_users
 from bevel_tui.plan.decide.repair_table import TABLE, hooks_of
+from bevel_tui.plan.observed.held_claims import list_workloads_with_claims
 from bevel_tui.plan.observed.node_roles import find_consensus_container, find_endorser, list_consensus_sets
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.commands import ShellCommand
+from bevel_tui.records.effects import locate_in_cluster
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.tasks import run_tasks
@@ -172,8 +175,17 @@ async def _install(
     if decision.repair is not None and decision.repair.uninstall:
         steps = [other for other in ctx.plan.steps if other.cluster == step.cluster]
         changes.append(await ctx.evaluate(lambda now: gateway_users.describe_reinstallation(now.running, step, steps)))
-    with loss_gate.issue_permit(changes).use(step.id, access.context, step.namespace):
-        return await apply_release(ctx, step, decision, waiting, hook_timeout)
+    async with keep_volumes(access, await read_workload_pods(access, _list_stopping_workloads(ctx, step))):
+        with loss_gate.issue_permit(changes).use(step.id, access.context, step.namespace):
+            return await apply_release(ctx, step, decision, waiting, hook_timeout)
+
+
+def _list_stopping_workloads(ctx: RunContext, step: ReleaseStep) -> list[ObjectRef]:
+    """Return the workloads with volumes whose pods Helm may stop. For a caller-supplied plan, that is not known."""
+    workloads = list_workloads_with_claims(step)
+    if ctx.proposal.command.plan is not None:
+        return workloads
+    return [ref for ref in workloads if locate_in_cluster(step.cluster, ref) in ctx.proposal.nodes.stopped]
 
 
 def _choose_hook_timeout(deadline: float | None, *, extendable: bool) -> int:

@@ -21,12 +21,17 @@ from typing import Literal
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.nodes.keep_volumes import read_workload_pods
+from bevel_tui.clusters.nodes.node_control import delete_pods
 from bevel_tui.clusters.object_watches import ObjectCache
 from bevel_tui.clusters.wait_until_gone import wait_until_deleted
+from bevel_tui.kubernetes_objects.deleted_claims import CLAIM
 from bevel_tui.kubernetes_objects.readiness import has_readiness_rule
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.steps.object_actions import is_deletion_blocked
+from bevel_tui.plan.observed.data_origins import list_mounted_claims
+from bevel_tui.plan.observed.held_claims import list_workloads_with_claims
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.events import Notice
 from bevel_tui.records.labels import REMINDED
@@ -65,7 +70,17 @@ async def wait_for_deleted_objects(ctx: RunContext, step: ReleaseStep, cache: Ob
     if not definitions and not others:
         return
     ctx.report_wait(step, *(f"{ref.kind} {ref.name} to be deleted" for ref in (*definitions, *others)))
+    await _release_claims(ctx, step, {ref.name for ref in others if ref.kind == CLAIM})
     await gather_all([wait_for_definitions(client, definitions), *(wait_until_deleted(client, ref) for ref in others)])
+
+
+async def _release_claims(ctx: RunContext, step: ReleaseStep, names: set[str]) -> None:
+    """Delete the pods that hold the release's own deleted claims, which would otherwise never go away."""
+    if names:
+        pods = await read_workload_pods(ctx.access(step), list_workloads_with_claims(step))
+        await delete_pods(
+            ctx.access(step), [pod for pod in pods if names.intersection(list_mounted_claims(pod.pod_spec))]
+        )
 
 
 async def _list_deleted_objects(

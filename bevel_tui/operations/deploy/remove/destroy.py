@@ -24,6 +24,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.helm.driver import HelmDriver, HelmOperation, HelmOutcome
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.guarded_client import may_identify_ledger
+from bevel_tui.clusters.nodes.keep_volumes import keep_volumes, read_workload_pods
 from bevel_tui.clusters.state import inventory, received_bundles, recorded_state_store, stored_material
 from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation
 from bevel_tui.clusters.wait_until_gone import wait_until_deleted
@@ -204,16 +205,19 @@ class Removal:
             # in case this run is interrupted.
             await self._delete_data(step, access, prepared)
         orphans = await self._read_orphans(step) if records or step.origin == "ledger" else ()
-        if records:
-            await aggregated_roles.remove(access.client, step)
-            # the hooks would delete a product without `keep`
-            hooks = purge and all(product.keep for product in prepared) and self._needs_hooks(step, records)
-            failed = await self._uninstall_release(step, access, hooks=hooks)
-            failed = failed or await self._wait_for_crd_deletion(step, access)
-            if failed is not None:
-                return failed
-            await _delete_replaced_config_maps(step, access)
-        await _delete_orphans(orphans, access)
+        keeps_data = not purge and bool(records or orphans)
+        pods = await read_workload_pods(access, list_rendered(step, "StatefulSet")) if keeps_data else ()
+        async with keep_volumes(access, pods):
+            if records:
+                await aggregated_roles.remove(access.client, step)
+                # the hooks would delete a product without `keep`
+                hooks = purge and all(product.keep for product in prepared) and self._needs_hooks(step, records)
+                failed = await self._uninstall_release(step, access, hooks=hooks)
+                failed = failed or await self._wait_for_crd_deletion(step, access)
+                if failed is not None:
+                    return failed
+                await _delete_replaced_config_maps(step, access)
+            await _delete_orphans(orphans, access)
         has_changed = await _delete_hooks(step, access) or bool(records or orphans)
         if purge:
             has_changed |= await self._delete_data(step, access, prepared)

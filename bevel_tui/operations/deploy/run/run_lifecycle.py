@@ -13,7 +13,7 @@ from typing import Any, NamedTuple, TypeVar, cast
 
 from bevel_tui.bug_reports import report_bug
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
-from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.connected_cluster import ConnectedCluster, add_consents
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.options import IdleTimeout, RunOptions
@@ -255,7 +255,8 @@ class Run:
 
     async def open(self, names: Iterable[str]) -> None:
         """Connect to the named clusters. Raises BevelError."""
-        self.clusters = await connect_all(self.preset, names, self.options.kubeconfig, self.backends.connect)
+        clusters = await connect_all(self.preset, names, self.options.kubeconfig, self.backends.connect)
+        self.clusters = add_consents(clusters, self.command.allowed)
 
     async def open_tools(self) -> None:
         """Set up Helm, the charts and the other tools for the proposal.

@@ -108,5 +108,13 @@ def replaces_pods(change: ObjectChange) -> bool:
     return loses_annotations or any(each.path[:2] == ("spec", "template") for each in list_lost_fields(change))
 
 
+def stops_pods(change: ObjectChange) -> bool:
+    """Return whether the change replaces a workload's pods, scales it down or deletes it."""
+    if change.ref.kind not in WORKLOADS:
+        return False
+    remaining = 0 if change.after is None else Workload(change.after).replicas
+    return replaces_pods(change) or (change.before is not None and remaining < Workload(change.before).replicas)
+
+
 def _has_pods(workload: Object | None) -> bool:
     return workload is not None and Workload(workload).replicas > 0

@@ -17,6 +17,7 @@ from bevel_tui.plan.decide.effects.object_change import (
     order_by_cluster,
     replaces_pods,
     starts_pods,
+    stops_pods,
 )
 from bevel_tui.plan.decide.effects.object_effects import find_lost_change, list_object_effects, list_restart_effects
 from bevel_tui.plan.decide.effects.permanence.grown_volumes import announce_grown_volumes
@@ -55,10 +56,21 @@ def describe_steps(proposal: DecidedProposal) -> Additions:
         effects=effects,
         gated_effects=effects,
         notices=notices,
-        nodes=NodeWork(changes=tuple(nodes)),
+        nodes=NodeWork(changes=tuple(nodes), stopped=_list_stopped_places(proposal, changes, nodes)),
         restored=frozenset(list_restored_places(changes)),
         started=frozenset(change.place for change in changes if change.is_certain and starts_pods(change)),
     )
+
+
+def _list_stopped_places(
+    proposal: DecidedProposal, changes: Sequence[ObjectChange], nodes: Sequence[NodeChange]
+) -> frozenset[str]:
+    """Return the workloads that may lose pods. That includes pods which have outlived their release."""
+    stopped = [change.place for change in changes if stops_pods(change)]
+    adopting = (node for node in nodes if node.action == "may-restart" and not proposal.decisions[node.step].records)
+    stopped += [place for node in adopting for place in node.workloads]
+    stopped += [place for effect in _list_timer_resets(proposal, nodes) for place in effect.objects]
+    return frozenset(stopped)
 
 
 def _list_releases_with_kept_data(proposal: DecidedProposal) -> list[ReleaseStep]:

@@ -14,6 +14,7 @@ from typing import Any
 from bevel_tui.platforms.common.versions.image_tags import read_name_and_tag
 from bevel_tui.platforms.common.versions.supported_node_versions import Version, format_version, parse_version
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
+from bevel_tui.sandbox.workloads.pod_requirements import identify_data
 
 #: Maps each option to the version that removed it.
 _REMOVED_OPTIONS = {
@@ -78,7 +79,7 @@ def _check_pool(context: PodContext, options: dict[str, Any]) -> str | None:
 
 def _open_database(context: PodContext, version: Version, options: dict[str, Any]) -> str | None:
     claim = context.site.view.get("PersistentVolumeClaim", context.namespace, f"data-{context.pod['metadata']['name']}")
-    claim_id = (claim or context.pod)["metadata"]["uid"]
+    claim_id = identify_data(claim or context.pod)
     databases = context.world.ledger(BesuDatabases)
     configured = options.get("data-storage-format", "BONSAI" if version >= _BONSAI_DEFAULT_SINCE else "FOREST")
     configured = context.env.get("BESU_DATA_STORAGE_FORMAT", configured).upper()

@@ -14,7 +14,7 @@ from functools import partial
 
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.records.objects import Object
-from bevel_tui.sandbox.workloads.pod_requirements import claim_names, is_restored
+from bevel_tui.sandbox.workloads.pod_requirements import claim_names, identify_data, is_restored
 from bevel_tui.sandbox.workloads.shared_state import Site
 
 #: The file in a node's database folder that identifies its latest block.
@@ -118,7 +118,7 @@ class NodeVolumes:
     _last: dict[str, str] = field(default_factory=dict)
 
     def identify(self, blocks: Blocks, site: Site, pod: Object, key: str, database: SimulatedDatabase) -> str:
-        """Return the UID of a node's volume claim, or of its pod if it has no volume. `key` identifies the node.
+        """Return the ID of a node's volume, or the UID of its pod if it has no volume. `key` identifies the node.
 
         A restored volume has the blocks that it had when it was copied. Real control planes and storage drivers restore
         claims without any simulated files, so those inherit the blocks of the node's previous volume.
@@ -129,7 +129,7 @@ class NodeVolumes:
         claim_objects = [site.view.get("PersistentVolumeClaim", meta["namespace"], name) for name in claim_names(pod)]
         if not claim_objects or claim_objects[0] is None:
             return str(meta["uid"])
-        claim = str(claim_objects[0]["metadata"]["uid"])
+        claim = identify_data(claim_objects[0])
         previous = self._last.get(key)
         if claim not in blocks.copies and previous in blocks.copies and is_restored(site.view, pod, claim_objects[0]):
             blocks.copies[claim] = blocks.copies[previous]

@@ -14,7 +14,7 @@ from bevel_tui.sandbox.ledgers.fabric.ledger_files import generate_files, load_c
 from bevel_tui.sandbox.ledgers.fabric.ledgers import LedgerDisk, Ledgers, SimulatedChannel
 from bevel_tui.sandbox.ledgers.fabric.submission import cache_endpoints
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
-from bevel_tui.sandbox.workloads.pod_requirements import claim_names, is_restored
+from bevel_tui.sandbox.workloads.pod_requirements import claim_names, identify_data, is_restored
 from bevel_tui.sandbox.workloads.service_backends import find_pod_component
 
 
@@ -71,7 +71,7 @@ def is_empty(context: PodContext, authority: str) -> bool:
         return False
     claims = context.world.ledger(Ledgers).ca_claims
     previous = claims.get(authority)
-    claims[authority] = str(claim["metadata"]["uid"])
+    claims[authority] = identify_data(claim)
     return previous not in {None, claims[authority]} and not is_restored(context.site.view, context.pod, claim)
 
 

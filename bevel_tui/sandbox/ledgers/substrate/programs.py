@@ -24,6 +24,7 @@ from bevel_tui.sandbox.ledgers.common.jobs import vault_token
 from bevel_tui.sandbox.ledgers.substrate.chain import GENESIS, KEYS_KEY
 from bevel_tui.sandbox.ledgers.substrate.ledger_pod import print_ledger
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
+from bevel_tui.sandbox.workloads.pod_requirements import identify_data
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, resolve_in_cluster
 
 #: The storage key of the validator set: twox128("Aura") followed by twox128("Authorities").
@@ -244,7 +245,7 @@ def ipfs_peer_id(context: PodContext) -> str:
     """Return the peer ID of the identity stored on the node's volume, which is unique to that volume."""
     claim = f"ipfs-data-{context.pod['metadata']['name']}"
     claim_object = context.site.view.read("PersistentVolumeClaim", context.namespace, claim)
-    return peer_id(hashlib.sha256(str(claim_object.meta.get("uid")).encode()).digest())
+    return peer_id(hashlib.sha256(identify_data(claim_object).encode()).digest())
 
 
 async def start_ipfs_node(context: PodContext) -> None:

@@ -1,0 +1,160 @@
+"""Find the volume claims that are being deleted, and say how their data can still be saved.
+
+A deleted claim stays until the last pod that mounts it is gone. Its volume is then deleted too, unless the reclaim policy
+is Retain. The deletion cannot be cancelled, and no other pod can mount the claim, so the data cannot be copied either.
+
+What helps is to *reserve* the volume: retain it, and remove the UID from its claimRef. Kubernetes then marks the old claim
+as Lost, which does not disturb the pod, and binds the next claim of that name to the volume [kubernetes:
+pkg/controller/volume/persistentvolume, syncBoundClaim and syncUnboundClaim]. From then on, it does not matter who stops
+the pod. A deployment completes the rescue by restarting it (see `clusters.nodes.keep_volumes`).
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Iterable, Sequence
+from functools import reduce
+
+from bevel_tui.deferred_dataclass import dataclass
+from bevel_tui.records.commands import ANY_PRESET, CommandAccess, ShellCommand, bevel_tui_command, kubectl
+from bevel_tui.records.objects import KubeObject, Pod
+from bevel_tui.records.remedy import Remedy
+from bevel_tui.records.steps import ObjectRef
+
+CLAIM = "PersistentVolumeClaim"
+#: merge patches for a PersistentVolume
+RETAIN = {"spec": {"persistentVolumeReclaimPolicy": "Retain"}}
+RESERVE = {"spec": {"persistentVolumeReclaimPolicy": "Retain", "claimRef": {"uid": None}}}
+#: the claim of Fabric's CLI pod, which is only a scratch folder [fabric-cli/templates/volume.yaml]
+_SCRATCH_SUFFIX = "-cli-pvc"
+
+_RESCUE = "To keep the data, reserve the volumes for their claims and deploy, which restarts each pod with a new claim."
+_LAST_RESORT = (
+    "To keep the disks, retain the volumes now. No new claim can bind to them, because their namespace or the "
+    "PersistentVolumes are being deleted too, so continue with docs/recovery.md#a-claim-is-being-deleted."
+)
+
+
+@dataclass(frozen=True, slots=True)
+class DeletedClaim:
+    """A claim that only exists because `pod` still mounts it. `volume` is empty if it could not be read."""
+
+    cluster: str
+    claim: KubeObject
+    pod: Pod
+    volume: KubeObject
+    is_namespace_deleted: bool
+
+    @property
+    def ref(self) -> ObjectRef:
+        return ObjectRef("v1", CLAIM, self.claim.name, self.claim.namespace)
+
+    @property
+    def volume_ref(self) -> ObjectRef:
+        return _locate_volume(self.claim)
+
+    @property
+    def consent(self) -> str:
+        """The ``--allow-destructive`` value that gives up the volume."""
+        return f"volume/{self.claim.namespace}/{self.claim.name}"
+
+    @property
+    def can_be_rebound(self) -> bool:
+        """Whether a new claim could bind to the volume."""
+        return not self.is_namespace_deleted and not self.volume.is_being_deleted
+
+    @property
+    def is_reserved(self) -> bool:
+        """Whether the volume waits for the next claim. A user who may not read volumes can tell that by the phase."""
+        if not self.volume:
+            return self.claim.phase == "Lost"
+        holder = self.volume.spec.part("claimRef")
+        return self._is_retained and holder.text("name") == self.claim.name and not holder.text("uid")
+
+    @property
+    def is_kept(self) -> bool:
+        """Whether the volume is known to outlive the pod, and can get a new claim."""
+        return self.can_be_rebound and (self._is_retained or self.is_reserved)
+
+    @property
+    def _is_retained(self) -> bool:
+        return self.volume.spec.text("persistentVolumeReclaimPolicy") == "Retain"
+
+
+def list_held_claims(pod: Pod) -> list[ObjectRef]:
+    """Return the claims with data that cannot disappear while the pod exists. Only a scheduled pod holds its claims."""
+    if not pod.pod_spec.node_name or pod.workload.kind == "Job":
+        return []
+    names = (volume.text("persistentVolumeClaim", "claimName") for volume in pod.pod_spec.volumes)
+    return [
+        ObjectRef("v1", CLAIM, name, pod.namespace) for name in names if name and not name.endswith(_SCRATCH_SUFFIX)
+    ]
+
+
+def find_deleted_claim(
+    cluster: str, pod: Pod, claim: KubeObject, look_up: Callable[[ObjectRef], KubeObject]
+) -> DeletedClaim | None:
+    """Describe one of a pod's held claims if it is being deleted. `look_up` returns an empty view for an unknown object."""
+    if not claim.is_being_deleted or not claim.spec.text("volumeName"):
+        return None
+    namespace = look_up(ObjectRef("v1", "Namespace", str(claim.namespace)))
+    return DeletedClaim(cluster, claim, pod, look_up(_locate_volume(claim)), namespace.is_being_deleted)
+
+
+def _locate_volume(claim: KubeObject) -> ObjectRef:
+    return ObjectRef("v1", "PersistentVolume", claim.spec.text("volumeName"))
+
+
+def advise_on_rescue(
+    claims: Sequence[DeletedClaim], network: str, find_access: Callable[[str], CommandAccess]
+) -> Remedy:
+    """Return the advice and the one command line that save the claims' data. `network` may be empty if it is unknown."""
+    doomed = [one for one in claims if not one.can_be_rebound]
+    unreserved = [one for one in claims if one.can_be_rebound and not one.is_reserved]
+    commands = [*_build_patches(doomed, RETAIN, find_access), *_build_patches(unreserved, RESERVE, find_access)]
+    if doomed:
+        return Remedy(_LAST_RESORT, reduce(ShellCommand.and_then, commands))
+    commands.append(bevel_tui_command(network or ANY_PRESET))
+    text = _RESCUE if unreserved else "Deploy, which restarts each pod with a new claim for the same volume."
+    return Remedy(text, reduce(ShellCommand.and_then, commands))
+
+
+def _build_patches(
+    claims: Iterable[DeletedClaim], patch: object, find_access: Callable[[str], CommandAccess]
+) -> list[ShellCommand]:
+    """Return one command for each cluster."""
+    volumes: dict[str, set[str]] = {}
+    for one in claims:
+        volumes.setdefault(one.cluster, set()).add(one.volume_ref.name)
+    body = json.dumps(patch, separators=(",", ":"))
+    return [
+        kubectl(None, f"patch pv {' '.join(sorted(names))} -p '{body}'").bind(find_access(cluster))
+        for cluster, names in volumes.items()
+    ]
+
+
+def select_endangered(advice: Remedy, claims: Iterable[DeletedClaim]) -> list[DeletedClaim]:
+    """Return the claims whose pods one of the commands in `advice` may stop."""
+    commands = [part for part in (*advice.parts, advice.command) if isinstance(part, ShellCommand)]
+    return [one for one in claims if any(_may_stop_holder(command, one) for command in commands)]
+
+
+def _may_stop_holder(command: ShellCommand, deleted: DeletedClaim) -> bool:
+    """Return whether a suggested kubectl or helm command may stop the pod that holds a claim.
+
+    Any change to the pod, its workload, its release or its Kubernetes node counts, so no list of verbs can be incomplete.
+    """
+    pod = deleted.pod
+    for step in command.steps:
+        if step.program not in {"kubectl", "helm"} or step.effect == "reads" or step.verb in {"exec", "uncordon"}:
+            continue
+        names = {word.rpartition("/")[2] for word in step.arguments}
+        if step.verb in {"drain", "delete"} and not names.isdisjoint({pod.pod_spec.node_name, pod.namespace}):
+            return True
+        if step.namespace != pod.namespace:
+            continue
+        if not names.isdisjoint({pod.name, pod.workload.name, "--all", "-l"}):
+            return True
+        if step.program == "helm" and any(name in pod.workload.name for name in step.arguments[1:2]):
+            return True  # Bevel's charts name their workloads after the release
+    return False

@@ -1,0 +1,123 @@
+"""Decide what `deploy` and `destroy` do about claims that are being deleted.
+
+A volume that is retained gets a new claim. Any other one is lost if the run stops its pod, which the gate must allow.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import replace
+
+from bevel_tui.kubernetes_objects.deleted_claims import DeletedClaim
+from bevel_tui.network.ledger.stop_rule import list_pauses
+from bevel_tui.plan.decide.obsolete_releases import PREFIX
+from bevel_tui.plan.decide.proposal import Additions, NodeWork, PlannedProposal, Proposal
+from bevel_tui.plan.decide.volumes.volume_losses import advise_on_claims, describe_volume_losses
+from bevel_tui.plan.observed.held_claims import read_claims_of_release
+from bevel_tui.plan.observed.node_roles import list_ledger_sets
+from bevel_tui.plan.observed.observed_state import Forbidden, collect_each, pair_each
+from bevel_tui.plan.step_queries import list_rendered, select_releases
+from bevel_tui.records.effects import Effect, locate_in_cluster, make_effect
+from bevel_tui.records.events import Notice
+from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
+from bevel_tui.text.enumerations import join_names
+
+
+def check_deleted_claims(proposal: Proposal) -> Additions:
+    """Return the volumes that a deployment's restarts would delete, and the restarts that give volumes new claims."""
+    found = dict(_read_deployed_claims(proposal))
+    steps = {step.id: step for step in select_releases(proposal.plan.steps)}
+    kept = {step_id: own for step_id, claims in found.items() if (own := [one for one in claims if one.is_kept])}
+    stopped = _list_stopped_places(proposal) | {_locate_holder(one) for claims in kept.values() for one in claims}
+    doomed = []
+    untouched = []
+    for step_id, claims in found.items():
+        # Helm cannot recreate a claim of its own until the pod has let go of it.
+        replaced = list_rendered(steps[step_id]) if proposal.decisions[step_id].changes else ()
+        doomed += [one for one in claims if _locate_holder(one) in stopped or one.ref in replaced]
+        untouched += [one for one in claims if one not in doomed and not one.is_kept]
+    losses = describe_volume_losses(proposal.running, doomed)
+    pauses = (
+        [effect for effect in list_pauses(proposal.network, kept) if effect not in proposal.effects] if kept else []
+    )
+    return Additions(
+        effects=[*losses, *_announce_new_claims(kept), *pauses],
+        gated_effects=losses,
+        notices=_warn_about_claims(proposal, untouched),
+        nodes=NodeWork(reclaiming=frozenset(kept)),
+        repairs={
+            step_id: "its volume needs a new claim" for step_id in kept if not proposal.decisions[step_id].changes
+        },
+    )
+
+
+def _read_deployed_claims(proposal: Proposal) -> list[tuple[str, list[DeletedClaim]]]:
+    """Return the deleted claims by step ID, except for those of releases that are rebuilt with the user's consent."""
+    rebuilt_ids = {step.id.removeprefix(PREFIX) for step in proposal.removals.early}
+
+    def read(step: ReleaseStep) -> list[DeletedClaim]:
+        try:
+            return read_claims_of_release(proposal.running, step)
+        except Forbidden:  # the permission check refuses any change to such a release
+            return []
+
+    steps = [
+        step
+        for step in select_releases(proposal.plan.steps)
+        if proposal.running.is_own(step) and step.id in proposal.decisions and step.id not in rebuilt_ids
+        if step.organization not in proposal.other_names
+    ]
+    return [(step.id, claims) for step, claims in pair_each(read, steps) if claims]
+
+
+def _list_stopped_places(proposal: Proposal) -> set[str]:
+    catching_up = [catch_up.step for catch_up in proposal.nodes.catch_ups.values() if catch_up.variables]
+    places = {locate_in_cluster(step.cluster, ref) for step in catching_up for ref in list_ledger_sets(step)}
+    return places | proposal.nodes.stopped
+
+
+def _locate_holder(deleted: DeletedClaim) -> str:
+    workload = deleted.pod.workload
+    return locate_in_cluster(deleted.cluster, ObjectRef("apps/v1", workload.kind, workload.name, deleted.pod.namespace))
+
+
+def _announce_new_claims(kept: Mapping[str, Sequence[DeletedClaim]]) -> list[Effect]:
+    effects = {}
+    for one in (one for claims in kept.values() for one in claims):
+        pod = f"{one.pod.namespace}/{one.pod.name}"
+        sentence = f"pod {pod} in {one.cluster} restarts with a new claim for the same volume"
+        result = f"pod {pod} in {one.cluster} restarted with a new claim for the same volume"
+        effect = make_effect("nodes-restart", pod, sentence, result=result)
+        effects[one.cluster, pod] = replace(effect, objects=(_locate_holder(one),))
+    return list(effects.values())
+
+
+def _warn_about_claims(proposal: Proposal, claims: Sequence[DeletedClaim]) -> list[Notice]:
+    if not claims:
+        return []
+    pods = join_names(dict.fromkeys(f"{one.pod.namespace}/{one.pod.name}" for one in claims), most=3)
+    advice = advise_on_claims(proposal.running, claims).spell()
+    text = f"The next restart of {pods} deletes a volume whose claim is being deleted. {advice}"
+    return [Notice(level="warning", text=text, code="claim-deleted")]
+
+
+def list_losses_of_stop(proposal: PlannedProposal, present: Iterable[Step], kept_ids: Collection[str]) -> list[Effect]:
+    """Return the volumes that `destroy` would delete although it is no purge.
+
+    A claim that belongs to the release is left out, because the uninstallation deletes it anyway, and says so.
+    """
+    if proposal.command.purge:
+        return []
+
+    def read(step: ReleaseStep) -> list[DeletedClaim]:
+        return [one for one in read_claims_of_release(proposal.running, step) if one.ref not in list_rendered(step)]
+
+    present_ids = {step.id for step in present}
+    steps = [
+        step
+        for step in select_releases(proposal.all_steps)
+        # pods that have outlived their release are stopped too
+        if proposal.running.is_own(step) and step.id not in kept_ids
+        if step.id in present_ids or (step.origin == "ledger" and not proposal.running.revisions(step))
+    ]
+    return describe_volume_losses(proposal.running, collect_each(read, steps))
