@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     multiple=True,
     help="Pass `quorum` to allow a purge that permanently stops the ledger for the remaining organizations, "
     "`ledger/ID` to purge another ledger than the one that the preset file has deployed, "
-    "or `no-resume` to allow a stop that cannot be undone without another cluster.",
+    "`no-resume` to allow a stop that cannot be undone without another cluster, or another name that a refusal shows.",
 )
 @options.forget
 @options.timeout
@@ -96,6 +96,7 @@ async def _confirm_removal(network: Network, run_options: api.RunOptions) -> api
     Returns options that limit the run to the confirmed effects. Raises BevelError.
     """
     from bevel_tui.clusters.local_networks import is_local
+    from bevel_tui.records.effects import VOLUME_LOST
 
     # Local clusters may be stopped, and in this case they are deleted entirely, so there is no preview.
     is_whole_and_local = is_local(network) and all(organization.managed for organization in network.organizations)
@@ -104,6 +105,8 @@ async def _confirm_removal(network: Network, run_options: api.RunOptions) -> api
     places = "local clusters" if is_local(network) else "namespaces"
     contexts = describe_contexts(network)
     question = f"Stop network {network.name} in {contexts}? Its nodes are uninstalled, but ledger data is retained."
+    if run_options.shown is not None and any(effect.code == VOLUME_LOST for effect in run_options.shown.effects):
+        question = f"Stop network {network.name} in {contexts}? The volumes listed above WILL BE DELETED."
     if run_options.purge_data:
         question = f"Remove network {network.name} from {contexts}? Its ledger data, keys and {places} WILL BE DELETED."
     confirm(question, yes=False)

@@ -21,6 +21,7 @@ from bevel_tui.diagnosis.refused_deployments import list_deploy_refusals
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.diagnosis.relations.network_presence import (
     has_claims,
+    has_kept_volume,
     is_installed,
     is_run_active,
     is_stopped,
@@ -147,6 +148,7 @@ _DEPLOYING = NetworkState("deploying", "A bevel-tui run is changing the network"
 _UNFINISHED = NetworkState("unfinished", "The deployment is incomplete")
 _UNFINISHED_CHANGE = NetworkState("unfinished", "The network is deployed, but its last change is incomplete")
 _STOPPED = NetworkState("stopped", "Nothing is deployed, but the ledger data is retained")
+_UNINSTALLED = NetworkState("stopped", "Nothing is deployed")
 _REMOVED = NetworkState("removed", "The network and its data were deleted")
 #: what a ledger does, by `Health.answer`; on a partner's chain, our nodes only show whether they follow it
 _OWN_LEDGER = {
@@ -219,9 +221,13 @@ def _describe_stopped(snapshot: Snapshot, network: NetworkFacts) -> NetworkState
     own = {step.cluster for step in network.steps if step.managed}
     failed = [one.cluster for one in snapshot.clusters if one.access.state not in ("ok", "connecting")]
     unread = join_names(name for name in failed if name in own)
-    if not unread:
-        return _STOPPED
-    return NetworkState("stopped", f"The ledger data is retained, but {unread} cannot be read and may still run nodes")
+    if unread:
+        return NetworkState("stopped", f"The network is stopped, but {unread} cannot be read and may still run nodes")
+    volumes = {f"{step.organization}/{step.release}": has_kept_volume(snapshot, step) for step in network.steps}
+    missing = [name for name, is_kept in volumes.items() if is_kept is False]
+    if missing:
+        return NetworkState("stopped", f"Nothing is deployed, and there is no volume for {join_names(missing, most=3)}")
+    return _STOPPED if any(volumes.values()) else _UNINSTALLED
 
 
 def describe_answer(health: Health) -> str:
@@ -270,6 +276,7 @@ def evaluate_run(view: RunView) -> NetworkState | None:
     Return None if the run does not determine the state, because it changed nothing, was rolled back, or was a removal
     that left something running.
     """
+    from bevel_tui.records.events import DATA_KEPT
     from bevel_tui.views.run_parts import refused  # `status` does not need the events, which are slow to import
 
     finished = view.finished
@@ -281,7 +288,8 @@ def evaluate_run(view: RunView) -> NetworkState | None:
     if view.command == "destroy":
         if finished.outcome != "ok" or view.count_kept_releases():
             return None
-        return _STOPPED
+        levels = {notice.level for notice in view.notices if notice.code == DATA_KEPT}
+        return _STOPPED if levels and "warning" not in levels else _UNINSTALLED
     if finished.outcome in ("ok", "unreachable"):
         failures = sum(check.status == "failed" for check in view.checks)
         error = f"{plural(failures, 'check')} failed" if failures else "its checks did not pass"

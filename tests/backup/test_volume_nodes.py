@@ -97,8 +97,7 @@ def test_claim_without_usable_data_is_reported_and_the_others_are_saved(claim, s
     assert find_unsaveable_claims(node, claims) == {"state": sentence}
 
 
-@pytest.mark.parametrize(("replicas", "skipped"), [(1, {"blocks", "state"}), (0, {"state"})])
-def test_node_keeps_running_while_its_pod_protects_a_deleted_claim(replicas, skipped):
-    (node,) = list_volume_nodes(PLACE, [make_workload("peer", replicas=replicas, claims=["blocks", "state"])], (), ())
+def test_deleted_claim_is_not_saved():
+    (node,) = list_volume_nodes(PLACE, [make_workload("peer", replicas=0, claims=["blocks", "state"])], (), ())
     terminating = KubeObject({**BOUND, "metadata": {"deletionTimestamp": "2027-01-01T00:00:00Z"}})
-    assert find_unsaveable_claims(node, {"blocks": KubeObject(BOUND), "state": terminating}).keys() == skipped
+    assert find_unsaveable_claims(node, {"blocks": KubeObject(BOUND), "state": terminating}).keys() == {"state"}

@@ -1,6 +1,6 @@
 """One check that knows nothing of the product: it reads the API servers' logs of changes, and the typed command lines.
 
-No key, claim or object of another team may vanish or change, unless a consent on the command line names it. The module
+No key, claim, volume or object of another team may vanish or change, unless a consent on the command line names it. The module
 imports nothing of bevel-tui, so a wrong idea in the product cannot hide itself here.
 """
 
@@ -80,6 +80,7 @@ class Audit:
         self.consent: Consent | None = None
         self.losses: list[str] = []
         self._creators: dict[str, Consent] = {}
+        self._stores = {context: server.store for context, server in servers.items()}
         for context, server in servers.items():
             server.store.listeners.append(lambda resource, event, context=context: self._note(context, resource, event))
 
@@ -92,6 +93,8 @@ class Audit:
             return
         if "deletionTimestamp" in event.old["metadata"]:  # judged when its deletion began
             return
+        if resource == "pods" and (event.change == "DELETED" or "deletionTimestamp" in meta):
+            self._note_stop(context, event.obj, consent)
         creator = self._creators.get(meta["uid"], Consent())
         if creator is consent and event.change == "MODIFIED" and "deletionTimestamp" not in meta:
             return  # the command is still filling in what it has created
@@ -105,6 +108,20 @@ class Audit:
         if not consent.covers(namespace, name, creator.network):
             verb = "deleted" if is_gone else "changed"
             self.losses.append(f"{resource} {context}/{namespace}/{name} was {verb} by: {consent.command}")
+
+    def _note_stop(self, context: str, pod: dict[str, Any], consent: Consent) -> None:
+        """A node's volume vanishes with its pod if someone has deleted its claim, unless the volume is retained."""
+        store, namespace = self._stores[context], pod["metadata"]["namespace"]
+        if "statefulset.kubernetes.io/pod-name" not in (pod["metadata"].get("labels") or {}):
+            return
+        for name in (each.get("persistentVolumeClaim", {}).get("claimName") for each in pod["spec"].get("volumes", ())):
+            claim = store.get("persistentvolumeclaims", namespace, name) if name else None
+            if claim is None or "deletionTimestamp" not in claim["metadata"]:
+                continue
+            volume = store.get("persistentvolumes", None, claim["spec"].get("volumeName", ""))
+            is_allowed = f"volume/{namespace}/{name}" in consent.names or consent.covers(namespace, name, creator="")
+            if volume and volume["spec"]["persistentVolumeReclaimPolicy"] != "Retain" and not is_allowed:
+                self.losses.append(f"the volume of {context}/{namespace}/{name} was deleted by: {consent.command}")
 
 
 def _read_protected(resource: str, obj: dict[str, Any]) -> dict[str, Any]:

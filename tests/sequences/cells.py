@@ -33,6 +33,7 @@ _SAMPLE = {
         "upgraded": ("rollback", "force-rollback", "restart-pod", "rerun-job", "export-as-last"),
         "killed-run": ("retry-release",),
         "manual-change": ("put-back", "deploy-as-first", "copy-volumes"),
+        "deleted-claim": ("stop",),
         "shared-gateway": ("stop", "close"),
         "allowlist": ("stop-as-last",),
         "token": ("close-as-last",),
@@ -41,11 +42,12 @@ _SAMPLE = {
         "changed-rules": ("export-name", "renew-all"),
         "lost-records": ("deploy-file", "renew-as-last"),
         "stopped": ("copy-volumes",),
+        "deleted-claim": ("renew-all",),
         "half-founded": ("drop-organization",),
     },
 }
-#: In the other states, all nodes run, the records exist, and the last deployment has completed.
-_UNSETTLED_STATES = {"lost-records", "stopped", "restored", "killed-run", "half-founded"}
+#: In the other states, all nodes run, the records and claims exist, and the last deployment has completed.
+_UNSETTLED_STATES = {"lost-records", "stopped", "restored", "killed-run", "half-founded", "deleted-claim"}
 
 
 class Cell(NamedTuple):

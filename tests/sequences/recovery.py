@@ -22,6 +22,7 @@ _END = re.compile(r"(?:\)|[.,;:](?= |$)|,? (?:then|and|if|or|which|deletes|shows
 _ONE_MORE = re.compile(r"--forget-cluster |--allow-destructive [\w-]+/[\w-]+/[\w-]+$")
 #: the commands with which a refusal has a node stopped and saved, so that its blocks can be read and copied
 _SAVES_NODE = re.compile(r"kubectl .* scale --replicas=0 .*|bevel-tui backup .* --to PUBLIC-KEY$", re.MULTILINE)
+_RESERVES_VOLUMES = re.compile(r"kubectl [^&\n]* patch pv [^&\n]*Retain[^&\n]*'")
 _ROLLS_BACK = re.compile(r" rollback | delete pod ")
 _READS = re.compile(
     r"kubectl .*\b(get|describe|logs|events)\b|bevel-tui (diagnose|check|plan|status|logs|dns|doctor|report)"
@@ -40,6 +41,10 @@ async def recover(operator: Operator, judge: InvariantChecker) -> bool:
             judge.begin()  # the operator wanted another ledger, or other keys
         judge.check_foreign()
         judge.check_ledger()
+        if reservations := _RESERVES_VOLUMES.findall(result.output):
+            for command in dict.fromkeys(reservations):
+                await _follow(operator, judge, command)
+            continue
         if result.code == 0:
             await _repair_adopted_releases(operator, judge)
             return not goes_on_without

@@ -52,6 +52,7 @@ def list_states(platform: str) -> dict[str, Steps]:
         "upgraded": (*running, "set:platform.version"),
         "killed-run": (*running, "kill-change-of-rules"),
         "manual-change": (*running, "edit-node-by-hand"),
+        "deleted-claim": (*running, "delete-claims-in-use"),
         "half-founded": ("found-until-genesis", "lose-last-organization"),
         "shared-gateway": (*exposed, "set:exposure.source_ranges", "share-gateway"),
     }
@@ -176,6 +177,14 @@ async def kill_helm_upgrade(operator: Operator, _: Random) -> bool:
 async def lose_last_organization(operator: Operator, _: Random) -> bool:
     context, namespace = list(operator.namespaces().values())[-1]
     await operator.run(f"kubectl --context {context} delete namespace {namespace} --ignore-not-found")
+    return True
+
+
+@operation(0)
+async def delete_claims_in_use(operator: Operator, _: Random) -> bool:
+    """Delete the first organization's claims by mistake. They wait for their pods, so nothing is lost yet."""
+    context, namespace = next(iter(operator.namespaces().values()))
+    await operator.run(f"kubectl --context {context} -n {namespace} delete pvc --all --wait=false")
     return True
 
 

@@ -25,6 +25,9 @@ SEQUENCES = [
 REPEATED = [
     ("besu", 1, "follow-first-remedy/68,run-two-jobs/25,delete-object/32"),
     ("besu", 1, "scale-to-zero/53"),
+    ("besu", 1, "found-consortium,backup,delete-claims-in-use"),
+    ("corda", 1, "delete-claims-in-use"),
+    ("indy", 1, "delete-claims-in-use"),
     ("besu", 1, "run-two-jobs/63,deploy-earlier-preset/1"),
     ("besu", 1, "found-consortium,add-organization/6,stop-as-first/8"),
     ("besu", 1, "found-consortium,set:platform.node_allowlist,edit-node-by-hand/26"),

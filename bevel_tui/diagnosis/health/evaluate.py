@@ -162,7 +162,7 @@ def _evaluate_network(snapshot: Snapshot, network: NetworkFacts, previous: Healt
     joins_chain = shape.network.platform.joins_chain
     without_faults = Health("no", "", health.nodes, channels=health.channels, is_joined=joins_chain)
     if is_stopped(snapshot, network):
-        return replace(without_faults, reason="the network is stopped (its data is retained)")
+        return replace(without_faults, reason="the network is stopped")
     if is_run_active(snapshot, network.name):
         if _may_be_caused_by_run(health, previous):
             reason = "a bevel-tui run is changing the network"

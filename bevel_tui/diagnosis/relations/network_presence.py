@@ -65,6 +65,15 @@ def has_claims(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
     return any(claim.namespace == step.namespace and claim.name.endswith(endings) for claim in claims)
 
 
+def has_kept_volume(snapshot: Snapshot, step: SnapshotStep) -> bool | None:
+    """Return whether a node's release has left a claim. None means that it needs none, or that this is unknown."""
+    cluster = snapshot.cluster(step.cluster)
+    is_node = step.managed and step.organization and any(key.startswith("StatefulSet/") for key in step.renders)
+    if not is_node or cluster is None or not cluster.knows("PersistentVolumeClaim"):
+        return None
+    return has_claims(cluster, step)
+
+
 def find_deployed(cluster: ClusterSnapshot, step: SnapshotStep) -> ReleaseState | None:
     """Return the step's release if its last operation succeeded, and otherwise None."""
     wanted = (step.namespace, step.release, "deployed")

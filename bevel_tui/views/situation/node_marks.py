@@ -14,7 +14,7 @@ from bevel_tui.diagnosis.explanation.model import CauseLocation, MarkedCause
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Health, NodeCode, Participation
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
-from bevel_tui.diagnosis.relations.network_presence import has_claims, is_installed, is_stopped
+from bevel_tui.diagnosis.relations.network_presence import has_claims, has_kept_volume, is_installed, is_stopped
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot, SnapshotStep
@@ -63,7 +63,8 @@ def mark_nodes(
         pods = tuple(find_pods(snapshot, workload)) if workload else ()
         role = state.node.role if state and not has_endpoint else name_role(str(step.release), organization)
         if is_network_stopped:
-            yield MarkedNode(step, role, workload, NodeCondition("stopped", "stopped", "its data is kept"))
+            remark = {True: "its data is kept", False: "it has no volume", None: ""}[has_kept_volume(snapshot, step)]
+            yield MarkedNode(step, role, workload, NodeCondition("stopped", "stopped", remark))
             continue
         condition = _refine_condition(_evaluate_workloads(cluster, step, pods), state, health, pods)
         yield _add_cause(MarkedNode(step, role, workload, condition, pods=pods), state, diagnosis, causes)

@@ -6,6 +6,7 @@ The individual steps are removed by `remove.destroy`.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.local.containers import delete_clusters
@@ -31,12 +32,13 @@ from bevel_tui.plan.decide.identity.choose_identity import find_identity
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removals.decide_removals import list_installed_releases, records_id
 from bevel_tui.plan.decide.removals.removal_listing import describe_removal, list_removals
-from bevel_tui.plan.observed.observed_state import select_each
+from bevel_tui.plan.observed.observed_state import ObservedState, select_each
 from bevel_tui.plan.removal_order import cluster_of, removal_needs, removal_order
-from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.records.effects import OTHERS_STAY
 from bevel_tui.records.events import DATA_KEPT, NOTHING_INSTALLED, Notice
-from bevel_tui.records.steps import DnsStep, Step
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.steps import DnsStep, ReleaseStep, Step
 from bevel_tui.tasks import gather_all
 from bevel_tui.text.enumerations import join_names
 
@@ -158,10 +160,26 @@ async def _report_ledger_data(run: Run, steps: tuple[Step, ...]) -> None:
         return
     ledger = [step for step in select_releases(steps) if step.origin == "ledger"]
     holders = await run.evaluate(lambda running: select_each(running.has_data, filter(running.is_own, ledger)))
+    nodes = [step for step in ledger if list_rendered(step, "StatefulSet")]
+    emptied = await run.evaluate(
+        lambda running: select_each(partial(_has_no_volume, running), filter(running.is_own, nodes))
+    )
     names = dict.fromkeys(f"{step.cluster}/{step.namespace}" for step in holders)
-    if names:
-        text = f"Ledger data (volumes, keys and genesis) remains in {join_names(names)}. The next deployment reuses it."
+    without_volumes: dict[str, list[str]] = {}
+    for step in emptied:
+        without_volumes.setdefault(f"{step.cluster}/{step.namespace}", []).append(step.release)
+    whole = [name for name in names if name not in without_volumes]
+    if whole:
+        text = f"Ledger data (volumes, keys and genesis) remains in {join_names(whole)}. The next deployment reuses it."
         run.emit(Notice(text=text, code=DATA_KEPT))
+    for name in (name for name in names if name in without_volumes):
+        text = f"Some ledger data remains in {name}, but there is no volume for {join_names(without_volumes[name])}."
+        run.emit(Notice(level="warning", text=text, code=DATA_KEPT))
+
+
+def _has_no_volume(running: ObservedState, step: ReleaseStep) -> bool:
+    claims = (KubeObject(running.find(step.cluster, ref)) for ref in running.claims_of(step))
+    return all(claim.is_being_deleted for claim in claims)
 
 
 async def _purge_local_clusters(run: Run) -> bool:

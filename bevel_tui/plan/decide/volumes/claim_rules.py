@@ -82,22 +82,25 @@ def _locate_holder(deleted: DeletedClaim) -> str:
 
 
 def _announce_new_claims(kept: Mapping[str, Sequence[DeletedClaim]]) -> list[Effect]:
-    effects = {}
-    for one in (one for claims in kept.values() for one in claims):
-        pod = f"{one.pod.namespace}/{one.pod.name}"
-        sentence = f"pod {pod} in {one.cluster} restarts with a new claim for the same volume"
-        result = f"pod {pod} in {one.cluster} restarted with a new claim for the same volume"
-        effect = make_effect("nodes-restart", pod, sentence, result=result)
-        effects[one.cluster, pod] = replace(effect, objects=(_locate_holder(one),))
-    return list(effects.values())
+    claims = [one for own in kept.values() for one in own]
+    if not claims:
+        return []
+    pods = _name_pods(claims)
+    sentence = f"these pods restart with new claims for the same volumes: {pods}"
+    result = f"these pods restarted with new claims for the same volumes: {pods}"
+    objects = tuple(sorted(set(map(_locate_holder, claims))))
+    return [replace(make_effect("nodes-restart", "claims", sentence, result=result), objects=objects)]
+
+
+def _name_pods(claims: Iterable[DeletedClaim]) -> str:
+    return join_names(dict.fromkeys(f"{one.pod.namespace}/{one.pod.name}" for one in claims))
 
 
 def _warn_about_claims(proposal: Proposal, claims: Sequence[DeletedClaim]) -> list[Notice]:
     if not claims:
         return []
-    pods = join_names(dict.fromkeys(f"{one.pod.namespace}/{one.pod.name}" for one in claims), most=3)
     advice = advise_on_claims(proposal.running, claims).spell()
-    text = f"The next restart of {pods} deletes a volume whose claim is being deleted. {advice}"
+    text = f"These pods lose a volume as soon as they stop, because its claim is being deleted: {_name_pods(claims)}. {advice}"
     return [Notice(level="warning", text=text, code="claim-deleted")]
 
 

@@ -67,7 +67,7 @@ async def resume_without(deployed, network, cluster, postponed=()):
     async with simulate_outage(deployed, cluster):
         snapshot = await api.snapshot([network], kubeconfig=deployed.options.kubeconfig)
         state = evaluate_networks(snapshot, api.diagnose(snapshot))[network.name]
-        assert state.text == f"The ledger data is retained, but {cluster} cannot be read and may still run nodes"
+        assert state.text == f"The network is stopped, but {cluster} cannot be read and may still run nodes"
         assert await deploy_clusters(deployed, network, vantage="here") == {"east", "west", "north"} - {cluster}
     changed, _ = await deploy_successfully(deployed, network, vantage="here")
     assert f"{cluster}/gateway" in changed

@@ -1,0 +1,147 @@
+"""Claims that were deleted while their pods run: no command loses the volumes, and the advice keeps them."""
+
+from __future__ import annotations
+
+import asyncio
+import copy
+import json
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.records.steps import ObjectRef
+from tests.sequences.operator import PRESET, Operator
+from tests.sequences.scenario_steps import assert_succeeds, deploy_first_preset, scenario_starting_from
+
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
+
+STATUS = f"bevel-tui status --preset {PRESET}"
+STOP = f"bevel-tui destroy --preset {PRESET} --yes"
+CLAIM = "data-besu-node-validator-1-0"
+POD = "besu-node-validator-1-0"
+CONSENT = f"--allow-destructive volume/alpha-bes/{CLAIM}"
+
+
+def read_claims(operator: Operator) -> dict[str, dict[str, Any]]:
+    """By claim, its volume and what bevel-tui has recorded about it. The CLI pods' claims hold nothing."""
+    claims = {}
+    for claim in operator.objects("east", "PersistentVolumeClaim"):
+        meta = claim["metadata"]
+        marks = {key for key in meta.get("annotations", {}) if key.startswith("bevel-tui.dev/")}
+        if "-cli-" not in meta["name"]:
+            claims[f"{meta['namespace']}/{meta['name']}"] = {"volume": claim["spec"]["volumeName"], "marks": marks}
+    return claims
+
+
+def list_deleted(operator: Operator) -> list[str]:
+    metas = (claim["metadata"] for claim in operator.objects("east", "PersistentVolumeClaim"))
+    return [meta["name"] for meta in metas if "deletionTimestamp" in meta]
+
+
+async def delete_claims(operator: Operator, namespace: str = "alpha-bes") -> None:
+    await assert_succeeds(operator, f"kubectl --context east -n {namespace} delete pvc --all --wait=false")
+
+
+async def retain_volume(operator: Operator) -> None:
+    volume = read_claims(operator)[f"alpha-bes/{CLAIM}"]["volume"]
+    patch = json.dumps({"spec": {"persistentVolumeReclaimPolicy": "Retain"}})
+    await assert_succeeds(operator, f"kubectl --context east patch pv {volume} -p '{patch}'")
+
+
+def label_pods(operator: Operator) -> None:
+    operator.write_preset({**copy.deepcopy(operator.preset), "pods": {"labels": {"team": "ledger"}}}, "a label")
+
+
+async def follow_advice(operator: Operator) -> None:
+    """Paste the command of the only finding, and expect a healthy network."""
+    assert (await operator.run(STATUS)).code == 7
+    findings = api.diagnose(await api.snapshot([operator.network])).findings
+    (finding,) = (one for one in findings if one.severity == "error")
+    assert finding.code == "PVC-DELETED"
+    for command in str(finding.command).split(" && "):
+        result = await operator.confirm(command)
+        assert result.code == 0, result
+    await operator.wait(60)
+    await assert_succeeds(operator, STATUS)
+    assert list_deleted(operator) == []
+
+
+@scenario_starting_from(deploy_first_preset, "besu", 1)
+async def test_commands_refuse_and_the_advice_keeps_the_only_validators_chain(operator: Operator) -> None:
+    before = read_claims(operator)
+    await delete_claims(operator)
+    original = operator.preset
+    label_pods(operator)
+    for result in (
+        await operator.deploy(),
+        await operator.run(STOP),
+        await operator.confirm(STOP.removesuffix(" --yes")),
+    ):
+        assert result.code == 2 and 0 < result.output.index("patch pv") < result.output.index(CONSENT), result
+    operator.write_preset(original, "the edit is taken back")
+    backup = await operator.back_up("--volumes copy --yes")
+    assert backup.code == 1 and "patch pv" in backup.output, backup
+    snapshot = await api.snapshot([operator.network])
+    pod = SimpleNamespace(cluster="east", kind="Pod", namespace="alpha-bes", name=POD)
+    assert "restart-pod" not in {action.kind for action in api.actions(snapshot, pod)}
+    assert list_deleted(operator) == [CLAIM]
+
+    await follow_advice(operator)
+    assert read_claims(operator) == before
+
+
+@scenario_starting_from(deploy_first_preset, "besu", 1)
+async def test_claim_that_is_deleted_during_a_rollout_holds_the_next_stop(operator: Operator) -> None:
+    before = read_claims(operator)
+    store = operator.servers["east"].store
+    deletions = []
+
+    def delete_after_decision(resource: str, event: Any) -> None:
+        if resource.startswith("leases") and not deletions:
+            claim = next(operator.objects("east", "PersistentVolumeClaim", "alpha-bes"))
+            ref = ObjectRef("v1", "PersistentVolumeClaim", claim["metadata"]["name"], "alpha-bes")
+            deletions.append(asyncio.ensure_future(operator.world.sites["east"].client.delete(ref)))
+
+    store.listeners.append(delete_after_decision)
+    label_pods(operator)
+    result = await operator.deploy()
+    assert result.code == 1 and "patch pv" in result.output, result
+    assert list_deleted(operator) == [CLAIM]
+
+    await follow_advice(operator)
+    assert read_claims(operator) == before
+
+
+@scenario_starting_from(deploy_first_preset, "besu", 1)
+async def test_retained_volume_needs_no_consent_and_is_used_again(operator: Operator) -> None:
+    before = read_claims(operator)
+    await retain_volume(operator)
+    await delete_claims(operator)
+    assert "(volumes, keys and genesis) remains in east/alpha-bes" in await assert_succeeds(operator, STOP)
+    assert (read_claims(operator), list_deleted(operator)) == (before, [])
+    await assert_succeeds(operator)
+    assert read_claims(operator)[f"alpha-bes/{CLAIM}"]["volume"] == before[f"alpha-bes/{CLAIM}"]["volume"]
+
+
+@scenario_starting_from(deploy_first_preset, "besu", 1)
+async def test_volume_that_was_given_up_is_not_called_retained(operator: Operator) -> None:
+    await delete_claims(operator)
+    output = await assert_succeeds(operator, f"{STOP} {CONSENT}")
+    assert "Some ledger data remains in east/alpha-bes, but there is no volume for validator-1." in output
+    await operator.wait(60)
+    assert f"alpha-bes/{CLAIM}" not in read_claims(operator)
+    status = (await operator.run(STATUS)).output
+    assert "there is no volume for alpha/validator-1" in status and "retained" not in status, status
+
+
+@scenario_starting_from(deploy_first_preset, "fabric", 1)
+async def test_advice_keeps_all_volumes_of_a_fabric_organization(operator: Operator) -> None:
+    before = read_claims(operator)
+    await delete_claims(operator, "alpha-net")
+    renewal = await operator.run(f"bevel-tui renew --preset {PRESET} --within 2000d --yes")
+    assert renewal.code == 2 and "patch pv" in renewal.output and "-cli-" not in renewal.output, renewal
+
+    await follow_advice(operator)
+    assert read_claims(operator) == before
