@@ -22,6 +22,8 @@ from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.steps import ObjectRef
 
 CLAIM = "PersistentVolumeClaim"
+#: annotation on a claim that has replaced a deleted one, with the creation time of the volume's first claim
+FIRST_CLAIMED = "bevel-tui.dev/first-claimed"
 #: merge patches for a PersistentVolume
 RETAIN = {"spec": {"persistentVolumeReclaimPolicy": "Retain"}}
 RESERVE = {"spec": {"persistentVolumeReclaimPolicy": "Retain", "claimRef": {"uid": None}}}
@@ -92,13 +94,24 @@ def list_held_claims(pod: Pod) -> list[ObjectRef]:
 
 
 def find_deleted_claim(
-    cluster: str, pod: Pod, claim: KubeObject, look_up: Callable[[ObjectRef], KubeObject]
+    cluster: str, pod: Pod, claim: KubeObject, look_up: Callable[[ObjectRef], KubeObject | None]
 ) -> DeletedClaim | None:
-    """Describe one of a pod's held claims if it is being deleted. `look_up` returns an empty view for an unknown object."""
+    """Describe one of a pod's held claims if it is being deleted, and still has a volume to lose.
+
+    `look_up` returns None for an object that does not exist, and an empty view for one that cannot be read.
+    """
     if not claim.is_being_deleted or not claim.spec.text("volumeName"):
         return None
-    namespace = look_up(ObjectRef("v1", "Namespace", str(claim.namespace)))
-    return DeletedClaim(cluster, claim, pod, look_up(_locate_volume(claim)), namespace.is_being_deleted)
+    volume = look_up(_locate_volume(claim))
+    if volume is None:
+        return None
+    namespace = look_up(ObjectRef("v1", "Namespace", str(claim.namespace))) or KubeObject()
+    return DeletedClaim(cluster, claim, pod, volume, namespace.is_being_deleted)
+
+
+def read_creation_time(claim: KubeObject) -> str:
+    """Return when the first claim for a claim's volume was created, which is the age of its data."""
+    return claim.annotations.get(FIRST_CLAIMED) or claim.meta.text("creationTimestamp")
 
 
 def _locate_volume(claim: KubeObject) -> ObjectRef:

@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 
 from bevel_tui import api
+from bevel_tui.kubernetes_objects.deleted_claims import FIRST_CLAIMED
 from bevel_tui.records.steps import ObjectRef
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.scenario_steps import assert_succeeds, deploy_first_preset, scenario_starting_from
@@ -29,7 +30,7 @@ def read_claims(operator: Operator) -> dict[str, dict[str, Any]]:
     claims = {}
     for claim in operator.objects("east", "PersistentVolumeClaim"):
         meta = claim["metadata"]
-        marks = {key for key in meta.get("annotations", {}) if key.startswith("bevel-tui.dev/")}
+        marks = {key for key in meta.get("annotations", {}) if key.startswith("bevel-tui.dev/")} - {FIRST_CLAIMED}
         if "-cli-" not in meta["name"]:
             claims[f"{meta['namespace']}/{meta['name']}"] = {"volume": claim["spec"]["volumeName"], "marks": marks}
     return claims
@@ -62,7 +63,7 @@ async def follow_advice(operator: Operator) -> None:
     assert finding.code == "PVC-DELETED"
     for command in str(finding.command).split(" && "):
         result = await operator.confirm(command)
-        assert result.code == 0, result
+        assert result.code == 0, str(result)
     await operator.wait(60)
     await assert_succeeds(operator, STATUS)
     assert list_deleted(operator) == []
@@ -145,3 +146,4 @@ async def test_advice_keeps_all_volumes_of_a_fabric_organization(operator: Opera
 
     await follow_advice(operator)
     assert read_claims(operator) == before
+    await assert_succeeds(operator, f"bevel-tui plan --preset {PRESET} --diff --exit-code")  # no Job has to run again

@@ -16,6 +16,7 @@ from bevel_tui.backup.decide.backup_source import (
     list_volume_origins,
     read_saved_records,
 )
+from bevel_tui.kubernetes_objects.deleted_claims import read_creation_time
 from bevel_tui.plan.decide.moves.placement_rules import build_cleanup_command, describe_cluster_problem
 from bevel_tui.plan.decide.recovery.second_ledger import OLDER_VOLUME
 from bevel_tui.plan.observed import data_origins, fingerprints
@@ -87,7 +88,7 @@ def _is_stale(backup: Backup, volume: SavedVolume, claim: KubeObject, site: Netw
     if not _is_live(backup, site):
         return True
     # Organizations can move one at a time, and a rehearsal can include a deployment.
-    is_older = (data_origins.find_backup_time(claim) or claim.meta.text("creationTimestamp")) < backup.taken
+    is_older = (data_origins.find_backup_time(claim) or read_creation_time(claim)) < backup.taken
     is_source_retired = read_saved_records(backup).successor is not None
     return is_older and (RESTORED in claim.annotations or not is_source_retired)
 

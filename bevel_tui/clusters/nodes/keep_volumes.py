@@ -16,7 +16,7 @@ from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.clusters.wait_until_gone import wait_until_deleted
-from bevel_tui.kubernetes_objects.deleted_claims import CLAIM, RESERVE, DeletedClaim
+from bevel_tui.kubernetes_objects.deleted_claims import CLAIM, FIRST_CLAIMED, RESERVE, DeletedClaim, read_creation_time
 from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.volumes.volume_losses import advise_on_claims, describe_volume_losses
 from bevel_tui.plan.observed.held_claims import read_claims_of_pods, select_pods_of
@@ -95,6 +95,7 @@ async def _replace_claim(access: ConnectedCluster, deleted: DeletedClaim) -> Non
     client = access.client
     old = deleted.claim
     annotations = {key: text for key, text in old.annotations.items() if not key.startswith(_BINDING_ANNOTATIONS)}
+    annotations[FIRST_CLAIMED] = read_creation_time(old)
     marks = {"labels": dict(old.labels), "annotations": annotations}
     new = {
         "apiVersion": "v1",

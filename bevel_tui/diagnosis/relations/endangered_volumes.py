@@ -31,10 +31,11 @@ def list_deleted_claims(cluster: ClusterSnapshot) -> tuple[DeletedClaim, ...]:
     if not any(claim.is_being_deleted for claim in cluster.of(CLAIM)):
         return ()
 
-    def look_up(ref: ObjectRef) -> KubeObject:
-        return cluster.find(ref.kind, ref.namespace, ref.name) or KubeObject()
+    def look_up(ref: ObjectRef) -> KubeObject | None:
+        found = cluster.find(ref.kind, ref.namespace, ref.name)
+        return KubeObject() if found is None and not cluster.knows(ref.kind) else found
 
-    held = ((pod, look_up(ref)) for pod in cluster.of("Pod") for ref in list_held_claims(pod))
+    held = ((pod, look_up(ref) or KubeObject()) for pod in cluster.of("Pod") for ref in list_held_claims(pod))
     found = (find_deleted_claim(cluster.cluster, pod, claim, look_up) for pod, claim in held)
     return tuple(one for one in found if one is not None)
 

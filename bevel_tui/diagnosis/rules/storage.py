@@ -28,7 +28,7 @@ from bevel_tui.diagnosis.preflight.storage import (
     find_default_class,
 )
 from bevel_tui.diagnosis.relations.awaited_controllers import AwaitedProgram, find_program
-from bevel_tui.diagnosis.relations.endangered_volumes import advise_on_claims, list_network_claims
+from bevel_tui.diagnosis.relations.endangered_volumes import advise_on_claims, list_deleted_claims, list_network_claims
 from bevel_tui.diagnosis.relations.network_presence import is_run_active
 from bevel_tui.kubernetes_objects.deleted_claims import DeletedClaim
 from bevel_tui.records.commands import kubectl
@@ -166,8 +166,9 @@ def report_unprovisioned_claims(snapshot: ClusterSnapshot, pending: Pending) -> 
 
     Provisioner errors are reported only if the claim's StorageClass exists.
     """
+    reserved = {(one.claim.namespace, one.claim.name) for one in list_deleted_claims(snapshot) if one.is_reserved}
     for claim in snapshot.of(_CLAIM):
-        if claim.phase not in {"Lost", "Pending"} or claim.is_being_deleted:
+        if claim.phase not in {"Lost", "Pending"} or (claim.namespace, claim.name) in reserved:
             continue
         messages = _list_messages(snapshot, claim, "ProvisioningFailed", "ClaimLost", "ClaimMisbound")
         if claim.phase == "Lost":

@@ -15,9 +15,9 @@ from bevel_tui.records.steps import ObjectRef, ReleaseStep
 def read_claims_of_pods(running: ObservedState, cluster: str, pods: Iterable[Pod]) -> list[DeletedClaim]:
     """Return the deleted claims that the pods hold. A pod that is already terminating cannot be stopped any more."""
 
-    def look_up(ref: ObjectRef) -> KubeObject:
+    def look_up(ref: ObjectRef) -> KubeObject | None:
         try:
-            return running.view(cluster, ref)
+            return KubeObject.maybe(running.get(cluster, ref))
         except Forbidden:  # the volume then does not count as retained
             return KubeObject()
 

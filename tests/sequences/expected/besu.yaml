@@ -328,3 +328,33 @@ token:
   restore-oldest: exit 0
   deploy-contract: exit 0 0
   exchange-bundle: exit 0 2
+deleted-claim:
+  deploy-file: no change
+  deploy-as-first: no change
+  deploy-as-last: no change
+  close: no change
+  close-as-last: no change
+  stop: 'refused: destructive-change; rules: stop-pod(volume/alpha-bes/data-besu-node-validator-1-0)'
+  stop-as-first: 'refused: destructive-change; rules: stop-pod(volume/alpha-bes/data-besu-node-validator-1-0)'
+  stop-as-last: 'effects: ledger-stops; skips: remove-shared; uninstalls in: beta-bes'
+  purge: 'deletes data: alpha-bes beta-bes data-deleted; uninstalls in: alpha-bes beta-bes'
+  purge-as-first: 'refused: destructive-change; rules: delete-keys(quorum)'
+  purge-as-last: 'refused: destructive-change; rules: delete-keys(quorum)'
+  renew-all: no change
+  renew-as-last: no change
+  copy-volumes: 'copies: beta/validator-beta-1; incomplete: alpha'
+  copy-volumes-as-last: 'copies: beta/validator-beta-1'
+  export-name: no change
+  export-as-last: no change
+  restart-pod: 'allows: Jobs beta-bes/besu-node-validator-beta-1-0'
+  rerun-job: 'allows: Jobs'
+  retry-release: 'allows: alpha-bes/validator-1 beta-bes/validator-beta-1'
+  rollback: not applicable
+  put-back: not applicable
+  force-rollback: not applicable
+  revert-preset: not applicable
+  drop-organization: 'refused: destructive-change; rules: delete-data(beta) set-field(validators)'
+  purge-namesake: 'refused: destructive-change; rules: use-ledger()'
+  deploy-contract: exit 0 0
+  exchange-bundle: exit 0 0
+  restore-oldest: exit 0

@@ -268,3 +268,33 @@ shared-gateway:
   restore-oldest: exit 0
   deploy-contract: not applicable
   exchange-bundle: exit 0 2
+deleted-claim:
+  deploy-file: no change
+  deploy-as-first: no change
+  deploy-as-last: no change
+  close: no change
+  close-as-last: no change
+  stop: 'refused: destructive-change; rules: stop-pod(volume/alpha-net/ca-server-db-pvc-fabric-ca-server-alpha-ca-0) stop-pod(volume/alpha-net/datadir-couchdb-fabric-peernode-peer0-0) stop-pod(volume/alpha-net/datadir-fabric-orderernode-orderer1-0) stop-pod(volume/alpha-net/datadir-fabric-peernode-peer0-0)'
+  stop-as-first: 'refused: destructive-change; rules: stop-pod(volume/alpha-net/ca-server-db-pvc-fabric-ca-server-alpha-ca-0) stop-pod(volume/alpha-net/datadir-couchdb-fabric-peernode-peer0-0) stop-pod(volume/alpha-net/datadir-fabric-orderernode-orderer1-0) stop-pod(volume/alpha-net/datadir-fabric-peernode-peer0-0)'
+  stop-as-last: 'effects: ledger-stops; skips: remove-shared; uninstalls in: beta-net'
+  purge: 'deletes data: alpha-net beta-net data-deleted; uninstalls in: alpha-net beta-net'
+  purge-as-first: 'refused: destructive-change; rules: delete-keys(quorum)'
+  purge-as-last: 'deletes data: beta-net data-deleted; effects: ledger-stops; skips: remove-shared; uninstalls in: beta-net'
+  renew-all: 'due: alpha/admin alpha/alpha-ca alpha/orderer1 alpha/peer0 beta/admin beta/beta-ca beta/peer0'
+  renew-as-last: 'due: beta/admin beta/beta-ca beta/peer0'
+  copy-volumes: 'copies: beta/beta-ca beta/peer0; incomplete: alpha'
+  copy-volumes-as-last: 'copies: beta/beta-ca beta/peer0'
+  export-name: no change
+  export-as-last: no change
+  restart-pod: 'allows: Jobs beta-net/fabric-ca-server-beta-ca-0 beta-net/fabric-peernode-peer0-0'
+  rerun-job: 'allows: Jobs'
+  retry-release: 'allows: alpha-net/alpha-ca alpha-net/orderer1 alpha-net/peer0 beta-net/beta-ca beta-net/peer0'
+  rollback: not applicable
+  put-back: not applicable
+  force-rollback: not applicable
+  revert-preset: not applicable
+  drop-organization: 'refused: destructive-change; rules: delete-data(beta)'
+  purge-namesake: 'refused: destructive-change; rules: use-ledger()'
+  deploy-contract: not applicable
+  exchange-bundle: exit 0 0
+  restore-oldest: exit 0

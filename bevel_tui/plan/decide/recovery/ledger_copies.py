@@ -12,6 +12,7 @@ from dataclasses import replace
 from functools import partial
 
 from bevel_tui.deferred_dataclass import dataclass
+from bevel_tui.kubernetes_objects.deleted_claims import read_creation_time
 from bevel_tui.network.changes.membership import list_memberships
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.recovery.node_participation import is_block_overdue, is_stopped, is_taking_part
@@ -29,6 +30,7 @@ from bevel_tui.plan.decide.start_rules.known_ledger import KnownLedger
 from bevel_tui.plan.decide.start_rules.raft_rule import check_raft_start, follows_former_consenters
 from bevel_tui.plan.decide.start_rules.start_verdict import LedgerCopy, StartVerdict
 from bevel_tui.plan.observed import fingerprints, volume_marks
+from bevel_tui.plan.observed.held_claims import read_claims_of_release
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists
 from bevel_tui.plan.observed.node_roles import (
     find_consensus_container,
@@ -178,7 +180,10 @@ class _ObservedNode:
         return is_dropped or self._proposal.attendance.is_absent(self.node.organization)
 
     def list_claims(self) -> list[ClaimEvidence]:
-        return [_describe_claim(claim) for claim in list_ledger_claims(self._proposal.running, self.step)]
+        running = self._proposal.running
+        reserved = {one.claim.name for one in read_claims_of_release(running, self.step) if one.is_reserved}
+        claims = list_ledger_claims(running, self.step)
+        return [_describe_claim(claim, is_reserved=claim.name in reserved) for claim in claims]
 
     def has_marked_keys(self) -> bool:
         secrets = self._proposal.running.namespace(self.step.cluster, self.step.namespace).secrets
@@ -211,11 +216,11 @@ def _read_former_names(facts: PermanentFacts, membership: Membership) -> tuple[f
     return membership.former
 
 
-def _describe_claim(claim: KubeObject) -> ClaimEvidence:
+def _describe_claim(claim: KubeObject, *, is_reserved: bool) -> ClaimEvidence:
     mark = volume_marks.read_mark(claim, None)
     has_source = bool({"dataSource", "dataSourceRef", "volumeName"} & claim.spec.keys())
     return ClaimEvidence(
-        is_lost=claim.phase == "Lost",
+        is_lost=claim.phase == "Lost" and not is_reserved,
         is_blank=claim.phase == "Pending" and not has_source,
         backup=read_backup_time(claim),
         is_catching_up=CATCHING_UP in claim.annotations,
@@ -230,7 +235,7 @@ def _list_joins(proposal: PlannedProposal, step: ReleaseStep) -> list[ReleaseSte
 
 def _is_join_lost(running: ObservedState, join: ReleaseStep, orderer: ReleaseStep) -> bool:
     """Return whether an orderer's volume was created after the Job that joined it to a channel."""
-    created = max(claim.meta.text("creationTimestamp") for claim in list_ledger_claims(running, orderer))
+    created = max(map(read_creation_time, list_ledger_claims(running, orderer)))
     return any(time < created for time in read_completion_times(running, join).values())
 
 

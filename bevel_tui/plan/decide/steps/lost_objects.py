@@ -9,6 +9,7 @@ import contextlib
 from collections.abc import Iterable, Mapping
 
 from bevel_tui.deferred_dataclass import dataclass
+from bevel_tui.kubernetes_objects.deleted_claims import read_creation_time
 from bevel_tui.plan.decide.decision import Decision, LostResults, pair_releases
 from bevel_tui.plan.decide.keys.reissued_certificates import list_reissued
 from bevel_tui.plan.decide.proposal import Additions, DecidedProposal, ReviewedProposal
@@ -102,7 +103,7 @@ def _list_unchanged(proposal: ReviewedProposal, decisions: Mapping[str, Decision
 def _find_newest_claim(claims: Iterable[Object], stateful_set: ObjectRef) -> str:
     """Return the creation time of a StatefulSet's newest PersistentVolumeClaim."""
     own_claims = (claim for claim in map(KubeObject, claims) if is_claim_of(claim.name, stateful_set.name))
-    return max((claim.meta.text("creationTimestamp") for claim in own_claims), default="")
+    return max(map(read_creation_time, own_claims), default="")
 
 
 def plan_repairs(proposal: DecidedProposal) -> Additions:
