@@ -18,8 +18,9 @@ from functools import reduce
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.records.commands import ANY_PRESET, CommandAccess, ShellCommand, bevel_tui_command, kubectl
 from bevel_tui.records.objects import KubeObject, Pod
-from bevel_tui.records.remedy import Remedy
+from bevel_tui.records.remedy import Remedy, advise
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.text.shell import quoted
 
 CLAIM = "PersistentVolumeClaim"
 #: annotation on a claim that has replaced a deleted one, with the creation time of the volume's first claim
@@ -130,6 +131,14 @@ def advise_on_rescue(
     commands.append(bevel_tui_command(network or ANY_PRESET))
     text = _RESCUE if unreserved else "Deploy, which restarts each pod with a new claim for the same volume."
     return Remedy(text, reduce(ShellCommand.and_then, commands))
+
+
+def postpone_stop(network: str, context: str) -> Remedy:
+    """Return what a refusal says in place of the commands that would stop a pod with a deleted claim."""
+    return advise(
+        "Do not stop these nodes yet, because that would delete volumes whose claims are being deleted. First run the fix from: ",
+        bevel_tui_command(network, f"status --context {quoted(context)}"),
+    )
 
 
 def _build_patches(

@@ -64,9 +64,11 @@ PERMANENT_CHANGE = "permanent-change"
 OBJECT_PREPARED = "object-prepared"
 #: `Effect.code`: a pod stops although its claim is being deleted
 VOLUME_LOST = "volume-lost"
+#: `Effect.code`: a claim is being deleted, and the run leaves its pod alone
+CLAIM_DELETED = "claim-deleted"
 #: effects that describe the current state, so they are shown even if nothing would change
 STANDING_EFFECTS = frozenset(
-    {USER_STAYS, PARTNER_DIFFERS, PARTNER_UNCHANGED, ALLOWLIST_DIFFERS, SETTING_DIFFERS, OWNER_CHANGES}
+    {USER_STAYS, PARTNER_DIFFERS, PARTNER_UNCHANGED, ALLOWLIST_DIFFERS, SETTING_DIFFERS, OWNER_CHANGES, CLAIM_DELETED}
 )
 #: `Notice.code`: the preset omits a setting, and the network keeps the value of an earlier preset
 SETTING_KEPT = "setting-kept"

@@ -52,7 +52,7 @@ def list_states(platform: str) -> dict[str, Steps]:
         "upgraded": (*running, "set:platform.version"),
         "killed-run": (*running, "kill-change-of-rules"),
         "manual-change": (*running, "edit-node-by-hand"),
-        "deleted-claim": (*running, "delete-claims-in-use"),
+        "deleted-claim": (*running, "set:pods.labels", "delete-claims-in-use"),
         "half-founded": ("found-until-genesis", "lose-last-organization"),
         "shared-gateway": (*exposed, "set:exposure.source_ranges", "share-gateway"),
     }

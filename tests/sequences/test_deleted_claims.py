@@ -137,8 +137,25 @@ async def test_volume_that_was_given_up_is_not_called_retained(operator: Operato
     assert "there is no volume for alpha/validator-1" in status and "retained" not in status, status
 
 
+@scenario_starting_from(deploy_first_preset, "besu", 1)
+async def test_fix_for_another_fault_waits_for_the_claim(operator: Operator) -> None:
+    await assert_succeeds(
+        operator, "kubectl --context east -n alpha-bes set env statefulset/besu-node-validator-1 TUNED=yes"
+    )
+    await operator.wait(120)
+    diagnose = f"bevel-tui diagnose --preset {PRESET} -o json"
+    assert " rollback validator-1 " in (await operator.run(diagnose)).output
+    await delete_claims(operator)
+    output = (await operator.run(diagnose)).output
+    assert " rollback validator-1 " not in output and f"Do not restart {POD} yet" in output, output
+
+
 @scenario_starting_from(deploy_first_preset, "fabric", 1)
 async def test_advice_keeps_all_volumes_of_a_fabric_organization(operator: Operator) -> None:
+    document = copy.deepcopy(operator.preset)
+    document["organizations"][0]["fabric"]["cli"] = True
+    operator.write_preset(document, "a CLI pod, whose claim belongs to its release")
+    await assert_succeeds(operator)
     before = read_claims(operator)
     await delete_claims(operator, "alpha-net")
     renewal = await operator.run(f"bevel-tui renew --preset {PRESET} --within 2000d --yes")

@@ -6,7 +6,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.plan.observed.stored_records import OWED
-from bevel_tui.records.events import RunFinished
+from bevel_tui.records.events import DATA_KEPT, Notice, RunFinished
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.views.dashboard.network_list import summarize_networks
 from bevel_tui.views.network_state import RESUME, evaluate_networks, evaluate_run
@@ -127,7 +127,9 @@ def test_rolled_back_run_does_not_determine_the_state(run_view):
 
 
 def test_destroy_ends_in_the_state_of_a_stopped_network(run_view):
-    assert evaluate_run(replace(run_view, command="destroy")) == evaluate(sample_snapshots.stopped())
+    notices = (Notice(text="Ledger data remains.", code=DATA_KEPT),)
+    assert evaluate_run(replace(run_view, command="destroy", notices=notices)) == evaluate(sample_snapshots.stopped())
+    assert evaluate_run(replace(run_view, command="destroy")).sentence == "Nothing is deployed"
 
 
 def uninstall(snapshot, *names, keeps_volumes):

@@ -204,7 +204,11 @@ def unfinished() -> Snapshot:
 
 
 def stopped() -> Snapshot:
-    return emptied("east", "west", records=("bevel-tui-besu-two-clusters.founding",))
+    snapshot = emptied("east", "west", records=("bevel-tui-besu-two-clusters.founding",))
+    for cluster, running in zip(snapshot.clusters, healthy().clusters, strict=True):
+        claims = {"PersistentVolumeClaim": running.objects["PersistentVolumeClaim"]}
+        snapshot = _with(snapshot, cluster.cluster, objects={**cluster.objects, **claims})
+    return snapshot
 
 
 def before_first_query() -> Snapshot:

@@ -5,10 +5,12 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 
 from bevel_tui.clusters.jobs import replace_job
 from bevel_tui.clusters.nodes.catch_up_watch import POLL_SECONDS
 from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks
+from bevel_tui.kubernetes_objects.deleted_claims import postpone_stop
 from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
 from bevel_tui.network.ledger.catch_up import Backlog, describe_wait
 from bevel_tui.operations.deploy.install.mounted_objects import create_deleted
@@ -21,7 +23,9 @@ from bevel_tui.operations.deploy.run.wait_for_nodes import choose_stall_time, re
 from bevel_tui.plan.decide.decision import LedgerWait
 from bevel_tui.plan.decide.recovery.second_ledger import OLDER_VOLUME
 from bevel_tui.plan.decide.start_rules.start_verdict import LedgerCopy
+from bevel_tui.plan.observed.held_claims import read_claims_of_release
 from bevel_tui.plan.observed.node_roles import list_consensus_sets
+from bevel_tui.plan.observed.observed_state import collect_each
 from bevel_tui.plan.observed.questions import NewestBlocks
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.commands import CHECK, STATUS, kubectl
@@ -104,7 +108,7 @@ async def _wait_for_blocks(ctx: RunContext, step: ReleaseStep, wait: LedgerWait)
         reported = progress
         responding = [copy for copy in lagging if copy in readings]
         if responding and quiet_seconds > choose_stall_time(ctx.network):
-            return _describe_stalled_sync(ctx, wait, responding, block)
+            return await _describe_stalled_sync(ctx, wait, responding, block)
         if lagging and not responding and quiet_seconds > _choose_silence_time(ctx, lagging):
             return _check_silent_nodes(ctx, wait, lagging)
         if await ctx.cancel.pause(_BLOCK_POLL_SECONDS):
@@ -181,17 +185,22 @@ def _check_silent_nodes(ctx: RunContext, wait: LedgerWait, silent: Sequence[Ledg
     )
 
 
-def _describe_stalled_sync(ctx: RunContext, wait: LedgerWait, lagging: Sequence[LedgerCopy], block: int) -> Result:
+async def _describe_stalled_sync(
+    ctx: RunContext, wait: LedgerWait, lagging: Sequence[LedgerCopy], block: int
+) -> Result:
     verdict = wait.verdict
     holder_ids = {copy.node.id for copy in verdict.copies if copy not in lagging and not copy.is_returning}
+    holders = [node for node in select_releases(ctx.plan.steps) if node.managed and node.id in holder_ids]
+    deleted = await ctx.evaluate(lambda now: collect_each(partial(read_claims_of_release, now.running), holders))
     restarts = [
         kubectl(node.namespace, f"delete pod {ref.first_pod}").for_context(ctx.access(node).context).spell()
-        for node in select_releases(ctx.plan.steps)
-        if node.managed and node.id in holder_ids
+        for node in holders
         for ref in list_consensus_sets(node)
     ]
     remedy = f"Check whether the nodes can reach each other ({CHECK.spell()})."
-    if verdict.is_raft:
+    if deleted:
+        remedy += f" {postpone_stop(ctx.network.name, ctx.clusters[deleted[0].cluster].context).spell()}"
+    elif verdict.is_raft:
         remedy += " Every surviving orderer must be running. If one cannot be repaired, scale it to 0, save its volume and delete its claim. Then deploy again."
     else:
         remedy += " A node never dials a peer whose hostname did not resolve when the node started. In that case, "

@@ -80,7 +80,7 @@ def _list_known_duplicates(proposal: PlannedProposal, old: OldCluster) -> list[E
     contents = old.observe(proposal.running)
     nodes = {ref for step in select_releases(proposal.all_steps) for ref in list_rendered(step, "StatefulSet")}
     workloads = collect_each(lambda name: contents.namespace(old.name, name).stateful_sets, old.namespaces)
-    return list_scaled_up(old.name, old.site, [workload for workload in workloads if workload.ref in nodes])
+    return list_scaled_up(contents, old.site, [workload for workload in workloads if workload.ref in nodes])
 
 
 def _list_older_volumes(proposal: PlannedProposal, move: Move) -> Iterator[_OlderVolume]:

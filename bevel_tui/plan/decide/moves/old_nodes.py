@@ -9,8 +9,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Sequence
 
 from bevel_tui.deferred_dataclass import dataclass
+from bevel_tui.kubernetes_objects.deleted_claims import postpone_stop
 from bevel_tui.kubernetes_objects.workload_pods import DeletedStatefulSet, build_stop_commands
 from bevel_tui.plan.decide.moves.placement_rules import describe_cluster_problem
+from bevel_tui.plan.observed.data_origins import select_users
 from bevel_tui.plan.observed.observed_state import ObservedNamespace, ObservedState, collect_each
 from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.site_search import TIMEOUT_SECONDS, SearchedSite, SiteContents
@@ -18,7 +20,7 @@ from bevel_tui.records.commands import ShellCommand, kubectl
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import STOPPED
-from bevel_tui.records.objects import Pod, Workload
+from bevel_tui.records.objects import KubeObject, Pod, Workload
 from bevel_tui.records.remedy import Remedy, join_advice
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.text.enumerations import join_names
@@ -76,7 +78,7 @@ def list_unstopped_nodes(
     views = [observed.namespace(cluster, name) for name in dict.fromkeys(namespaces)]
     workloads = collect_each(lambda view: view.stateful_sets, views)
     own = [one for one in workloads if one.ref not in foreign and not isinstance(one, DeletedStatefulSet)]
-    return list_scaled_up(cluster, site, own) or _list_remaining_pods(site, views, foreign)
+    return list_scaled_up(observed, site, own) or _list_remaining_pods(site, views, foreign)
 
 
 def describe_silent_cluster(cluster: str) -> str:
@@ -99,8 +101,9 @@ def describe_unchecked_nodes(cluster: str) -> Effect:
     return describe_cluster_problem(cluster, problem, reason, remedy, OLD_NODES)
 
 
-def list_scaled_up(cluster: str, site: NetworkSite, workloads: Sequence[Workload]) -> list[Effect]:
-    """Return an effect if any of an old cluster's `workloads` has or will get a pod."""
+def list_scaled_up(observed: ObservedState, site: NetworkSite, workloads: Sequence[Workload]) -> list[Effect]:
+    """Return an effect if any of `workloads`, in the only cluster of `observed`, has or will get a pod."""
+    (cluster,) = observed.clusters
     nodes = []
     commands = []
     for namespace in dict.fromkeys(workload.namespace for workload in workloads):
@@ -116,8 +119,23 @@ def list_scaled_up(cluster: str, site: NetworkSite, workloads: Sequence[Workload
         return []
     problem = f"Nodes of network {site.network} are still running in context {quoted(site.context)}."
     reason = f"these nodes have the network's keys, and are running or can start again: {join_names(nodes, most=6)}"
-    remedy = "Two nodes must never run with the same keys. Stop the old ones: " + _join_commands(site, commands)
+    remedy = "Two nodes must never run with the same keys. " + _advise_on_stop(observed, site, workloads, commands)
     return [describe_cluster_problem(cluster, problem, reason, remedy)]
+
+
+def _advise_on_stop(
+    observed: ObservedState, site: NetworkSite, workloads: Sequence[Workload], commands: list[ShellCommand]
+) -> Remedy:
+    (cluster,) = observed.clusters
+    try:
+        claims = collect_each(lambda one: observed.namespace(cluster, one.namespace).claims, workloads)
+    except BevelError:
+        return "Make sure that none of their claims is Terminating, then stop the old ones: " + _join_commands(
+            site, commands
+        )
+    if any(claim.is_being_deleted and select_users(claim, workloads) for claim in map(KubeObject, claims)):
+        return postpone_stop(site.network, site.context)
+    return "Stop the old ones: " + _join_commands(site, commands)
 
 
 def _list_remaining_pods(

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
+from bevel_tui.kubernetes_objects.deleted_claims import postpone_stop
 from bevel_tui.kubernetes_objects.workload_pods import build_stop_commands
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.recovery.ledger_copies import PARTNER, VoterStarts, check_voter_starts
 from bevel_tui.plan.decide.start_rules.start_verdict import Danger, LedgerCopy, StartVerdict
+from bevel_tui.plan.observed.held_claims import read_claims_of_release
 from bevel_tui.plan.observed.node_roles import list_ledger_sets
 from bevel_tui.plan.observed.stored_records import find_applied_network
 from bevel_tui.plan.step_queries import select_releases
@@ -276,6 +278,8 @@ def _advise_saving(proposal: PlannedProposal, step: ReleaseStep) -> Remedy:
     """Return the commands that stop a node and save its volumes, each on a new line."""
     running = proposal.running
     cluster = running.clusters[step.cluster]
+    if read_claims_of_release(running, step):
+        return "\n  " + postpone_stop(proposal.network.name, cluster.context)
     workloads = running.namespace(step.cluster, step.namespace).stateful_sets
     stops = build_stop_commands(step.namespace, [one for one in workloads if one.ref in list_ledger_sets(step)])
     kubeconfig = f" --kubeconfig {quoted(cluster.kubeconfig)}" if cluster.kubeconfig else ""

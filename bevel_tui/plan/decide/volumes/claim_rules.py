@@ -17,8 +17,7 @@ from bevel_tui.plan.observed.held_claims import read_claims_of_release
 from bevel_tui.plan.observed.node_roles import list_ledger_sets
 from bevel_tui.plan.observed.observed_state import Forbidden, collect_each, pair_each
 from bevel_tui.plan.step_queries import list_rendered, select_releases
-from bevel_tui.records.effects import Effect, locate_in_cluster, make_effect
-from bevel_tui.records.events import Notice
+from bevel_tui.records.effects import CLAIM_DELETED, Effect, locate_in_cluster, make_effect
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 from bevel_tui.text.enumerations import join_names
 
@@ -41,9 +40,8 @@ def check_deleted_claims(proposal: Proposal) -> Additions:
         [effect for effect in list_pauses(proposal.network, kept) if effect not in proposal.effects] if kept else []
     )
     return Additions(
-        effects=[*losses, *_announce_new_claims(kept), *pauses],
+        effects=[*losses, *_announce_new_claims(kept), *pauses, *_warn_about_claims(proposal, untouched)],
         gated_effects=losses,
-        notices=_warn_about_claims(proposal, untouched),
         nodes=NodeWork(reclaiming=frozenset(kept)),
         repairs={
             step_id: "its volume needs a new claim" for step_id in kept if not proposal.decisions[step_id].changes
@@ -96,12 +94,14 @@ def _name_pods(claims: Iterable[DeletedClaim]) -> str:
     return join_names(dict.fromkeys(f"{one.pod.namespace}/{one.pod.name}" for one in claims))
 
 
-def _warn_about_claims(proposal: Proposal, claims: Sequence[DeletedClaim]) -> list[Notice]:
+def _warn_about_claims(proposal: Proposal, claims: Sequence[DeletedClaim]) -> list[Effect]:
     if not claims:
         return []
-    advice = advise_on_claims(proposal.running, claims).spell()
-    text = f"These pods lose a volume as soon as they stop, because its claim is being deleted: {_name_pods(claims)}. {advice}"
-    return [Notice(level="warning", text=text, code="claim-deleted")]
+    sentence = (
+        f"these pods lose a volume as soon as they stop, because its claim is being deleted: {_name_pods(claims)}"
+    )
+    warning = make_effect(CLAIM_DELETED, "claims", sentence, "warning")
+    return [replace(warning, postscript=advise_on_claims(proposal.running, claims))]
 
 
 def list_losses_of_stop(proposal: PlannedProposal, present: Iterable[Step], kept_ids: Collection[str]) -> list[Effect]:
