@@ -139,8 +139,9 @@ async def test_volume_that_was_given_up_is_not_called_retained(operator: Operato
 
 @scenario_starting_from(deploy_first_preset, "besu", 1)
 async def test_fix_for_another_fault_waits_for_the_claim(operator: Operator) -> None:
+    patch = json.dumps({"spec": {"selector": {"app.kubernetes.io/release": "other"}}})
     await assert_succeeds(
-        operator, "kubectl --context east -n alpha-bes set env statefulset/besu-node-validator-1 TUNED=yes"
+        operator, f"kubectl --context east -n alpha-bes patch service besu-node-validator-1 -p '{patch}'"
     )
     await operator.wait(120)
     diagnose = f"bevel-tui diagnose --preset {PRESET} -o json"

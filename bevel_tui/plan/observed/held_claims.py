@@ -47,6 +47,13 @@ def read_claims_of_release(running: ObservedState, step: ReleaseStep) -> list[De
     return read_claims_of_workloads(running, step.cluster, workloads)
 
 
+def has_lost_volume(running: ObservedState, step: ReleaseStep, claim: KubeObject) -> bool:
+    """Return whether one of a release's claims is without its volume. A reserved volume only makes it look so."""
+    if claim.phase != "Lost":
+        return False
+    return not any(one.claim.name == claim.name and one.is_reserved for one in read_claims_of_release(running, step))
+
+
 def list_workloads_with_claims(step: ReleaseStep) -> list[ObjectRef]:
     """Return a release's workloads, or none if it has no volumes."""
     has_claims = list_rendered(step, "StatefulSet", "PersistentVolumeClaim")

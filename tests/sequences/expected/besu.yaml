@@ -329,10 +329,10 @@ token:
   deploy-contract: exit 0 0
   exchange-bundle: exit 0 2
 deleted-claim:
-  deploy-file: no change
-  deploy-as-first: no change
+  deploy-file: 'effects: claim-deleted'
+  deploy-as-first: 'effects: claim-deleted'
   deploy-as-last: no change
-  close: no change
+  close: 'effects: claim-deleted'
   close-as-last: no change
   stop: 'refused: destructive-change; rules: stop-pod(volume/alpha-bes/data-besu-node-validator-1-0)'
   stop-as-first: 'refused: destructive-change; rules: stop-pod(volume/alpha-bes/data-besu-node-validator-1-0)'
@@ -351,8 +351,8 @@ deleted-claim:
   retry-release: 'allows: alpha-bes/validator-1 beta-bes/validator-beta-1'
   rollback: not applicable
   put-back: not applicable
-  force-rollback: not applicable
-  revert-preset: not applicable
+  force-rollback: 'allows: beta-bes/validator-beta-1; rejects: alpha-bes/validator-1'
+  revert-preset: 'refused: destructive-change; rules: stop-pod(volume/alpha-bes/data-besu-node-validator-1-0)'
   drop-organization: 'refused: destructive-change; rules: delete-data(beta) set-field(validators)'
   purge-namesake: 'refused: destructive-change; rules: use-ledger()'
   deploy-contract: exit 0 0

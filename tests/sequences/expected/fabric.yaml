@@ -269,10 +269,10 @@ shared-gateway:
   deploy-contract: not applicable
   exchange-bundle: exit 0 2
 deleted-claim:
-  deploy-file: no change
-  deploy-as-first: no change
+  deploy-file: 'effects: claim-deleted'
+  deploy-as-first: 'effects: claim-deleted'
   deploy-as-last: no change
-  close: no change
+  close: 'effects: claim-deleted'
   close-as-last: no change
   stop: 'refused: destructive-change; rules: stop-pod(volume/alpha-net/ca-server-db-pvc-fabric-ca-server-alpha-ca-0) stop-pod(volume/alpha-net/datadir-couchdb-fabric-peernode-peer0-0) stop-pod(volume/alpha-net/datadir-fabric-orderernode-orderer1-0) stop-pod(volume/alpha-net/datadir-fabric-peernode-peer0-0)'
   stop-as-first: 'refused: destructive-change; rules: stop-pod(volume/alpha-net/ca-server-db-pvc-fabric-ca-server-alpha-ca-0) stop-pod(volume/alpha-net/datadir-couchdb-fabric-peernode-peer0-0) stop-pod(volume/alpha-net/datadir-fabric-orderernode-orderer1-0) stop-pod(volume/alpha-net/datadir-fabric-peernode-peer0-0)'
@@ -291,8 +291,8 @@ deleted-claim:
   retry-release: 'allows: alpha-net/alpha-ca alpha-net/orderer1 alpha-net/peer0 beta-net/beta-ca beta-net/peer0'
   rollback: not applicable
   put-back: not applicable
-  force-rollback: not applicable
-  revert-preset: not applicable
+  force-rollback: 'allows: beta-net/beta-ca beta-net/peer0; rejects: alpha-net/alpha-ca alpha-net/orderer1 alpha-net/peer0'
+  revert-preset: 'refused: destructive-change; rules: stop-pod(volume/alpha-net/ca-server-db-pvc-fabric-ca-server-alpha-ca-0) stop-pod(volume/alpha-net/datadir-couchdb-fabric-peernode-peer0-0) stop-pod(volume/alpha-net/datadir-fabric-orderernode-orderer1-0) stop-pod(volume/alpha-net/datadir-fabric-peernode-peer0-0)'
   drop-organization: 'refused: destructive-change; rules: delete-data(beta)'
   purge-namesake: 'refused: destructive-change; rules: use-ledger()'
   deploy-contract: not applicable

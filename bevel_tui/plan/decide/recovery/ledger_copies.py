@@ -30,7 +30,7 @@ from bevel_tui.plan.decide.start_rules.known_ledger import KnownLedger
 from bevel_tui.plan.decide.start_rules.raft_rule import check_raft_start, follows_former_consenters
 from bevel_tui.plan.decide.start_rules.start_verdict import LedgerCopy, StartVerdict
 from bevel_tui.plan.observed import fingerprints, volume_marks
-from bevel_tui.plan.observed.held_claims import read_claims_of_release
+from bevel_tui.plan.observed.held_claims import has_lost_volume
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists
 from bevel_tui.plan.observed.node_roles import (
     find_consensus_container,
@@ -181,9 +181,8 @@ class _ObservedNode:
 
     def list_claims(self) -> list[ClaimEvidence]:
         running = self._proposal.running
-        reserved = {one.claim.name for one in read_claims_of_release(running, self.step) if one.is_reserved}
         claims = list_ledger_claims(running, self.step)
-        return [_describe_claim(claim, is_reserved=claim.name in reserved) for claim in claims]
+        return [_describe_claim(claim, is_lost=has_lost_volume(running, self.step, claim)) for claim in claims]
 
     def has_marked_keys(self) -> bool:
         secrets = self._proposal.running.namespace(self.step.cluster, self.step.namespace).secrets
@@ -216,11 +215,11 @@ def _read_former_names(facts: PermanentFacts, membership: Membership) -> tuple[f
     return membership.former
 
 
-def _describe_claim(claim: KubeObject, *, is_reserved: bool) -> ClaimEvidence:
+def _describe_claim(claim: KubeObject, *, is_lost: bool) -> ClaimEvidence:
     mark = volume_marks.read_mark(claim, None)
     has_source = bool({"dataSource", "dataSourceRef", "volumeName"} & claim.spec.keys())
     return ClaimEvidence(
-        is_lost=claim.phase == "Lost" and not is_reserved,
+        is_lost=is_lost,
         is_blank=claim.phase == "Pending" and not has_source,
         backup=read_backup_time(claim),
         is_catching_up=CATCHING_UP in claim.annotations,

@@ -259,6 +259,8 @@ def advise_replacement(proposal: PlannedProposal, step: ReleaseStep) -> Remedy:
     """Return the commands that make room for a restore of a node's volumes, or nothing if it has no claims."""
     if not proposal.running.claims_of(step):
         return Remedy()
+    if read_claims_of_release(proposal.running, step):
+        return _advise_saving(proposal, step)
     heading = f"\nA restore never overwrites a claim, so first save and delete those of {step.release}:"
     return heading + _advise_saving(proposal, step) + _advise_deletion(proposal, step)
 

@@ -16,6 +16,7 @@ from bevel_tui.plan.decide.recovery.second_ledger import advise_replacement
 from bevel_tui.plan.decide.volumes.irreplaceable_data import IrreplaceableData, list_irreplaceable_data
 from bevel_tui.plan.observed import fingerprints
 from bevel_tui.plan.observed.data_origins import find_backup_time
+from bevel_tui.plan.observed.held_claims import has_lost_volume
 from bevel_tui.plan.observed.node_roles import list_ledger_sets
 from bevel_tui.plan.observed.observed_state import apply_to_each, select_each
 from bevel_tui.plan.observed.volume_marks import is_claim_of
@@ -117,7 +118,7 @@ def _list_data_claims(proposal: PlannedProposal, step: ReleaseStep, workload: Wo
 
 
 def _classify_claim(proposal: PlannedProposal, step: ReleaseStep, claim: KubeObject | None) -> _VolumeState:
-    if claim is None or claim.phase == "Lost":
+    if claim is None or has_lost_volume(proposal.running, step, claim):
         return "empty"
     if fingerprints.is_marked(claim) or find_backup_time(claim) or {"dataSource", "dataSourceRef"} & claim.spec.keys():
         return "kept"
