@@ -36,6 +36,8 @@ CONTRACT = "contract/"
 #: prefixes of the names that allow a contract's name to leave its address, and its `init` function to be called again
 ADDRESS = "address/"
 INIT = "init/"
+#: prefix of the names that let `renew` replace the certificate of a root that the user has supplied
+ROOT = "root/"
 #: prefix of the names that override the record of one channel
 CHANNEL = "channel/"
 #: prefixes of the names that allow a revocation; they are followed by the organization, then a name or serial number
@@ -66,6 +68,8 @@ OBJECT_PREPARED = "object-prepared"
 VOLUME_LOST = "volume-lost"
 #: `Effect.code`: a claim is being deleted, and the run leaves its pod alone
 CLAIM_DELETED = "claim-deleted"
+#: `Notice.code`: a deployment no longer needs an object, but keeps it because the user has supplied its content
+OBJECT_KEPT = "object-kept"
 #: effects that describe the current state, so they are shown even if nothing would change
 STANDING_EFFECTS = frozenset(
     {USER_STAYS, PARTNER_DIFFERS, PARTNER_UNCHANGED, ALLOWLIST_DIFFERS, SETTING_DIFFERS, OWNER_CHANGES, CLAIM_DELETED}

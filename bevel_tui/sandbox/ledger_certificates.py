@@ -5,7 +5,7 @@ from __future__ import annotations
 import csv
 import json
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 
 from cryptography import x509
@@ -132,6 +132,22 @@ def self_signed(common_name: str, hosts: Iterable[str] = (), days: int = 365, ag
     key = new_key()
     name = make_subject("", common_name)
     return _build_certificate(name, name, key.public_key(), key, hosts, days, age=age), key_pem(key)
+
+
+def create_corda_certificate(hosts: Sequence[str], days: int, age: float = 0.0) -> tuple[bytes, bytes]:
+    """Like `self_signed`, but with only the extensions that corda-certs-gen asks for."""
+    key = new_key()
+    name = make_subject("", hosts[0])
+    created = datetime.now(UTC) - timedelta(days=age)
+    dates = (created - timedelta(minutes=5), created + timedelta(days=days))
+    certificate = (
+        x509.CertificateBuilder(name, name, key.public_key(), x509.random_serial_number(), *dates)
+        .add_extension(x509.KeyUsage(True, *[False] * 8), critical=False)
+        .add_extension(x509.ExtendedKeyUsage([x509.ExtendedKeyUsageOID.SERVER_AUTH]), critical=False)
+        .add_extension(x509.SubjectAlternativeName(map(x509.DNSName, dict.fromkeys(hosts))), critical=False)
+        .sign(key, hashes.SHA256())
+    )
+    return certificate.public_bytes(serialization.Encoding.PEM), key_pem(key)
 
 
 def _build_certificate(

@@ -17,13 +17,23 @@ from bevel_tui.plan.decide.proposal import propose_plan
 from bevel_tui.plan.observed.observed_state import NotObserved, ObjectList, ObservedCluster, ObservedState
 from bevel_tui.platforms.common.certificates.extend_certificate import ExtendedCertificate
 from bevel_tui.platforms.fabric.certificates.identities import CA_SECRET
+from bevel_tui.records.labels import PREPARED
 from bevel_tui.renewal.decide.decide_renewal import list_due_renewals
 from bevel_tui.renewal.decide.due_certificates import RenewalScope
-from bevel_tui.sandbox.ledger_certificates import create_authority, issue_certificate, key_pem, make_subject, new_key
+from bevel_tui.sandbox.ledger_certificates import (
+    create_authority,
+    create_corda_certificate,
+    issue_certificate,
+    key_pem,
+    make_subject,
+    new_key,
+    self_signed,
+)
 
 DAY = 86400.0
 ROOT, ROOT_KEY = create_authority(make_subject("", "Head office"), [], days=9000)
 ASK_ISSUER = "it is not self-signed, so its issuer has to renew it (CN=Head office)"
+SUPPLIED = "bevel-tui did not generate it, so you have to replace it yourself"
 
 
 def create_intermediate(days):
@@ -36,12 +46,12 @@ def create_intermediate(days):
     return certificate.public_bytes(serialization.Encoding.PEM), key_pem(key)
 
 
-def list_reports(preset, secrets, *, authorities=False):
+def list_reports(preset, secrets, *, authorities=False, annotations=None, allowed=()):
     """(state, role, text) of each report about the first organization, if all namespaces have these Secrets."""
     network = api.load(preset)
     objects = [
         {
-            "metadata": {"name": name, "namespace": "any"},
+            "metadata": {"name": name, "namespace": "any", "annotations": annotations or {}},
             "data": {key: base64.b64encode(value).decode() for key, value in data.items()},
         }
         for name, data in secrets.items()
@@ -52,7 +62,7 @@ def list_reports(preset, secrets, *, authorities=False):
     proposal = propose_plan(Command("operate"), running, network, build(network)).conclude()
     while True:
         try:
-            reports = list_due_renewals(proposal, RenewalScope(30 * DAY, authorities)).list_reports()
+            reports = list_due_renewals(proposal, RenewalScope(30 * DAY, authorities, allowed=allowed)).list_reports()
         except NotObserved as missing:
             answers.update({each: objects if isinstance(each, ObjectList) else None for each in missing.questions})
         else:
@@ -84,21 +94,37 @@ def test_self_signed_fabric_ca_is_renewed():
     assert reports == [("due", "ca", ""), ("due", "peer", "")]
 
 
+def test_a_supplied_root_is_only_renewed_with_consent():
+    secrets = make_fabric_secrets(ROOT, ROOT_KEY, 300)
+    options = {"authorities": True, "annotations": {PREPARED: "true"}}
+    assert [report[:2] for report in list_reports("fabric-one-cluster", secrets, **options)] == [("left", "ca")]
+    assert list_reports("fabric-one-cluster", secrets, **options, allowed=("root/supplychain",))[0] == ("due", "ca", "")
+
+
+def issue_by(common_name, days):
+    return issue_certificate(
+        make_subject("", "gateway"), [], *create_authority(make_subject("", common_name), []), days
+    )
+
+
 @pytest.mark.parametrize(
-    ("preset", "is_ca", "state"),
+    ("preset", "pair", "report"),
     [
-        ("besu-one-cluster", True, "left"),
-        ("quorum-one-cluster", True, "left"),
-        ("besu-one-cluster", False, "due"),
-        ("corda-one-cluster", False, "left"),
-        ("corda-enterprise-one-cluster", True, "left"),
+        ("besu-one-cluster", issue_by("DLT Root CA", 10), ("due", "")),
+        ("besu-one-cluster", self_signed("gateway.202601311200", days=10), ("due", "")),
+        ("corda-one-cluster", create_corda_certificate(["gateway"], 10), ("due", "")),
+        ("besu-one-cluster", issue_by("Head office", 10), ("left", ASK_ISSUER)),
+        ("besu-one-cluster", create_intermediate(10), ("left", ASK_ISSUER)),
+        ("quorum-one-cluster", self_signed("gateway", days=10), ("left", SUPPLIED)),
+        ("corda-one-cluster", self_signed("gateway", days=10), ("left", SUPPLIED)),
+        ("corda-enterprise-one-cluster", issue_by("Head office", 10), ("left", ASK_ISSUER)),
     ],
+    ids=["chart", "renewed", "corda's chart", "issued", "intermediate", "own", "own on corda", "issued on corda"],
 )
-def test_tls_secret_is_renewed_only_if_a_chart_can_have_issued_it(preset, is_ca, state):
-    leaf = issue_certificate(make_subject("", "gateway"), [], ROOT, ROOT_KEY, days=10)
-    certificate, key = create_intermediate(10) if is_ca else leaf
-    (report,) = list_reports(preset, {"tls-tls-certs": {"tls.crt": certificate, "tls.key": key}})
-    assert report == (state, "tls", ASK_ISSUER if state == "left" else "")
+def test_tls_secret_is_renewed_only_if_it_was_generated(preset, pair, report):
+    certificate, key = pair
+    ((state, _, text),) = list_reports(preset, {"tls-tls-certs": {"tls.crt": certificate, "tls.key": key}})
+    assert (state, text) == report
 
 
 def test_signing_step_refuses_to_turn_an_intermediate_ca_into_a_root():

@@ -58,6 +58,7 @@ from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.effects import (
     CHANGES_PENDING,
     GENESIS,
+    OBJECT_KEPT,
     RESTRICTION_PENDING,
     SETTING_KEPT,
     SETTINGS_UNVERIFIED,
@@ -324,7 +325,7 @@ async def preview_deployment(
         if not obstacle.is_certain
     ]
     standing = {*STANDING_EFFECTS, CHANGES_PENDING, RESTRICTION_PENDING}
-    noted = (SETTING_KEPT, OPTION_KEPT, EMPTY_LIST, SETTINGS_UNVERIFIED)
+    noted = (SETTING_KEPT, OBJECT_KEPT, OPTION_KEPT, EMPTY_LIST, SETTINGS_UNVERIFIED)
     effects = tuple(effect for effect in (*proposal.effects, *warnings) if changes or effect.code in standing)
     unready_nodes = tuple(_list_unready_nodes(proposal))
     rows = list_change_rows(proposal) if changes else ()

@@ -19,7 +19,15 @@ from bevel_tui.plan.decide.gateways.gateway_startup import correct_stuck_gateway
 from bevel_tui.plan.decide.gateways.listener_names import name_listeners
 from bevel_tui.plan.decide.identity.choose_identity import choose_identity, replaces_ledger
 from bevel_tui.plan.decide.identity.expected_ledger import list_unexpected_ledgers
-from bevel_tui.plan.decide.keys.prepared_objects import find_prepared, keep_prepared, review_prepared
+from bevel_tui.plan.decide.keys.prepared_objects import (
+    describe_spared,
+    find_prepared,
+    find_supplied,
+    keep_prepared,
+    list_spared_ids,
+    review_prepared,
+    spare_supplied,
+)
 from bevel_tui.plan.decide.moves import cluster_rules
 from bevel_tui.plan.decide.neighbours.share_clusters import share_clusters
 from bevel_tui.plan.decide.option_effects import add_option_effects
@@ -80,7 +88,8 @@ def review_deployment(proposal: PlannedProposal) -> ReviewedProposal:
         *(effect for effect in comparisons if effect.action == "add-node"),
     ]
     proposal = proposal.evaluate(effects)
-    kept_ids = loss_gate.list_kept_steps(proposal.refusals)
+    proposal, spared_ids = spare_supplied(proposal, present)
+    kept_ids = loss_gate.list_kept_steps(proposal.refusals) | spared_ids
     removed = [step for step in present if step.id not in kept_ids]
     existing_ids = [step.id for step in proposal.former_steps if _is_existing(proposal.running, step)]
     proposal = proposal.add_notices(warn_about_root_owned_volumes(proposal))
@@ -106,7 +115,9 @@ def decide_destroy(proposal: PlannedProposal, decide: Decide) -> Proposal:
         other_ledger = list_unexpected_ledgers(proposal)
     if loss_gate.evaluate(other_ledger, proposal.command.allowed):
         return proposal.evaluate(other_ledger).conclude()
-    prepared = find_prepared(proposal, with_earlier=True) if proposal.command.purge else []
+    prepared = (
+        [*find_prepared(proposal), *find_supplied(proposal, proposal.all_steps)] if proposal.command.purge else []
+    )
     proposal = keep_prepared(proposal, prepared)
     effects = (
         *decide_removals.warn_about_unlisted_organizations(proposal, present),
@@ -120,14 +131,13 @@ def decide_destroy(proposal: PlannedProposal, decide: Decide) -> Proposal:
     proposal = proposal.add_effects(losses).evaluate(losses)
     shared_ids = loss_gate.list_kept_steps(proposal.refusals, ["share"])
     kept_ids = shared_ids | {namespace_id(cluster, str(ref.namespace)) for cluster, ref in proposal.prepared}
-    kept_ids |= {each.step.id for each in prepared if not isinstance(each.step, ReleaseStep)}
+    kept_ids |= list_spared_ids(prepared)
     removed = [step for step in present if step.id not in kept_ids]
     reviewed = proposal.as_reviewed(_issue_permit(proposal, gated_effects), removed, staying=(), existing_ids=())
     if proposal.command.scope == "plan" or proposal.error is not None:
         return reviewed.conclude()
     releases = describe_staying_releases(proposal, removal_order(proposal.all_steps))
-    objects = [each.describe_keeping() for each in prepared]
-    staying = (*releases, *objects, *loss_gate.describe_kept(proposal.refusals))
+    staying = (*releases, *describe_spared(prepared), *loss_gate.describe_kept(proposal.refusals))
     return add_removal_effects(replace(reviewed, staying=staying)).conclude()
 
 

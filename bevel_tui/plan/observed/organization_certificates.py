@@ -49,6 +49,8 @@ class OrganizationCertificates:
     ca_period: timedelta | None = None
     #: whether an unfinished run has already renewed the CA
     ca_renewed: bool = False
+    #: whether the CA's key and certificate come from the user
+    is_ca_supplied: bool = False
     #: whether the CA's certificate is due for renewal
     ca_due: bool = False
     #: why the CA's certificate is not renewed even though it is due

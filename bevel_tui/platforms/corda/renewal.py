@@ -27,7 +27,6 @@ def self_signed(network: Network, organization: Organization, secret: str) -> Se
             key="mongodb.pem",
             trusted="mongoCA.crt",
             vault=secret,
-            has_chart_ca=True,
             # without a gateway the database does not use TLS
             shown_at=None if network.gateway.type == "none" else f"{service}-mongodb:27017",
         )

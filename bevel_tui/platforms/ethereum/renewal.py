@@ -11,7 +11,7 @@ from bevel_tui.records.network import Network, Organization
 
 #: Tessera pins other organizations' certificates by common name, and rejects a different certificate with the same name
 #: (Consensys/tessera: TrustOnFirstUseManager)
-_TLS = SelfSignedSecret(vault="tlscerts", vault_readers="tessera-statefulset", remembered=True, has_chart_ca=True)
+_TLS = SelfSignedSecret(vault="tlscerts", vault_readers="tessera-statefulset", remembered=True)
 
 
 def self_signed(network: Network, organization: Organization, secret: str) -> SelfSignedSecret | None:

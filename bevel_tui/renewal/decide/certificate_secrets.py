@@ -13,10 +13,10 @@ from bevel_tui.plan.observed.organization_certificates import read_expiry
 from bevel_tui.platforms.common.certificates.enrolment_records import (
     BEFORE,
     describe_issuer,
-    is_authority,
     is_self_signed,
     parse_certificate,
 )
+from bevel_tui.platforms.common.certificates.key_origins import has_tls_key, is_supplied
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.renewal.self_signed import SelfSignedSecret, certificates_in, load_self_signing
 from bevel_tui.platforms.registry import platform
@@ -26,6 +26,8 @@ from bevel_tui.records.renewal import Renewal, State
 from bevel_tui.records.snapshot import CertificateFacts
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.renewal.decide.due_certificates import RenewalScope
+
+_SUPPLIED = "bevel-tui did not generate it, so you have to replace it yourself"
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,17 +65,13 @@ class CertificateSecret:
             if server_certificate is not None and not covers_any_host(server_certificate, (name,))
         )
 
-    @property
-    def has_outside_issuer(self) -> bool:
-        """Whether the certificate comes from an external issuer, in which case self-signing would break its chain of
-        trust.
-        """
-        certificate = parse_certificate(self.pem)
-        return not is_self_signed(certificate) and (is_authority(certificate) or not self.own.has_chart_ca)
+    def is_expiring(self, deadline: float) -> bool:
+        """Return whether a certificate expires before the deadline."""
+        return min(map(read_expiry, self.now.values())) < deadline
 
     def is_due(self, deadline: float) -> bool:
         """Return whether a renewal is unfinished, a DNS name is missing, or a certificate expires before the deadline."""
-        return bool(self.before or self.missing_names) or min(map(read_expiry, self.now.values())) < deadline
+        return bool(self.before or self.missing_names) or self.is_expiring(deadline)
 
     def report(self, state: State, text: str = "") -> Renewal:
         """Return a renewal report for this Secret."""
@@ -106,14 +104,27 @@ def find_due_secrets(
         for secret in map(KubeObject, secrets):
             tls = _read_secret(org, secret, signing.self_signed(network, org, secret.name))
             if tls is not None and tls.is_due(deadline):
-                if tls.has_outside_issuer:
-                    unrenewable.append(tls.report("left", describe_issuer(parse_certificate(tls.pem))))
-                else:
+                if _is_renewable(tls, secret):
                     due.append(tls)
+                elif tls.is_expiring(deadline):
+                    unrenewable.append(_report_supplied(tls))
             fact = _find_first_expiry(secret, certificates.NOT_RENEWED, deadline)
             if fact:
                 unrenewable.append(_report_unrenewable(org, fact, certificates.NOT_RENEWED))
     return due, unrenewable
+
+
+def _is_renewable(tls: CertificateSecret, secret: KubeObject) -> bool:
+    """Return whether a certificate was generated, or its renewal has already begun."""
+    if has_tls_key(secret):
+        return bool(tls.before) or not is_supplied(secret)
+    certificate = parse_certificate(tls.pem)
+    return certificate.issuer == certificate.subject  # Corda's database has the same name as its chart's CA
+
+
+def _report_supplied(tls: CertificateSecret) -> Renewal:
+    certificate = parse_certificate(tls.pem)
+    return tls.report("left", _SUPPLIED if is_self_signed(certificate) else describe_issuer(certificate))
 
 
 def _find_first_expiry(secret: KubeObject, keys: Collection[str], deadline: float) -> CertificateFacts | None:

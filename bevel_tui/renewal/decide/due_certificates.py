@@ -23,8 +23,9 @@ from bevel_tui.platforms.common.certificates.enrolment_records import (
     is_self_signed,
     parse_certificate,
 )
+from bevel_tui.platforms.common.certificates.key_origins import is_supplied
 from bevel_tui.records.commands import DEPLOY, bevel_tui_command
-from bevel_tui.records.effects import USER
+from bevel_tui.records.effects import ROOT, USER
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.remedy import advise
@@ -118,7 +119,9 @@ def _find_barred_users(org: OrganizationCertificates, running: ObservedState) ->
 
 
 def _read_annotations(org: OrganizationCertificates, secrets: Iterable[Object], now: float) -> None:
-    annotations = next((obj.annotations for obj in map(KubeObject, secrets) if obj.name == org.own.CA_SECRET), {})
+    ca_secret = next((obj for obj in map(KubeObject, secrets) if obj.name == org.own.CA_SECRET), KubeObject(None))
+    org.is_ca_supplied = is_supplied(ca_secret)
+    annotations = ca_secret.annotations
     if CA_PERIOD in annotations:
         org.ca_period = timedelta(seconds=float(annotations[CA_PERIOD]))
     if UNFINISHED in annotations:
@@ -139,9 +142,8 @@ def _decide_due_certificates(
             left.append((identity, barred[identity.name]))
     expiring = [identity for identity in renewable if _is_due(identity, now + wanted.within)]
     if _is_ca_due(org, wanted, now, has_due_identities=bool(expiring)):
-        ca = parse_certificate(org.known.ca_before or org.known.ca)
-        org.ca_due = is_self_signed(ca)
-        org.ca_skip_reason = "" if org.ca_due else describe_issuer(ca)
+        org.ca_skip_reason = _find_reason_to_leave_ca(org, wanted)
+        org.ca_due = not org.ca_skip_reason
     due = []
     for identity in renewable if org.ca_due else expiring:
         if _is_locked_out(org, identity, now):
@@ -152,6 +154,17 @@ def _decide_due_certificates(
             due.append(identity)
     org.due = tuple(due)
     org.left = tuple(left)
+
+
+def _find_reason_to_leave_ca(org: OrganizationCertificates, wanted: RenewalScope) -> str:
+    """Return why a CA certificate that is due must not be overwritten, or "" if it can be renewed."""
+    ca = parse_certificate(org.known.ca_before or org.known.ca)
+    if not is_self_signed(ca):
+        return describe_issuer(ca)
+    consent = f"{ROOT}{org.organization.name}"
+    if org.is_ca_supplied and org.known.ca_before is None and consent not in wanted.allowed:
+        return f"you have supplied this root; to replace its certificate with a longer one for the same key, add: --allow-destructive {consent}"
+    return ""
 
 
 def _is_due(identity: EnrolledIdentity, deadline: float) -> bool:

@@ -179,10 +179,10 @@ async def test_a_prepared_object_is_refused_or_announced(preset, obj, is_refused
 @pytest.mark.parametrize(
     "objects",
     [
-        [make(CA_SECRET, SERVER, labels={RESTORED_FOR: "trade"})],
-        [make(CA_SECRET, SERVER, annotations={fingerprints.ANNOTATION: fingerprints.format_mark("trade", {})})],
+        [make(CA_SECRET, ROOT, labels={RESTORED_FOR: "trade"})],
+        [make(CA_SECRET, ROOT, annotations={fingerprints.ANNOTATION: fingerprints.format_mark("trade", {})})],
         [
-            make(CA_SECRET, SERVER),
+            make(CA_SECRET, ROOT),
             make(ObjectRef("v1", "PersistentVolumeClaim", "ca-server-db-pvc-fabric-ca-server-maker-ca-0", "maker-net")),
         ],
     ],

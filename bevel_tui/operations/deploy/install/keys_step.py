@@ -78,6 +78,11 @@ async def _write_passwords(ctx: RunContext, step: PasswordsStep) -> Result:
     missing = [password for password in step.passwords if password.key not in data]
     if secret is not None and not missing:
         return Result("unchanged")
+    if step.certificate_for is not None and any(data.get(password.key) for password in step.passwords):
+        return Result.failed(
+            f"Secret {step.namespace}/{step.name} has only one of tls.crt and tls.key, which bevel-tui does not overwrite.",
+            "Add the missing value, or delete the Secret to get a generated certificate. Then run the same command again.",
+        )
     entries = {} if step.certificate_for is None else _make_certificate(step.certificate_for)
     for password in missing:
         if password.key not in entries:

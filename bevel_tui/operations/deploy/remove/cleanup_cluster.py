@@ -29,7 +29,6 @@ from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.propose import make_command
 from bevel_tui.operations.deploy.readers.plan_readers import list_readers
-from bevel_tui.operations.deploy.recording.mark_prepared import mark_prepared
 from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
@@ -141,7 +140,6 @@ async def _run_cleanup(target: CleanupTarget, run: Run) -> bool:
     driver = await run.backends.driver(run.options, environment_without_secrets(proposal.plan.steps))
     async with hold_leases(run, [cluster]):
         await decide()  # a deployment may have adopted the cluster in the meantime
-        await mark_prepared(run, proposal)
         installed = await run.evaluate(lambda running: list_installed_releases(running, order))
         removal = Removal(run, driver, installed, proposal.permit, run.cancel, runs_hooks=False)
         controller = tuple(step for step in order if step.id == external_dns_id(cluster))

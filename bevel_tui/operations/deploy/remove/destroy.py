@@ -9,7 +9,7 @@ releases are uninstalled without their pre-delete hooks, which in Bevel's charts
 other releases. With `purge_data`, the hooks do run, because they also clean up Vault.
 
 `loss_gate` decides what else is retained, such as another network's data and shared components that are still in use.
-`Removal` only does what the gate's permit allows, and keeps the objects that the user has prepared.
+`Removal` only does what the gate's permit allows, and keeps the objects that the user has supplied.
 """
 
 from __future__ import annotations
@@ -49,12 +49,14 @@ from bevel_tui.plan.observed import fingerprints
 from bevel_tui.plan.observed.data_origins import RESTORED_FOR
 from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer
 from bevel_tui.plan.observed.release_records import release_of
+from bevel_tui.plan.observed.supplied_secrets import list_supplied_secrets
 from bevel_tui.plan.removal_order import cluster_of, step_object
 from bevel_tui.plan.step_queries import list_rendered, locate_release, put_needs_first
+from bevel_tui.platforms.common.certificates.key_origins import is_supplied
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
-from bevel_tui.records.labels import FOR_CONTRACTS, HOME, MANAGED_BY, NETWORK, PREPARED, US, is_ours
+from bevel_tui.records.labels import FOR_CONTRACTS, HOME, MANAGED_BY, NETWORK, US, is_ours
 from bevel_tui.records.objects import TEMPLATE_HASH_LABEL, KubeObject, Pod
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, Produced, ReleaseStep, Step
@@ -115,7 +117,6 @@ class Removal:
     runs_hooks: bool = True
     #: The (cluster, namespace) pairs that contain releases managed by other tools.
     _retained_namespaces: set[tuple[str, str]] = field(default_factory=set)
-    _prepared_namespaces: set[tuple[str, str | None]] = field(default_factory=set)
     _deleted_claims: set[tuple[str, ObjectRef]] = field(default_factory=set)
 
     async def remove_steps(self, order: tuple[Step, ...], needs: Mapping[str, tuple[str, ...]]) -> None:
@@ -290,13 +291,12 @@ class Removal:
         prepared = []
         for product in step.produces:
             found = KubeObject(await access.client.get(product.ref))
-            if PREPARED in found.annotations:
+            if is_supplied(found):
                 prepared.append(product)
                 await self._disown(product.ref, found, access)
         return prepared
 
     async def _disown(self, ref: ObjectRef, found: KubeObject, access: ConnectedCluster) -> None:
-        self._prepared_namespaces.add((access.name, ref.namespace))
         if (access.name, ref) not in self.kept:
             labels = dict.fromkeys((RESTORED_FOR, MANAGED_BY, NETWORK) if is_ours(found) else (RESTORED_FOR,))
             metadata = {"labels": labels, "annotations": {fingerprints.ANNOTATION: None}}
@@ -321,7 +321,7 @@ class Removal:
         if ref is None or not self.permit.allows("delete", step.id):
             return Result("unchanged")  # the retained ledger data needs these keys
         existing_object = await access.client.get(ref)
-        if PREPARED in KubeObject(existing_object).annotations:
+        if is_supplied(KubeObject(existing_object)):
             await self._disown(ref, KubeObject(existing_object), access)
             return Result("unchanged")
         if existing_object is None or not is_ours(existing_object, self.run.plan.network_name):
@@ -337,8 +337,9 @@ class Removal:
         existing_namespace = await access.client.get(ref) if self.permit.allows("delete", step.id) else None
         if existing_namespace is None:
             return Result("unchanged")
-        has_prepared = (step.cluster, step.namespace) in self._prepared_namespaces
-        if has_prepared or not is_ours(existing_namespace, self.run.plan.network_name):
+        steps = self.run.proposal.all_steps
+        is_own = is_ours(existing_namespace, self.run.plan.network_name)
+        if not is_own or await self.run.evaluate(lambda now: list_supplied_secrets(now, step, steps)):
             return await self._delete_contract_objects(step, access)
         await access.client.delete(ref, uid=existing_namespace["metadata"].get("uid"))
         # No need to wait for these claims: they go before the namespace does, and permission to read them may go with

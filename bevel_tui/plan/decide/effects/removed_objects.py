@@ -19,7 +19,8 @@ from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, app
 from bevel_tui.plan.observed.release_records import unpacked
 from bevel_tui.plan.removal_order import cluster_of, is_kept_with_data, removal_order, step_object
 from bevel_tui.plan.step_queries import select_releases
-from bevel_tui.records.labels import FOR_CONTRACTS, PREPARED, is_ours
+from bevel_tui.platforms.common.certificates.key_origins import is_supplied
+from bevel_tui.records.labels import FOR_CONTRACTS, is_ours
 from bevel_tui.records.objects import JsonView, KubeObject, Object
 from bevel_tui.records.steps import NamespaceStep, ObjectRef, ReleaseStep, Step
 
@@ -91,7 +92,7 @@ def _list_release_changes(proposal: ReviewedProposal, step: ReleaseStep, *, purg
     kept = proposal.removals.kept | proposal.prepared
     products = [product.ref for product in step.produces if (step.cluster, product.ref) not in kept]
     existing = map(KubeObject, running.namespace(step.cluster, step.namespace).secrets)
-    secrets = {secret.name for secret in existing if PREPARED not in secret.annotations}
+    secrets = {secret.name for secret in existing if not is_supplied(secret)}
     data = [*running.claims_of(step), *(ref for ref in products if ref.kind == "Secret" and ref.name in secrets)]
     changes += [_describe_deletion(step, ref, is_data=True) for ref in data]
     for name in sorted((_list_hook_arguments(running, step) & secrets) - {ref.name for ref in data}):

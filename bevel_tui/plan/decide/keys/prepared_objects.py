@@ -2,14 +2,14 @@
 
 Bevel's charts and our own steps only create keys, passwords and a genesis if they are missing, so an existing object
 silently takes their place. The charts do not label what they create. An object therefore counts as prepared only
-while nothing shows that its organization has ever started. A run annotates it before its first change, and no removal
-deletes an object with that annotation. This module does no I/O.
+while nothing shows that its organization has ever started. A run annotates it before its first change. No removal deletes
+what `key_origins` recognizes as the user's, by that annotation or otherwise. This module does no I/O.
 """
 
 from __future__ import annotations
 
 import base64
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
@@ -20,21 +20,23 @@ from bevel_tui.plan.observed.data_origins import RESTORED_FOR
 from bevel_tui.plan.observed.key_evidence import list_products
 from bevel_tui.plan.observed.observed_state import collect_each, pair_each, select_each
 from bevel_tui.plan.observed.stored_records import find_applied_network
+from bevel_tui.plan.observed.supplied_secrets import list_supplied_secrets
 from bevel_tui.plan.step_queries import list_founder_ids, select_releases
+from bevel_tui.platforms.common.certificates.key_origins import is_supplied
+from bevel_tui.platforms.common.organizations import find_organization
 from bevel_tui.platforms.registry import node_keys, platform
-from bevel_tui.reachability.protocols.certificates import read_pem
 from bevel_tui.records.commands import kubectl
-from bevel_tui.records.effects import OBJECT_PREPARED, Effect, locate_in_cluster, make_effect
-from bevel_tui.records.labels import GENERATED_NAME_PREFIX, PREPARED, is_ours
+from bevel_tui.records.effects import OBJECT_KEPT, OBJECT_PREPARED, Effect, locate_in_cluster, make_effect
+from bevel_tui.records.events import Notice
+from bevel_tui.records.labels import is_ours
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.remedy import advise
-from bevel_tui.records.steps import KeysStep, ObjectRef, PasswordsStep, Produced, ReleaseStep, Step
+from bevel_tui.records.steps import KeysStep, NamespaceStep, ObjectRef, PasswordsStep, Produced, ReleaseStep, Step
 
 
 class PreparedObject(NamedTuple):
     """An existing object, and the step that would otherwise create it."""
 
-    organization: Organization
     step: Step
     product: Produced
     found: KubeObject
@@ -43,48 +45,67 @@ class PreparedObject(NamedTuple):
         ref = self.product.ref
         return f"{ref.kind} {ref.namespace}/{ref.name} in cluster {self.step.cluster}"
 
-    @property
-    def is_recognizable(self) -> bool:
-        """Whether the object itself shows that it is the user's: by its annotation, or by a certificate that is not ours."""
-        if PREPARED in self.found.annotations:
-            return True
-        if not isinstance(self.step, PasswordsStep) or self.step.certificate_for is None:
-            return False
-        certificate = read_pem(base64.b64decode(self.found.data.get("tls.crt", "")).decode(errors="replace"))
-        return certificate is None or not certificate.subject.startswith(f"CN={GENERATED_NAME_PREFIX}")
-
     def describe_keeping(self) -> str:
         """Return the sentence with which a removal says that it keeps the object."""
-        return f"{self} is kept with its namespace, because you provided its content."
+        return f"{self} is kept with its namespace, because bevel-tui did not generate its content."
 
 
-def find_prepared(proposal: PlannedProposal, *, with_earlier: bool = False) -> list[PreparedObject]:
-    """Return the objects that were prepared for organizations that have not started yet.
-
-    `with_earlier` adds the recognizable objects of the other organizations.
-    """
+def find_prepared(proposal: PlannedProposal) -> list[PreparedObject]:
+    """Return the objects that were prepared for organizations that have not started yet."""
 
     def list_own(organization: Organization) -> list[PreparedObject]:
         is_created = proposal.former_state is not None and organization.name in proposal.former_state.created
-        if (is_created and not with_earlier) or proposal.namespace_of(organization).manifest is None:
+        if is_created or proposal.namespace_of(organization).manifest is None:
             return []
         steps = [step for step in proposal.plan.steps if step.organization == organization.name]
-        existing = _list_existing(proposal, organization, steps)
-        if is_created or not existing or _has_started(proposal, organization, steps, existing):
-            return [each for each in existing if with_earlier and each.is_recognizable]
-        return [each for each in existing if each.is_recognizable or _is_foreign(proposal, each)]
+        existing = _list_existing(proposal, steps)
+        if not existing or _has_started(proposal, organization, steps, existing):
+            return []
+        return [each for each in existing if is_supplied(each.found) or _is_foreign(proposal, each)]
 
     return collect_each(list_own, proposal.own_organizations if proposal.command.plan is None else ())
 
 
-def _list_existing(
-    proposal: PlannedProposal, organization: Organization, steps: Sequence[Step]
-) -> list[PreparedObject]:
+def find_supplied(proposal: PlannedProposal, removed: Sequence[Step]) -> list[PreparedObject]:
+    """Return the user's objects that would be lost if the steps were removed with their data."""
+    running = proposal.running
+    steps = [step for step in removed if step.cluster in running.clusters and step.managed]
+    known_steps = (*proposal.all_steps, *removed)
+
+    def list_inside(step: NamespaceStep) -> list[PreparedObject]:
+        if not is_ours(running.namespace(step.cluster, step.namespace).manifest or {}):
+            return []
+        secrets = list_supplied_secrets(running, step, known_steps)
+        return [PreparedObject(step, Produced(secret.ref), secret) for secret in secrets]
+
+    supplied = [each for each in _list_existing(proposal, steps) if is_supplied(each.found)]
+    return supplied + collect_each(list_inside, [step for step in steps if isinstance(step, NamespaceStep)])
+
+
+def list_spared_ids(objects: Iterable[PreparedObject]) -> set[str]:
+    """Return the IDs of the steps that a removal leaves out for these objects. A release is uninstalled without them."""
+    return {each.step.id for each in objects if not isinstance(each.step, ReleaseStep)}
+
+
+def describe_spared(objects: Iterable[PreparedObject]) -> list[str]:
+    """Return a sentence for each of the user's objects that a removal keeps."""
+    return list(dict.fromkeys(each.describe_keeping() for each in objects))
+
+
+def spare_supplied(proposal: PlannedProposal, removed: Sequence[Step]) -> tuple[PlannedProposal, set[str]]:
+    """Return a deployment with a notice for each of the user's objects that it keeps, and `list_spared_ids` for them."""
+    kept = proposal.removals.kept
+    objects = [each for each in find_supplied(proposal, removed) if (each.step.cluster, each.product.ref) not in kept]
+    notices = (Notice(text=text, code=OBJECT_KEPT) for text in describe_spared(objects))
+    return proposal.add_notices(notices), list_spared_ids(objects)
+
+
+def _list_existing(proposal: PlannedProposal, steps: Sequence[Step]) -> list[PreparedObject]:
     products = [(step, product) for step in steps for product in list_products(step)]
-    existing: dict[ObjectRef, PreparedObject] = {}
+    existing: dict[tuple[str, ObjectRef], PreparedObject] = {}
     for (step, product), found in pair_each(lambda pair: proposal.running.find(pair[0].cluster, pair[1].ref), products):
         if found is not None:
-            existing.setdefault(product.ref, PreparedObject(organization, step, product, KubeObject(found)))
+            existing.setdefault((step.cluster, product.ref), PreparedObject(step, product, KubeObject(found)))
     return list(existing.values())
 
 
@@ -105,7 +126,7 @@ def _is_foreign(proposal: PlannedProposal, prepared: PreparedObject) -> bool:
     if is_ours(prepared.found):
         return False
     attempted = find_applied_network(proposal.network.name, proposal.running.records.values())
-    if attempted is None or all(each.name != prepared.organization.name for each in attempted.organizations):
+    if attempted is None or all(each.name != prepared.step.organization for each in attempted.organizations):
         return True
     # Jobs may have run before the network was stopped. A CA, however, only creates its key once it has a volume.
     return not isinstance(prepared.step, ReleaseStep) or _is_ca_secret(proposal, prepared)
@@ -117,8 +138,9 @@ def _is_ca_secret(proposal: PlannedProposal, prepared: PreparedObject) -> bool:
 
 
 def keep_prepared(proposal: PlannedProposal, objects: Sequence[PreparedObject]) -> PlannedProposal:
-    """Return the proposal with the objects that the run annotates, and must not delete."""
-    return replace(proposal, prepared=frozenset((each.step.cluster, each.product.ref) for each in objects))
+    """Return the proposal with the objects that the run annotates: those that take the place of a generated one."""
+    planned = [each for each in objects if not isinstance(each.step, NamespaceStep)]
+    return replace(proposal, prepared=frozenset((each.step.cluster, each.product.ref) for each in planned))
 
 
 def review_prepared(proposal: PlannedProposal) -> PlannedProposal:
@@ -127,8 +149,8 @@ def review_prepared(proposal: PlannedProposal) -> PlannedProposal:
     effects = collect_each(lambda step: _check_route_certificate(proposal, step), proposal.plan.steps)
     for prepared in objects:
         ref = prepared.product.ref
-        text = f"{prepared.organization.name} uses the existing {prepared} instead of a generated one"
-        effect = make_effect(OBJECT_PREPARED, prepared.organization.name, text, "warning")
+        text = f"{prepared.step.organization} uses the existing {prepared} instead of a generated one"
+        effect = make_effect(OBJECT_PREPARED, str(prepared.step.organization), text, "warning")
         faults = "; ".join(_list_faults(proposal, prepared))
         if faults:
             cluster = proposal.running.clusters[prepared.step.cluster]
@@ -147,7 +169,8 @@ def _list_faults(proposal: PlannedProposal, prepared: PreparedObject) -> list[st
     if enrolment is not None and _is_ca_secret(proposal, prepared):
         from bevel_tui.plan.decide.keys.prepared_certificates import list_faults
 
-        hosts = () if network.has_undecided_domains else (enrolment.name_ca_host(network, prepared.organization),)
+        organization = find_organization(network, str(prepared.step.organization))
+        hosts = () if network.has_undecided_domains else (enrolment.name_ca_host(network, organization),)
         return list_faults(prepared.found.data, hosts, proposal.running.time, is_ca=True)
     if prepared.step.id in list_founder_ids(network, "genesis"):
         return ["it would not match the new genesis, which is generated from the preset"]
@@ -182,7 +205,8 @@ def _check_route_certificate(proposal: PlannedProposal, step: Step) -> Iterator[
     if not new_hosts or proposal.network.has_undecided_domains:
         return
     secret = proposal.running.view(step.cluster, ref)
-    is_rebuilt = is_ours(secret) and any(each.id.endswith(step.id) for each in proposal.removals.early)
+    is_generated = is_ours(secret) and not is_supplied(secret)
+    is_rebuilt = is_generated and any(each.id.endswith(step.id) for each in proposal.removals.early)
     if secret and not is_rebuilt:
         from bevel_tui.plan.decide.keys.prepared_certificates import list_faults
 

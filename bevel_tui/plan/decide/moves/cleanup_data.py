@@ -25,6 +25,7 @@ from bevel_tui.plan.observed.release_records import release_of
 from bevel_tui.plan.observed.site_search import SiteContents
 from bevel_tui.plan.removal_order import step_object
 from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.platforms.common.certificates.key_origins import is_supplied
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import HOME, NETWORK, is_ours
@@ -134,7 +135,7 @@ class CleanupData:
         return [obj for obj in (*map(KubeObject, view.claims), *objects) if self._is_own(obj)]
 
     def _is_own(self, obj: KubeObject) -> bool:
-        if obj.ref in self.prepared:
+        if obj.ref in self.prepared or is_supplied(obj):
             return False
         owner = read_owner(obj)
         return owner == self.network.name or (not owner and self._is_planned(obj))

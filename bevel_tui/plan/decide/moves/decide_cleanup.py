@@ -17,7 +17,7 @@ from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.gate.destructive_changes import describe_last_copy
 from bevel_tui.plan.decide.gateways.other_networks import find_other_networks
-from bevel_tui.plan.decide.keys.prepared_objects import find_prepared, keep_prepared
+from bevel_tui.plan.decide.keys.prepared_objects import find_supplied
 from bevel_tui.plan.decide.moves.cleanup_data import CleanupData, LastCopy
 from bevel_tui.plan.decide.moves.old_nodes import list_unstopped_nodes
 from bevel_tui.plan.decide.moves.placement_rules import build_backup_command
@@ -76,11 +76,10 @@ def decide_cleanup(network: Network, command: Command, running: ObservedState) -
     steps = tuple(step for step in plan.steps if cluster_of(step) == cluster and not isinstance(step, DnsStep))
     shared = find_other_networks(running, command.planner)
     planned = propose_plan(command, running, network, replace(plan, steps=steps))
-    # keys that an older version has restored have no marks, and would pass for prepared ones
-    prepared = [each for each in find_prepared(planned, with_earlier=True) if each.is_recognizable]
-    data = CleanupData(running, network, plan, site, others, {each.product.ref for each in prepared})
-    proposal = replace(keep_prepared(planned, prepared), shared=shared).conclude()
-    proposal = _protect_snapshots(_add_owned_namespaces(proposal, data), cluster)
+    data = CleanupData(running, network, plan, site, others)
+    proposal = _protect_snapshots(_add_owned_namespaces(replace(planned, shared=shared).conclude(), data), cluster)
+    prepared = find_supplied(proposal, proposal.plan.steps)
+    data = replace(data, prepared={each.product.ref for each in prepared})
     for each in prepared:
         kept_id = namespace_id(cluster, str(each.step.namespace))
         kept = [step for step in proposal.plan.steps if step.id == kept_id]

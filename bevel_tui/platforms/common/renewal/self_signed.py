@@ -29,9 +29,6 @@ class SelfSignedSecret:
     key: str = "tls.key"
     trusted: str | None = None
     vault: str
-    #: whether Bevel's chart signs the certificate with a throwaway CA; if not, only a self-signed certificate can be
-    #: from the chart
-    has_chart_ca: bool = False
     #: ``app.kubernetes.io/name`` label of the pods that read the certificate from Vault at startup
     vault_readers: str | None = None
     #: whether peers remember certificates by common name and reject a different one with the same name
