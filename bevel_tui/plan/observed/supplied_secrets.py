@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bevel_tui.plan.observed import fingerprints
+from bevel_tui.plan.observed.data_origins import RESTORED_FOR
 from bevel_tui.plan.observed.irreplaceable_objects import select_irreplaceable
 from bevel_tui.plan.observed.key_evidence import list_products
 from bevel_tui.plan.observed.observed_state import ObservedState
@@ -40,6 +41,8 @@ def list_supplied_secrets(running: ObservedState, namespace: NamespaceStep, step
             return True
         if has_tls_key(secret) or is_ours(secret) or fingerprints.is_marked(secret) or secret.name in planned_names:
             return False
+        if namespace.organization is None and RESTORED_FOR in secret.labels:
+            return False  # a copy of the keys of an organization that the plan does not know
         if secret.text("type") in _PULL_SECRET_TYPES or set(secret.data) in _JOB_ENTRIES:
             return False
         return not secret.name.endswith(_JOB_SUFFIX) and not any(_is_like(secret, each) for each in products)

@@ -294,13 +294,23 @@ def test_a_backup_refuses_a_retired_cluster_that_was_not_named(layout, named):
     assert "bevel-tui backup pay --context old --as" in error.remedy
 
 
-@pytest.mark.parametrize("kind", ["Secret", CLAIM])
-def test_cleanup_needs_consent_to_delete_what_the_user_added_to_a_namespace(kind):
+def move_after_adding(kind):
     model = deploy_layout(layout="member")
     model.move()
     metadata = {"name": "wallet", "namespace": "bank-bes"}
     model.put("old", {"apiVersion": "v1", "kind": kind, "metadata": metadata, "data": {"key": "a2V5"}})
-    assert list_required_consents(model.clean_up) == DELETE_MOVED_ORGANIZATION
+    return model
+
+
+def test_cleanup_needs_consent_to_delete_a_volume_that_the_user_added_to_a_namespace():
+    assert list_required_consents(move_after_adding(CLAIM).clean_up) == DELETE_MOVED_ORGANIZATION
+
+
+def test_cleanup_keeps_a_secret_that_the_user_added_to_a_namespace():
+    cleanup = move_after_adding("Secret").clean_up()
+    assert ("namespace", "bank-bes") not in {(step.kind, step.namespace) for step in cleanup.proposal.removed}
+    assert cleanup.leftovers
+    assert "wallet" not in {ref.name for ref in cleanup.leftovers}
 
 
 @pytest.mark.parametrize("accident", ["deleted", "replaced"])
