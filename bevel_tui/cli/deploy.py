@@ -218,6 +218,7 @@ def _write_result(
         kubeconfig=kubeconfig,
         rehearsal=options.sandbox,
         records_missing=bool(view.list_missing_domains()),
+        is_change_held=view.is_change_held(),
         checks=view.checks,
         network=None if options.sandbox else network,
     )

@@ -353,6 +353,8 @@ class Notice(Event):
 CLUSTER_ABSENT = "cluster-absent"
 #: `StepFinished.code`: the step timed out while it was waiting for another step, or gave up because that one failed
 STEP_AWAITED = "step-awaited"
+#: `Notice.code`: the run has ended with a node that a change has broken
+CHANGE_HELD = "change-held"
 #: `Notice.code`: a removal retained the volumes, keys and genesis
 DATA_KEPT = "data-kept"
 #: `Notice.code`: the notice lists what a removal is about to delete in one cluster

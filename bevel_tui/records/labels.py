@@ -23,6 +23,8 @@ REVISION_PREFIX = "revision.bevel-tui.dev/"
 #: on a release record: the stamp of the Secret that holds its environment variables
 #: (`plan.decide.steps.secret_variables`)
 ENV_STAMP = "bevel-tui.dev/env-stamp"
+#: on a release record: the pod templates that the node worked with before a change (`plan.observed.rollout_marks`)
+WORKED_WITH = "bevel-tui.dev/worked-with"
 #: on a release record: another tool installed the release, and the user allowed bevel-tui to replace it
 TAKEN_OVER = "bevel-tui.dev/taken-over"
 #: on a release record: the release's organization is closed to outside clients

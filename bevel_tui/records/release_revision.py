@@ -19,6 +19,7 @@ from bevel_tui.records.labels import (
     PATCHED,
     SHORT_NAMES,
     TAKEN_OVER,
+    WORKED_WITH,
     read_stored_revisions,
 )
 from bevel_tui.records.objects import KubeObject, Object
@@ -49,6 +50,7 @@ class Record:
     has_chart_label: bool = False
     patched_digest: str | None = None
     env_stamp: str | None = None
+    worked_with: str = ""
     #: the revisions of the release's patches and corrections, by name
     revisions: Mapping[str, int] = field(default_factory=dict, hash=False)
     release: str = field(default="", compare=False)
@@ -94,6 +96,7 @@ def _read_record(secret: KubeObject) -> Record:
         has_chart_label=CHART in labels,
         patched_digest=labels.get(PATCHED),
         env_stamp=labels.get(ENV_STAMP),
+        worked_with=labels.get(WORKED_WITH, ""),
         revisions=read_stored_revisions(labels),
         release=labels["name"],
         stored=secret.json,

@@ -129,6 +129,10 @@ class RunView:
         """Return the operator's clusters that take no part in the run."""
         return [str(notice.cluster) for notice in self.notices if notice.code == events.CLUSTER_ABSENT]
 
+    def is_change_held(self) -> bool:
+        """Return whether the run has ended with a node that a change has broken."""
+        return any(notice.code == events.CHANGE_HELD for notice in self.notices)
+
     def count_kept_releases(self) -> int:
         """Return the number of releases that a removal skipped because other tools manage them."""
         return sum(step.kind == "release" and step.kept_by is not None for step in self.steps.values())

@@ -165,4 +165,9 @@ def _draw_next_steps(steps: Sequence[NextStep], *, has_choice: bool) -> list[Lin
         pairs = ((((f"  {step.purpose}:", ""),), ((f"    {step.command}", "cyan"),)) for step in steps)
         return [(("Next", "bold"),), *(line for pair in pairs for line in pair)]
     main = [step for step in steps if step.is_main] or steps[:1]
-    return [(("      " if number else "Next  ", "bold"), (step.command, "cyan")) for number, step in enumerate(main)]
+    parts = []
+    for step in main:
+        if step.needs_purpose:
+            parts.append((f"{step.purpose}:", ""))
+        parts.append((step.command, "cyan"))
+    return [(("      " if number else "Next  ", "bold"), part) for number, part in enumerate(parts)]

@@ -23,6 +23,7 @@ from bevel_tui.operations.deploy.dns.first_node import keep_gateway_nodes
 from bevel_tui.operations.deploy.execute_plan import create_run_context, execute_plan
 from bevel_tui.operations.deploy.install.returning_volumes import mark_caught_up, prepare_returning_volumes
 from bevel_tui.operations.deploy.install.rolling_restart import wait_for_removals
+from bevel_tui.operations.deploy.install.rollout import remove_marks
 from bevel_tui.operations.deploy.recording import founding_record, mark_damage, mark_volumes, store_material
 from bevel_tui.operations.deploy.recording.check_marks import record_check_results
 from bevel_tui.operations.deploy.recording.mark_prepared import mark_prepared
@@ -83,6 +84,9 @@ async def execute(run: Run, proposal: Proposal) -> None:
         await record_check_results(ctx, ctx.checks.pending_clusters)
         if _is_complete(run):
             await store_material.refresh_after_deployment(run, is_complete=True)
+    if _is_complete(run):
+        with contextlib.suppress(BevelError):  # the next deployment removes them
+            await remove_marks(ctx, is_checked=_has_succeeded(run))
     if _is_complete(run) and run.network.monitoring is not None:
         from bevel_tui.operations.certificates.expiry_alert import update_expiry_alerts
 

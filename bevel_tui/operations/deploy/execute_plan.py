@@ -6,10 +6,11 @@ import contextlib
 from collections.abc import Hashable, Iterable, Mapping
 
 from bevel_tui.operations.deploy.install.rolling_restart import order_node_changes
+from bevel_tui.operations.deploy.install.rollout import report_held_change
 from bevel_tui.operations.deploy.links.link_step import choose_hold_limit, prepare_link_tests
 from bevel_tui.operations.deploy.probe.cross_cluster_checks import plan_final_checks
 from bevel_tui.operations.deploy.run.handoffs import Handoffs
-from bevel_tui.operations.deploy.run.run_context import RunContext
+from bevel_tui.operations.deploy.run.run_context import Rollout, RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHold, execute
 from bevel_tui.operations.deploy.run_step import run_step
@@ -42,6 +43,7 @@ def create_run_context(run: Run, proposal: Proposal) -> RunContext:
         diagnose=run.backends.diagnose,
         work=run.work,
         tools=run.tools,
+        rollout=Rollout(marks=dict(proposal.nodes.marks)),
         checks=plan_final_checks(proposal, run.select_steps(proposal.plan.steps)),
         handoffs=Handoffs.of(proposal.network, proposal.plan),
     )
@@ -96,6 +98,7 @@ async def execute_plan(run: Run, ctx: RunContext, steps: tuple[Step, ...]) -> No
             investigate=investigate,
             work=run.work,
         )
+        report_held_change(ctx)
     finally:
         await run.stalls.stop_searches()
         await causes.close()

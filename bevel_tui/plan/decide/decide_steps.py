@@ -20,6 +20,7 @@ from bevel_tui.plan.decide.proposal import (
     ReviewedProposal,
 )
 from bevel_tui.plan.decide.steps.admission import check_admission
+from bevel_tui.plan.decide.steps.broken_nodes import check_broken_nodes
 from bevel_tui.plan.decide.steps.catching_up_peers import plan_catch_up_repairs, plan_catch_ups
 from bevel_tui.plan.decide.steps.external_dns_credentials import check_dns_credentials
 from bevel_tui.plan.decide.steps.foreign_releases import check_foreign_releases
@@ -46,6 +47,7 @@ _NODE_RULES: tuple[Rule, ...] = (
     check_deleted_claims,
     check_storage_formats,
     plan_revocations,
+    check_broken_nodes,
     check_missing_nodes,
     exempt_upgrades_in_place,
 )

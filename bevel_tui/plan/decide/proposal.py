@@ -272,6 +272,14 @@ class NodeWork:
     stopped: frozenset[str] = frozenset()
     #: the IDs of the releases whose retained volumes get new claims
     reclaiming: frozenset[str] = frozenset()
+    #: the nodes that have a change from an unfinished deployment, by step ID (see `rollout_marks`)
+    marks: Mapping[str, str] = field(default_factory=dict)
+
+    @property
+    def restarting_ids(self) -> set[str]:
+        """The IDs of the nodes whose pods may be stopped. A chaincode server starts its new pod first."""
+        restarting = (node for node in self.changes if node.action in ("restart", "may-restart"))
+        return {node.step for node in restarting if node.role != "chaincode"}
 
     def __add__(self, other: NodeWork) -> NodeWork:
         return NodeWork(
@@ -281,6 +289,7 @@ class NodeWork:
             revoking={**self.revoking, **other.revoking},
             stopped=self.stopped | other.stopped,
             reclaiming=self.reclaiming | other.reclaiming,
+            marks={**self.marks, **other.marks},
         )
 
 

@@ -250,6 +250,7 @@ class Session:
             kubeconfig=None if deployment.rehearsal else deployment.options.kubeconfig,
             rehearsal=deployment.rehearsal,
             records_missing=bool(self.view.list_missing_domains()),
+            is_change_held=self.view.is_change_held(),
             checks=self.view.checks,
             network=deployment.network if deployment.preset is None else None,
         )

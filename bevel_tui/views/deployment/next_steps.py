@@ -27,6 +27,8 @@ class NextStep(NamedTuple):
     purpose: str
     command: str
     is_main: bool = False
+    #: the command only helps after what `purpose` asks for, so even a short summary shows that
+    needs_purpose: bool = False
 
 
 def after(
@@ -36,6 +38,7 @@ def after(
     kubeconfig: str | None = None,
     rehearsal: bool = False,
     records_missing: bool = False,
+    is_change_held: bool = False,
     checks: Sequence[CheckResult] = (),
     network: Network | None = None,
 ) -> tuple[NextStep, ...]:
@@ -44,6 +47,7 @@ def after(
     - `preset`: the file or name that was deployed, or None if the answers were not saved.
     - `rehearsal`: the simulated clusters disappear when bevel-tui exits, so no command may depend on them.
     - `records_missing`: the run ended while it was waiting for DNS records.
+    - `is_change_held`: the run ended with a node that a change has broken.
     - `checks`: the run's check results.
     - `network`: if given, commands use the network's name instead of its file, provided that the name is enough to find
       it.
@@ -63,6 +67,8 @@ def after(
         steps = list(_after_deployment(options))
     elif finished.exit_code == ExitCode.UNREACHABLE:
         steps = list(_after_failed_checks(options))
+    elif is_change_held:
+        steps = list(_after_held_change(options))
     else:
         steps = list(_after_failure(finished, options, records_missing=records_missing))
     if local is not None and network is not None:
@@ -170,6 +176,13 @@ def _after_failure(finished: RunFinished, options: _Options, *, records_missing:
     is_stored = options.running and not refused(finished)  # the clusters have the wizard's answers
     if options.invocation.preset or is_stored:
         yield NextStep(purpose, options.for_preset("deploy", is_retry=True), is_main=True)
+
+
+def _after_held_change(options: _Options) -> Iterator[NextStep]:
+    yield NextStep("See why the node does not work", options.for_preset("diagnose"), is_main=True)
+    if options.has_file and not options.invocation.is_name:
+        purpose = "Correct or undo the change in the preset, and only then deploy it"
+        yield NextStep(purpose, options.for_preset("deploy", is_retry=True), is_main=True, needs_purpose=True)
 
 
 def _after_failed_checks(options: _Options) -> Iterator[NextStep]:

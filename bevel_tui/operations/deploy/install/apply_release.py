@@ -44,6 +44,7 @@ from bevel_tui.records.labels import (
     REVISION_PREFIX,
     SHORT_NAMES,
     TAKEN_OVER,
+    WORKED_WITH,
 )
 from bevel_tui.records.network import CURRENT_DEFAULTS
 from bevel_tui.records.objects import KubeObject
@@ -172,6 +173,8 @@ async def _build_record_labels(ctx: RunContext, step: ReleaseStep, decision: Dec
         labels |= {f"{REVISION_PREFIX}{name}": str(revision) for name, revision in list_revisions(step).items()}
     if decision.repair is TAKE_OVER or any(record.taken_over for record in decision.records):
         labels[TAKEN_OVER] = "true"
+    if step.id in ctx.rollout.marks:
+        labels[WORKED_WITH] = ctx.rollout.marks[step.id]
     if step.is_closed:
         labels[CLOSED] = "true"
     if step.has_current_defaults:

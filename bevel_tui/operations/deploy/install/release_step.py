@@ -22,6 +22,7 @@ from bevel_tui.operations.deploy.install.check_branches import check_branches
 from bevel_tui.operations.deploy.install.release_milestones import ReleaseMilestones
 from bevel_tui.operations.deploy.install.reset_round_timers import resume_ledger
 from bevel_tui.operations.deploy.install.rolling_restart import wait_for_turn
+from bevel_tui.operations.deploy.install.rollout import begin_restart, end_restart, wait_for_changed_nodes
 from bevel_tui.operations.deploy.install.terminating_objects import wait_for_deleted_objects
 from bevel_tui.operations.deploy.install.wait_for_ledger import select_first_joins, wait_for_ledger_sync
 from bevel_tui.operations.deploy.install.wait_until_ready import STOPPED_WAIT, ReleaseWait
@@ -63,6 +64,7 @@ async def perform(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: fl
         try:
             return await _apply_decision(ctx, step, hold, budget)
         finally:
+            end_restart(ctx, step)
             if ctx.schedule.stops is not None:
                 ctx.schedule.stops.end_stop(step.id)
 
@@ -95,7 +97,8 @@ async def _apply_decision(ctx: RunContext, step: ReleaseStep, hold: TaskHold, bu
         waiting.parts.reached("begun")
     await waiting.follow()
     if decision.action != "none":
-        failure = await _install(ctx, step, decision, waiting, deadline)
+        failure = await wait_for_changed_nodes(ctx, step, hold)
+        failure = failure or await _install(ctx, step, decision, waiting, deadline)
         if failure:
             return failure
     hold.release()
@@ -163,6 +166,7 @@ async def _install(
     unfinished = None if step.id in ctx.proposal.nodes.unguarded_ids else await wait_for_turn(ctx, step)
     if unfinished is not None:
         return unfinished
+    await begin_restart(ctx, step)
     hook_timeout = _choose_hook_timeout(deadline(), extendable=ctx.control is not None)
     ctx.progress.changed.add(step.id)
     await wait_for_deleted_objects(ctx, step, waiting.objects.object_cache, repaired=decision.action == "repair")

@@ -10,11 +10,12 @@ import asyncio
 import graphlib
 from collections.abc import AsyncIterator, Collection, Sequence
 from functools import partial
-from itertools import pairwise
+from itertools import chain, pairwise
 
 from bevel_tui.clusters.nodes.node_stops import NodeStops, StopReport
 from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
 from bevel_tui.network.ledger.stop_rule import is_stoppable
+from bevel_tui.operations.deploy.install.rollout import list_broken_ids
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, RAN, Result
 from bevel_tui.plan.decide.decision import may_change
@@ -41,12 +42,17 @@ async def order_node_changes(ctx: RunContext, needs: Needs) -> Needs:
     stoppable = [node for node in nodes if _is_managed(ctx, node) and is_stoppable(node)]
     changing = [node for node in stoppable if _is_running_and_may_change(ctx, node)]
     leaving = _list_leaving_nodes(ctx.proposal)
-    if not changing and not leaving:
+    if not changing and not leaving and not ctx.proposal.nodes.restarting_ids:
         return needs
     steps = (*ctx.proposal.former_steps, *ctx.plan.steps)
     stops = NodeStops(ctx.network, steps, ctx.clusters)
     leaving += _list_gone_nodes(ctx.proposal)
     (lanes, down), gone = await gather_or_stop(stops.plan_lanes(stoppable), stops.list_down(leaving))
+    ctx.schedule.stops = stops
+    broken_ids = ctx.rollout.broken_ids = frozenset(await list_broken_ids(ctx))
+    down |= {node for node in stoppable if node.id in broken_ids}
+    ctx.rollout.idle_ids = frozenset(node.id for node in down)
+    needs = _put_broken_first(ctx, needs, broken_ids)
     for lane in lanes:
         if any(node in changing for node in lane):
             needs = _order_lane(ctx, needs, lane, down)
@@ -56,8 +62,23 @@ async def order_node_changes(ctx: RunContext, needs: Needs) -> Needs:
         ctx.schedule.parts.pop(step_id, None)
     blocked_ids = add_dependent_ids(needs, ctx.schedule.in_turn)
     stops.guard_services(_list_guarded_services(ctx, nodes, leaving, gone, blocked_ids))
-    ctx.schedule.stops = stops
     return needs
+
+
+def _put_broken_first(ctx: RunContext, needs: Needs, broken_ids: Collection[str]) -> Needs:
+    """Keep the nodes that a change has broken from waiting for the restarts of others, which in turn wait for them.
+
+    What those others wait for still comes first, because it may be part of the fix, such as a pull secret.
+    """
+    if not broken_ids:
+        return needs
+    held_ids = ctx.proposal.nodes.restarting_ids.difference(broken_ids)
+    first_ids = add_needed_ids(needs, needs.keys() & broken_ids) - ctx.proposal.returning.after.keys()
+    bypassed: dict[str, tuple[str, ...]] = {}
+    for step_id, own_needs in put_needs_first(needs).items():
+        inherited = (bypassed[need] if need in held_ids else (need,) for need in own_needs)
+        bypassed[step_id] = tuple(dict.fromkeys(chain.from_iterable(inherited)))
+    return {step_id: (bypassed if step_id in first_ids - held_ids else needs)[step_id] for step_id in needs}
 
 
 def _bypass_delayed_steps(ctx: RunContext, needs: Needs) -> Needs:

@@ -56,6 +56,27 @@ class Schedule:
 
 
 @dataclass(slots=True)
+class Rollout:
+    """How far a change has spread over the nodes, by step ID. Updated by `install.rollout`."""
+
+    #: The pod templates that each changed node has worked with (see `rollout_marks`).
+    marks: dict[str, str] = field(default_factory=dict)
+    #: The nodes that a change had broken before this run, and those that were down or cut off for any reason.
+    broken_ids: frozenset[str] = frozenset()
+    idle_ids: frozenset[str] = frozenset()
+    #: The working nodes that this run has changed, and those among them whose steps are still running.
+    restarted_ids: set[str] = field(default_factory=set)
+    restarting_ids: set[str] = field(default_factory=set)
+    #: The changed nodes that were seen to take part in the ledger, and those that have made another node's step fail.
+    confirmed_ids: set[str] = field(default_factory=set)
+    blocking_ids: set[str] = field(default_factory=set)
+    #: The node that is the first to get a kind of change, with that kind, and the kinds that have been tried.
+    trial: tuple[str, frozenset[str]] | None = None
+    trial_ended: asyncio.Event = field(default_factory=asyncio.Event)
+    tried_kinds: set[frozenset[str]] = field(default_factory=set)
+
+
+@dataclass(slots=True)
 class CheckProgress:
     """The state of a deployment's checks.
 
@@ -112,6 +133,7 @@ class RunContext:
     diagnose: Diagnoser | None = None
     work: WorkSignal = field(default_factory=WorkSignal)
     schedule: Schedule = field(default_factory=Schedule)
+    rollout: Rollout = field(default_factory=Rollout)
     checks: CheckProgress = field(default_factory=CheckProgress)
     handoffs: Handoffs = field(default_factory=Handoffs)
     #: The logs of failed containers, keyed by cluster and then ``namespace/pod/container``. `fetched_logs` records

@@ -30,6 +30,7 @@ from bevel_tui.plan.observed.cluster_view import ObservedClusterView
 from bevel_tui.plan.observed.node_roles import plan_stop_lanes
 from bevel_tui.plan.observed.node_volumes import NodeVolume, infer_volume_mark, list_volumes, plan_images
 from bevel_tui.plan.observed.observed_state import collect_each, pair_each
+from bevel_tui.plan.observed.rollout_marks import list_node_workloads
 from bevel_tui.plan.observed.volume_marks import Images
 from bevel_tui.plan.step_queries import find_gateway, list_rendered, select_releases
 from bevel_tui.platforms.common.pod_roles import find_roles
@@ -161,7 +162,7 @@ def list_changed_nodes(proposal: DecidedProposal, changes: Sequence[ObjectChange
         own_volumes = [volume for volume in volumes if volume.step is step]
         step_id = step.id.removeprefix(PREFIX)
         decision = proposal.decisions.get(step.id)
-        workloads = _list_node_workloads(step)
+        workloads = _locate_workloads(step)
         refs = list_rendered(step, "StatefulSet")
         action: NodeAction
         if decision is None:
@@ -180,10 +181,8 @@ def list_changed_nodes(proposal: DecidedProposal, changes: Sequence[ObjectChange
     return nodes
 
 
-def _list_node_workloads(step: ReleaseStep) -> tuple[str, ...]:
-    """Return a node's workloads. A Deployment next to a StatefulSet is skipped: it is a tool, such as Fabric's CLI."""
-    refs = list_rendered(step, "StatefulSet") or list_rendered(step, "Deployment")
-    return tuple(locate_in_cluster(step.cluster, ref) for ref in refs)
+def _locate_workloads(step: ReleaseStep) -> tuple[str, ...]:
+    return tuple(locate_in_cluster(step.cluster, ref) for ref in list_node_workloads(step))
 
 
 def _classify_pod_action(changes: Sequence[ObjectChange], *, has_run: bool) -> NodeAction:
@@ -212,7 +211,7 @@ def _list_timer_resets(proposal: DecidedProposal, nodes: Sequence[NodeChange]) -
     if not 0 < len(validators) - len(returning_ids) < describe_timers(proposal.network).needed_validators:
         return []
     sentence = "all validators may restart together, because the ledger has lost its quorum"
-    workloads = tuple(workload for step in validators for workload in _list_node_workloads(step))
+    workloads = tuple(workload for step in validators for workload in _locate_workloads(step))
     result = "all validators may have restarted together, because the ledger had lost its quorum"
     return [replace(make_effect("nodes-restart", "validator", sentence, result=result), objects=workloads)]
 
@@ -239,7 +238,7 @@ def _is_node(step: ReleaseStep, roles: Container[str]) -> bool:
 
     Having a role is not enough, because the Jobs that install or approve a chaincode have its role too.
     """
-    return bool(_list_node_workloads(step)) and step.id.removeprefix(PREFIX) in roles
+    return bool(_locate_workloads(step)) and step.id.removeprefix(PREFIX) in roles
 
 
 def _collect_images(
