@@ -25,6 +25,8 @@ REVISION_PREFIX = "revision.bevel-tui.dev/"
 ENV_STAMP = "bevel-tui.dev/env-stamp"
 #: on a release record: the pod templates that the node worked with before a change (`plan.observed.rollout_marks`)
 WORKED_WITH = "bevel-tui.dev/worked-with"
+#: on a release record: a renewal has restarted the node of this revision (`renewal.failed_restarts`)
+RENEWING = "bevel-tui.dev/renewing"
 #: on a release record: another tool installed the release, and the user allowed bevel-tui to replace it
 TAKEN_OVER = "bevel-tui.dev/taken-over"
 #: on a release record: the release's organization is closed to outside clients

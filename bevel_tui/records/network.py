@@ -384,7 +384,8 @@ class Probe(Model):
     )
     pods: bool = Field(
         True,
-        description="Whether to also run the checks from a short-lived pod in each cluster during `check` and at the end of a deployment.",
+        description="Whether to also run the checks from a short-lived pod in each cluster during `check` and at the end of a deployment, "
+        "and to test the pull of a new image with one.",
     )
     admission: bool = Field(
         True,

@@ -17,6 +17,7 @@ from bevel_tui.records.labels import (
     ENV_STAMP,
     NETWORK,
     PATCHED,
+    RENEWING,
     SHORT_NAMES,
     TAKEN_OVER,
     WORKED_WITH,
@@ -51,6 +52,7 @@ class Record:
     patched_digest: str | None = None
     env_stamp: str | None = None
     worked_with: str = ""
+    is_renewing: bool = False
     #: the revisions of the release's patches and corrections, by name
     revisions: Mapping[str, int] = field(default_factory=dict, hash=False)
     release: str = field(default="", compare=False)
@@ -97,6 +99,7 @@ def _read_record(secret: KubeObject) -> Record:
         patched_digest=labels.get(PATCHED),
         env_stamp=labels.get(ENV_STAMP),
         worked_with=labels.get(WORKED_WITH, ""),
+        is_renewing=RENEWING in labels and labels[RENEWING] == labels.get("version"),
         revisions=read_stored_revisions(labels),
         release=labels["name"],
         stored=secret.json,

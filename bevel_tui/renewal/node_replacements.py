@@ -9,9 +9,10 @@ from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import AsyncGenerator, Collection, Sequence
-from contextlib import aclosing
+from collections.abc import AsyncGenerator, Callable, Collection, Sequence
+from contextlib import AbstractAsyncContextManager, aclosing
 from dataclasses import replace
+from functools import partial
 from typing import NamedTuple
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
@@ -31,6 +32,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import Step
+from bevel_tui.renewal.failed_restarts import RenewalRestarts
 from bevel_tui.renewal.identity_secrets import finish_replacement, write_new_certificates
 from bevel_tui.tasks import gather_all
 
@@ -49,6 +51,8 @@ class DueNode(NamedTuple):
     org: OrganizationRenewal
     identity: EnrolledIdentity
     ledger_node: LedgerNode | None
+    #: encloses the restart (see `RenewalRestarts.guard`)
+    guard: Callable[[], AbstractAsyncContextManager[None]] = contextlib.nullcontext
 
     def rank(self) -> tuple[bool, int]:
         """Return a sort key that puts interrupted renewals first, followed by the nodes that lead the fewest channels."""
@@ -64,13 +68,14 @@ async def replace_due_nodes(
     """Renew and restart the due nodes of the managed organizations. Raises the first BevelError that occurs.
 
     Nodes that are down or cut off are handled first and in parallel, because expired certificates may be the cause. A node that
-    stays down does not block the others. Healthy nodes are stopped one at a time, because stopping a node fails its
+    stays down only blocks the others if a renewal has broken it. Healthy nodes are stopped one at a time, because stopping a node fails its
     clients' requests.
     """
     if not any(map(_list_due_identities, organizations)):
         return
-    stops = NodeStops(organizations[0].network, steps, {org.access.name: org.access for org in organizations})
-    down, waiting = await _split_due_nodes(organizations, stops)
+    clusters = {org.access.name: org.access for org in organizations}
+    stops = NodeStops(organizations[0].network, steps, clusters)
+    down, waiting = await _split_due_nodes(organizations, stops, RenewalRestarts(steps, clusters))
     for index, due_node in enumerate(waiting):
         if due_node.ledger_node is not None and due_node.ledger_node.id in unguarded_ids:
             waiting[index] = due_node._replace(ledger_node=None)
@@ -81,7 +86,7 @@ async def replace_due_nodes(
                 yield report
     except BevelError as error:
         errors.append(error)
-    with_orderers = {org.organization.name: org for org, identity, _ in waiting if identity.role == "orderer"}
+    with_orderers = {org.organization.name: org for org, identity, *_ in waiting if identity.role == "orderer"}
     await gather_all(map(require_working_orderers, with_orderers.values()))
     async with aclosing(replace_lanes([waiting], stops, stop_signal)) as reports:
         async for report in reports:
@@ -95,7 +100,7 @@ def _list_due_identities(org: OrganizationRenewal) -> list[EnrolledIdentity]:
 
 
 async def _split_due_nodes(
-    organizations: Sequence[OrganizationRenewal], stops: NodeStops
+    organizations: Sequence[OrganizationRenewal], stops: NodeStops, restarts: RenewalRestarts
 ) -> tuple[list[DueNode], list[DueNode]]:
     """Split the due nodes into those that are down and those that are up.
 
@@ -114,7 +119,8 @@ async def _split_due_nodes(
         org.down = {node.release for node in down_nodes if node.organization == org.organization.name}
         for identity in _list_due_identities(org):
             node = nodes.get((org.organization.name, identity.name))
-            (down if node in down_nodes else working).append(DueNode(org, identity, node))
+            guard = partial(restarts.guard, node.id if node else "", is_idle=node in down_nodes)
+            (down if node in down_nodes else working).append(DueNode(org, identity, node, guard))
     return down, working
 
 
@@ -151,7 +157,7 @@ async def replace_lanes(
 async def _replace_in_turn(
     due_node: DueNode, stops: NodeStops, stop_signal: StopSignal
 ) -> AsyncGenerator[Renewal, None]:
-    org, identity, node = due_node
+    org, identity, node, guard = due_node
     remarks = []
     if node is not None:
         async for stop_report in stops.wait_for_turn(node, stop_signal.check):
@@ -160,8 +166,9 @@ async def _replace_in_turn(
             else:
                 remarks.append(stop_report.text)
     try:
-        async for report in replace_node(org, identity, " ".join(remarks)):
-            yield report
+        async with guard():
+            async for report in replace_node(org, identity, " ".join(remarks)):
+                yield report
     finally:
         if node is not None:
             stops.end_stop(node.id)

@@ -41,6 +41,7 @@ from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.renewal.certificate_copies import replace_copies
 from bevel_tui.renewal.decide.certificate_secrets import CertificateSecret
 from bevel_tui.renewal.decide.decide_renewal import RenewalProposal
+from bevel_tui.renewal.failed_restarts import RenewalRestarts
 from bevel_tui.renewal.node_replacements import replace_pod
 
 #: maximum length of a common name [RFC 5280, ub-common-name]
@@ -165,14 +166,16 @@ async def restart_certificate_users(
             )
             remarks = []
             workload = ObjectRef("apps/v1", "StatefulSet", name, namespace)
-            node = stops.find_node(_find_step_id(steps, access.name, workload))
+            step_id = _find_step_id(steps, access.name, workload)
+            node = stops.find_node(step_id)
             if node and node.id not in unguarded_ids:
                 async for stop_report in stops.wait_for_turn(node, stop_signal.check):
                     if stop_report.kind == "waits":
                         yield report.model_copy(update={"state": "due", "text": stop_report.text})
                     else:
                         remarks.append(stop_report.text)
-            await replace_pod(access, namespace, name)
+            async with RenewalRestarts(steps, clusters).guard(step_id):
+                await replace_pod(access, namespace, name)
             if node:
                 stops.end_stop(node.id)
             yield report.model_copy(update={"text": " ".join(remarks)})

@@ -8,7 +8,6 @@ import pytest
 
 from bevel_tui.network import rules
 from bevel_tui.network.load import validate_data
-from bevel_tui.operations.deploy.install.changed_workloads import is_newer
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.gateways.shared_gateways import join_shared_releases
@@ -16,6 +15,7 @@ from bevel_tui.plan.decide.neighbour_networks import Neighbour, OtherNetworks
 from bevel_tui.plan.footprint import footprint
 from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.platforms.common.pod_policy import exempt_from_mirror
+from bevel_tui.platforms.common.versions.data_versions import compare_images
 from bevel_tui.reachability.probe_pod.job import job
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import matches_selector
@@ -234,4 +234,4 @@ def test_wrong_settings_are_named(more: dict[str, Any], code: str) -> None:
 
 
 def test_newer_version_is_recognized_behind_a_mirror() -> None:
-    assert is_newer("hyperledger/besu:24.1.0", f"{MIRROR}/docker.io/hyperledger/besu:23.10.2")
+    assert compare_images("hyperledger/besu:24.1.0", f"{MIRROR}/docker.io/hyperledger/besu:23.10.2").is_downgrade

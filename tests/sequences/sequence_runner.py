@@ -30,6 +30,7 @@ from tests.sequences import (  # noqa: F401 - it registers its operations
     combined_states,
     disasters,
     fabric_partners,
+    failed_changes,
     ground_truth,
     loss_operations,
     table,

@@ -13,7 +13,12 @@ from typing import NamedTuple
 from bevel_tui.diagnosis.finding import find_access
 from bevel_tui.diagnosis.forecast_repairs import find_forecast, name_place
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
-from bevel_tui.diagnosis.rules.manual_changes import build_repair_command, describe_change, find_release_namespace
+from bevel_tui.diagnosis.rules.manual_changes import (
+    advise_instead_of_repair,
+    build_repair_command,
+    describe_change,
+    find_release_namespace,
+)
 from bevel_tui.kubernetes_objects.changed_objects import is_in_pod_template, name_object
 from bevel_tui.masking.redaction import MASK
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
@@ -123,6 +128,8 @@ def _advise_on_group(snapshot: Snapshot, network: NetworkFacts, edits: Sequence[
         )
     commands = []
     for edit in edits:
+        if instead := advise_instead_of_repair(edit.cluster, edit.change):
+            return instead
         command = build_repair_command(edit.cluster, edit.change)
         if any(is_in_pod_template(change, field) for field in change.fields):  # restart one node at a time
             wait = f"rollout status {change.kind.lower()} {edit.change.name} --timeout=10m"

@@ -17,6 +17,7 @@ from bevel_tui.diagnosis.finding import ClusterItem, Pending, cluster_rule
 from bevel_tui.diagnosis.object_fields import list_mounted_objects
 from bevel_tui.diagnosis.relations.ledger_nodes import index_pods
 from bevel_tui.diagnosis.rules.ledger_settings import summarize_differences
+from bevel_tui.diagnosis.rules.newer_images import advise_on_newer_image
 from bevel_tui.kubernetes_objects.changed_objects import (
     ADDED,
     CREATED,
@@ -71,13 +72,14 @@ def _report_change(snapshot: ClusterSnapshot, change: ChangedObject) -> FindingD
         remedy += (
             f", and restart the pods that use the {change.kind}." if find_consuming_pods(snapshot, change) else "."
         )
+    instead = advise_instead_of_repair(snapshot, change)
     is_image_changed = any(path.endswith(".image") for path in change.fields)
     fields = [f"changed: {describe_field(change, path)}" for path in change.fields[:8]]
     return ClusterItem(snapshot.cluster, change.kind, change.namespace, change.name).report(
         "CHANGED",
         f"{problem} ({clause}).",
-        remedy,
-        command=build_repair_command(snapshot, change),
+        instead or remedy,
+        command=None if instead else build_repair_command(snapshot, change),
         facts=Facts(
             is_image_changed=is_image_changed, problem=f"{problem}.", change=clause, changed_at=parse_time(change.when)
         ),
@@ -99,6 +101,13 @@ def list_own_changes(cluster: ClusterSnapshot, release: str, pod: Pod) -> list[C
 def _is_suspect(cluster: ClusterSnapshot, change: ChangedObject) -> bool:
     is_ignored = _has_own_rule(cluster, change) or _is_harmless_limit_increase(cluster, change)
     return _is_significant(change) and not is_ignored
+
+
+def advise_instead_of_repair(snapshot: ClusterSnapshot, change: ChangedObject) -> Remedy | None:
+    """Return the remedy for a change whose `build_repair_command` would downgrade a node, or None if it would not."""
+    if not change.release or not _needs_helm(change):
+        return None
+    return advise_on_newer_image(snapshot, find_release_namespace(snapshot, change), change.release)
 
 
 def build_repair_command(snapshot: ClusterSnapshot, change: ChangedObject) -> ShellCommand:

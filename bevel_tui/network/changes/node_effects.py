@@ -22,6 +22,8 @@ VERSION = "version"
 #: ``resume``: the node starts again with its retained volumes. ``keep``: its release changes, but its pods keep running
 NodeAction = Literal["add", "resume", "restart", "may-restart", "remove", "keep"]
 
+_Images = frozenset[tuple[str, str]]
+
 _VERBS: dict[NodeAction, tuple[str, str]] = {
     "add": ("is added", "are added"),
     "resume": ("starts again with its data", "start again with their data"),
@@ -89,7 +91,7 @@ def list_node_effects(
         )
     nodes_by_change: dict[tuple[ImageChange, bool], list[NodeChange]] = {}
     for node in nodes:
-        for key in dict.fromkeys(_list_image_changes(node)):
+        for key in dict.fromkeys(_list_image_changes(node.planned, node.opened, node.possible)):
             nodes_by_change.setdefault(key, []).append(node)
     for (change, is_certain), group in nodes_by_change.items():
         yield _describe_image_change(change, group, is_certain=is_certain, joins_chain=joins_chain)
@@ -128,18 +130,22 @@ def _describe_restarts(nodes: Sequence[NodeChange], lanes: Sequence[Collection[s
     return f"restart, up to {lane_count} at a time"
 
 
-def _list_image_changes(node: NodeChange) -> Iterator[tuple[ImageChange, bool]]:
+def find_refused_downgrade(planned: _Images, opened: _Images, possible: _Images) -> ImageChange | None:
+    """Return the change for which the `planned` images could not start on a node's data, if any (see `NodeChange`)."""
+    changes = (change for change, _ in _list_image_changes(planned, opened, possible))
+    return next((change for change in changes if change.is_refused), None)
+
+
+def _list_image_changes(planned: _Images, opened: _Images, possible: _Images) -> Iterator[tuple[ImageChange, bool]]:
     """Yield the most serious image change for each container, and whether the earlier image is known to have run."""
-    for container, image in sorted(node.planned):
-        earlier = [
-            (old, (name, old) in node.opened) for name, old in sorted(node.opened | node.possible) if name == container
-        ]
+    for container, image in sorted(planned):
+        earlier = [(old, (name, old) in opened) for name, old in sorted(opened | possible) if name == container]
         comparisons = ((compare_images(old, image, container), is_certain) for old, is_certain in earlier)
         changes = [(change, is_certain) for change, is_certain in comparisons if change]
         newer = [pair for pair in changes if pair[0].is_downgrade]
         if newer:
             yield max(newer, key=lambda pair: (bool(pair[0].conversion), pair[1]))
-        elif changes and (container, image) not in node.opened:
+        elif changes and (container, image) not in opened:
             # the most recent earlier image has already made the other conversions
             yield min(changes, key=lambda pair: (not pair[1], pair[0].is_converting))
 
@@ -149,7 +155,7 @@ def _describe_image_change(
 ) -> Effect:
     program = change.program
     node_names = format_nodes(nodes)
-    if change.is_downgrade and change.conversion:
+    if change.is_refused:
         if change.is_unknown:
             history = f"{change.old}, which may be newer, {'has' if is_certain else 'may have'} run with this data"
         else:

@@ -19,6 +19,7 @@ from bevel_tui.operations.deploy.announce import announce_changes, announce_deci
 from bevel_tui.operations.deploy.build_images import build_images
 from bevel_tui.operations.deploy.deployment_readers import list_deployment_readers
 from bevel_tui.operations.deploy.execute import execute
+from bevel_tui.operations.deploy.execute_plan import create_run_context
 from bevel_tui.operations.deploy.present_clusters import connect_present
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.step_tools import StepTools, has_unset_or_special_secrets, resolve_secrets
@@ -49,6 +50,10 @@ async def _deploy(run: Run) -> bool:
     if proposal is None:
         return False
     await run.cancel.unless_stopped(build_images(run, proposal.running))
+    if proposal.nodes.new_images:
+        from bevel_tui.operations.deploy.admission.image_pulls import require_images
+
+        await run.cancel.unless_stopped(require_images(create_run_context(run, proposal)))
     if run.cancel.stopping.is_set():
         return False
     if find_undecided(proposal.plan):

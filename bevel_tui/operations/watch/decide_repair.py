@@ -6,19 +6,21 @@ point to a different cluster. Comparing the object's UID detects both.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from dataclasses import field
+from collections.abc import Iterable, Iterator
+from dataclasses import field, replace
 
 from bevel_tui.clusters.kube.guarded_client import is_irreplaceable
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.kubernetes_objects.deleted_claims import CLAIM, DeletedClaim
 from bevel_tui.kubernetes_objects.permit import Permit
+from bevel_tui.network.changes.node_effects import find_refused_downgrade
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.volumes.volume_losses import describe_volume_losses
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.plan.observed.held_claims import read_claims_of_pods, read_claims_of_workloads
-from bevel_tui.plan.observed.observed_state import ObservedState, Question, apply_to_each
+from bevel_tui.plan.observed.observed_state import ObservedNamespace, ObservedState, Question, apply_to_each, find_named
+from bevel_tui.plan.observed.volume_marks import list_images, read_workload_mark
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.actions import Action
 from bevel_tui.records.effects import Effect, Fact
@@ -94,6 +96,7 @@ def _decide_rollback(action: Action, running: ObservedState) -> RepairProposal:
         (target, revisions[-1], deployed or target),
     )
     effects = [describe_helm_rollback(action.name, present, earlier)]
+    effects += _list_downgrades(action.name, namespace, earlier)
     is_opened = deployed is not None and deployed.is_closed and not target.is_closed
     if is_opened or _describe_access(complete) != _describe_access(earlier):
         effects.append(_describe_rollback_effect(action.name, "change who can reach the nodes"))
@@ -119,6 +122,16 @@ def _list_stopped_workloads(action: Action, objects: Iterable[Object]) -> tuple[
 
 def _describe_stops(running: ObservedState, claims: Iterable[DeletedClaim]) -> list[Effect]:
     return describe_volume_losses(running, claims, accepts_consent=False)
+
+
+def _list_downgrades(release: str, namespace: ObservedNamespace, earlier: Iterable[Object]) -> Iterator[Effect]:
+    for wanted in (obj for obj in map(Workload, earlier) if obj.kind == "StatefulSet"):
+        live = Workload(find_named(namespace.stateful_sets, wanted.name))
+        mark = read_workload_mark(wanted.name, list_images(live.pod_spec), namespace.claims, namespace.pods)
+        change = find_refused_downgrade(list_images(wanted.pod_spec), mark.opened, mark.possible)
+        if change is not None:
+            outcome = f"downgrade {change.program} from {change.old} to {change.new}, but {change.conversion}"
+            yield replace(_describe_rollback_effect(release, outcome), code="data-too-new")
 
 
 def _issue_permit(effects: list[Effect]) -> Permit:

@@ -183,10 +183,7 @@ async def _roll_back(access: ConnectedCluster, action: Action, proposal: RepairP
     """Roll a release back with Helm. If that fails, restore the previously deployed revision."""
     namespace = str(action.namespace)
     deployed = proposal.deployed_revision
-    try:
-        await reclaim_for_revision(access.client, namespace, proposal.objects, is_put_back=action.kind == "put-back")
-    except BevelError as error:
-        return ActionDone(ok=False, message=f"Nothing was changed. {error.message} {error.remedy}")
+    await reclaim_for_revision(access.client, namespace, proposal.objects, is_put_back=action.kind == "put-back")
     helm = GuardedDriver(await choose())
 
     async def apply(revision: int | None) -> driver.HelmOutcome:

@@ -20,6 +20,7 @@ from bevel_tui.diagnosis.relations.network_presence import find_deployed, list_o
 from bevel_tui.diagnosis.remedies.keep_evidence import store_evidence_first
 from bevel_tui.diagnosis.rules.dependencies import list_missing
 from bevel_tui.diagnosis.rules.manual_changes import find_consuming_pods
+from bevel_tui.diagnosis.rules.newer_images import advise_on_newer_image
 from bevel_tui.kubernetes_objects.argocd import get_argocd_application
 from bevel_tui.kubernetes_objects.changed_objects import DELETED, describe_edit, name_object
 from bevel_tui.kubernetes_objects.deleted_claims import select_endangered
@@ -158,6 +159,8 @@ class _SelectedObject:
                 name=release.name,
                 network=network,
             )
+        if advise_on_newer_image(self.cluster, release.namespace, release.name):
+            return
         # A deployed revision matches the preset, and only a deployment can validate a different one, so it is never
         # rolled back.
         revision = 0 if release.status == "deployed" else _find_last_complete(self.cluster, release)

@@ -14,6 +14,7 @@ from typing import NamedTuple
 
 from bevel_tui.kubernetes_objects.argocd import TRACKING
 from bevel_tui.kubernetes_objects.kinds import KUSTOMIZE_API
+from bevel_tui.plan.observed import volume_marks
 from bevel_tui.plan.observed.installed_values import FLUX_NAME
 from bevel_tui.plan.observed.stored_records import BACKED_UP, FAILED_CHECKS, OWED
 from bevel_tui.records.gateways.facts import AMBASSADOR_API, GATEWAY_API, GATEWAY_API_ROUTES
@@ -125,10 +126,12 @@ _EVENT = (
     "source",
     "reportingComponent",
 )
-_ANNOTATIONS = frozenset({TRACKING, OWED, FAILED_CHECKS, "storageclass.kubernetes.io/is-default-class"})
 _DAMAGE_MARKS = (PEER_STATE, PEER_STATE_EVIDENCE, LOST_DATA)
 #: of these annotations of a claim, only their presence is kept
 _CLAIM_HISTORY = (FINGERPRINT, RESTORED, RESTORED_FROM)
+_ANNOTATIONS = frozenset(
+    {TRACKING, OWED, volume_marks.ANNOTATION, FAILED_CHECKS, "storageclass.kubernetes.io/is-default-class"}
+)
 _POD = (
     "schedulerName",
     "schedulingGates",

@@ -15,7 +15,7 @@ from bevel_tui.plan.decide.start_rules.start_verdict import LedgerCopy, StartVer
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.remedy import Remedy
-from bevel_tui.records.steps import Correction, ReleaseStep, Step
+from bevel_tui.records.steps import Correction, ObjectRef, ReleaseStep, Step
 
 Action = Literal["none", "create", "update", "install", "upgrade", "adopt", "repair", "refuse"]
 
@@ -87,6 +87,20 @@ def list_unsettled(decisions: Mapping[str, Decision]) -> set[str]:
 def will_change(step: Step | None, decisions: Mapping[str, Decision]) -> bool:
     """Return whether `step` is not None and its decision changes something."""
     return step is not None and decisions.get(step.id, NOTHING).changes
+
+
+@dataclass(frozen=True, slots=True)
+class NewImages:
+    """The images that a running node's workload gets, each with its pull policy.
+
+    `pod` has the fields of the new pod's spec that can affect their pull.
+    """
+
+    step_id: str
+    cluster: str
+    workload: ObjectRef
+    images: Mapping[str, str]
+    pod: Mapping[str, object]
 
 
 @dataclass(frozen=True, slots=True)

@@ -25,7 +25,7 @@ from bevel_tui.network.ownership import seen_by
 from bevel_tui.plan.changes import PlannedChanges
 from bevel_tui.plan.decide.attendance import Attendance, find_attendance
 from bevel_tui.plan.decide.command import Command
-from bevel_tui.plan.decide.decision import Decision, ReturningNodes
+from bevel_tui.plan.decide.decision import Decision, NewImages, ReturningNodes
 from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.gate.absence_errors import explain_absence
 from bevel_tui.plan.decide.gate.gate_table import Refusal
@@ -272,6 +272,8 @@ class NodeWork:
     stopped: frozenset[str] = frozenset()
     #: the IDs of the releases whose retained volumes get new claims
     reclaiming: frozenset[str] = frozenset()
+    #: the images whose pull is tested before a node stops for them
+    new_images: tuple[NewImages, ...] = ()
     #: the nodes that have a change from an unfinished deployment, by step ID (see `rollout_marks`)
     marks: Mapping[str, str] = field(default_factory=dict)
 
@@ -289,6 +291,7 @@ class NodeWork:
             revoking={**self.revoking, **other.revoking},
             stopped=self.stopped | other.stopped,
             reclaiming=self.reclaiming | other.reclaiming,
+            new_images=self.new_images + other.new_images,
             marks={**self.marks, **other.marks},
         )
 

@@ -13,7 +13,7 @@ from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, col
 from bevel_tui.plan.observed.volume_marks import Images, VolumeMark, is_claim_of
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.records.objects import KubeObject, Object, Pod, Workload
-from bevel_tui.records.steps import ReleaseStep, Step
+from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,8 +43,16 @@ def _list_volumes_of(running: ObservedState, step: ReleaseStep) -> list[NodeVolu
             for claim in map(KubeObject, namespace.claims):
                 if is_claim_of(claim.name, workload.name):
                     pod = volume_marks.find_pod(claim, namespace.pods)
-                    volumes.append(NodeVolume(step, workload.name, claim.json, pod, volume_marks.read_mark(claim, pod)))
+                    template = Images() if pod else _read_template_images(running, step, workload)
+                    mark = volume_marks.read_mark(claim, pod, template)
+                    volumes.append(NodeVolume(step, workload.name, claim.json, pod, mark))
     return volumes
+
+
+def _read_template_images(running: ObservedState, step: ReleaseStep, workload: ObjectRef) -> Images:
+    with contextlib.suppress(Forbidden):
+        return volume_marks.list_images(Workload(running.find(step.cluster, workload)).pod_spec)
+    return Images()
 
 
 def plan_images(step: ReleaseStep) -> Mapping[str, Images]:

@@ -9,9 +9,10 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 from bevel_tui.deferred_dataclass import dataclass
+from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.objects import ContainerStatus, KubeObject, Object, Pod, PodSpec
 
 ANNOTATION = "bevel-tui.dev/opened-by"
@@ -37,11 +38,16 @@ def list_images(pod_spec: Object) -> Images:
     return frozenset((container.name, container.image) for container in PodSpec(pod_spec).containers)
 
 
-def read_mark(claim: Object, pod: Object | None) -> VolumeMark | None:
-    """Combine a claim's annotation with the status of its pod. Return None if neither has any information."""
-    stored = _parse(KubeObject(claim).annotations.get(ANNOTATION))
+def read_mark(claim: Object, pod: Object | None, template: Images = frozenset()) -> VolumeMark | None:
+    """Combine a claim's annotation with the status of its pod. Return None if there is no information.
+
+    `template` has the images of the claim's StatefulSet. Without a pod, nothing shows that they have not run, unless the
+    volume has been restored since.
+    """
+    annotations = KubeObject(claim).annotations
+    stored = _parse(annotations.get(ANNOTATION))
     if pod is None:
-        return stored
+        return (stored or VolumeMark()).expect(template) if template and RESTORED not in annotations else stored
     pod = Pod(pod)
     started_names = {status.name for status in pod.statuses if _has_started(status)}
     started = frozenset((name, image) for name, image in list_images(pod.pod_spec) if name in started_names)
@@ -51,6 +57,14 @@ def read_mark(claim: Object, pod: Object | None) -> VolumeMark | None:
     # started.
     ready_names = {status.name for status in pod.statuses if status.is_ready}
     return VolumeMark(started.union((name, image) for name, image in stored.opened if name not in ready_names))
+
+
+def read_workload_mark(name: str, template: Images, claims: Iterable[Object], pods: Sequence[Object]) -> VolumeMark:
+    """Return the combined mark of a StatefulSet's volumes. `claims` and `pods` are those of its namespace."""
+    own_claims = (claim for claim in claims if is_claim_of(KubeObject(claim).name, name))
+    marks = [mark for claim in own_claims if (mark := read_mark(claim, find_pod(claim, pods), template))]
+    opened = Images().union(*(mark.opened for mark in marks))
+    return VolumeMark(opened).expect(Images().union(*(mark.possible for mark in marks)))
 
 
 def format_mark(mark: VolumeMark) -> str:

@@ -1,4 +1,4 @@
-"""Which images are newer, and which missing objects damage a release."""
+"""Which missing objects damage a release."""
 
 from __future__ import annotations
 
@@ -9,26 +9,10 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.operations.deploy.install.changed_workloads import is_newer
 from bevel_tui.plan.decide.steps.step_actions import inspect_objects
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
 from tests.operations.deploy.cluster_rules import apply_rule
-
-
-@pytest.mark.parametrize(
-    ("image", "other", "newer"),
-    [
-        ("hyperledger/besu:24.1.0", "hyperledger/besu:23.10.2", True),
-        ("hyperledger/besu:23.10.10", "hyperledger/besu:23.10.2", True),
-        ("hyperledger/besu:9.9.9", "hyperledger/besu:23.10.2", False),
-        ("registry:5000/besu:v24.1-jdk", "registry:5000/besu:v23.4", True),
-        ("mirror/besu:24.1.0", "hyperledger/besu:23.10.2", False),
-        ("besu:latest", "besu:23.10.2", False),
-    ],
-)
-def test_newer_images_are_recognized_by_their_version(image: str, other: str, newer: bool) -> None:
-    assert is_newer(image, other) == newer
 
 
 @pytest.mark.parametrize(("in_chart", "damage"), [(True, "ConfigMap settings is missing"), (False, "")])

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Awaitable, Callable, Iterable, Sequence
 from typing import NamedTuple
 
@@ -16,19 +15,14 @@ from bevel_tui.kubernetes_objects.comparison import (
     list_editors,
     omit_deployed_fields,
 )
-from bevel_tui.kubernetes_objects.workload_pods import is_pod_of
 from bevel_tui.operations.deploy.install.helm_field_manager import migrate_field_manager
-from bevel_tui.plan.decide.steps.manual_changes import KINDS, find_object, is_compared, locate_object
-from bevel_tui.platforms.common.pod_policy import qualify_image
-from bevel_tui.records.commands import kubectl
-from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.objects import MutableObject, Object, Pod, Workload
+from bevel_tui.plan.decide.steps.manual_changes import find_object, is_compared, locate_object
+from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_all
 
 #: The maximum number of attempts to update an object that is being changed concurrently.
 _ATTEMPTS = 10
-_VERSION = re.compile(r"^(?P<repository>.+):v?(?P<version>\d+(?:\.\d+)+)[^/]*$")
 
 
 class _ObjectPair(NamedTuple):
@@ -45,10 +39,7 @@ async def reclaim_changed_objects(
 ) -> list[str]:
     """Take back ownership of manually changed fields, so that an upgrade does not conflict with their field managers.
 
-    `render` returns the objects that Helm will apply. Return one message for each changed object.
-
-    Raises ApiError, or BevelError(STEP_FAILED) if the upgrade would downgrade an image, because the newer version may
-    have converted the node's data.
+    `render` returns the objects that Helm will apply. Return one message for each changed object. Raises ApiError.
     """
     edited = [
         each for each in await _read_live_objects(client, namespace, installed) if _list_other_managers(each.live)
@@ -59,8 +50,6 @@ async def reclaim_changed_objects(
         rendered = find_object(pair.ref, manifest)
         if rendered is not None:
             planned.append(pair._replace(deployed=rendered))
-    for pair in planned:
-        await _refuse_downgrade(client, pair, is_manual=True)
     notices = []
     for ref, deployed, _ in planned:
         managers = await _release_fields(client, ref, deployed, with_additions=False)
@@ -74,12 +63,9 @@ async def reclaim_for_revision(
 ) -> None:
     """Take back ownership of changed fields before Helm applies a stored revision.
 
-    All objects are checked for image downgrades first. Set `is_put_back` for the repair that undoes manual changes, so
-    that manually added fields are removed as well.
+    Set `is_put_back` for the repair that undoes manual changes, so that manually added fields are removed as well.
     """
     pairs = await _read_live_objects(client, namespace, wanted)
-    for pair in pairs:
-        await _refuse_downgrade(client, pair, is_manual=False)
     await migrate_field_manager(client, namespace, wanted)
     for ref, deployed, _ in pairs:
         await _release_fields(client, ref, deployed, with_additions=is_put_back)
@@ -142,57 +128,3 @@ async def _drop_ownership(client: ClusterClient, live: MutableObject, deployed: 
         live["metadata"]["managedFields"] = [entry for entry in entries if entry.get("fieldsV1")] or [{}]
         await client.replace(live)
     return sorted(managers - {FIELD_MANAGER})
-
-
-async def _refuse_downgrade(client: ClusterClient, pair: _ObjectPair, *, is_manual: bool) -> None:
-    ref = pair.ref
-    live = Workload(pair.live)
-    if live.kind not in KINDS:
-        return
-    live_images = {container.name: container.image for container in live.pod_spec.all_containers}
-    for planned in Workload(pair.deployed).pod_spec.all_containers:
-        live_image = live_images.get(planned.name, "")
-        planned_image = planned.image
-        if not is_newer(live_image, planned_image) or not await _has_run(client, ref, live_image):
-            continue
-        reason = "The newer version may have converted the node's data to a format that the older version cannot read."
-        comparison = (
-            f"{ref.kind} {ref.namespace}/{ref.name} is running {live_image}, which is newer than {planned_image}"
-        )
-        if not is_manual:
-            raise BevelError(
-                Code.STEP_FAILED, f"{comparison} in that revision. {reason}", remedy="Keep the newer version."
-            )
-        version = _VERSION.sub(r"\g<version>", live_image)
-        set_image = kubectl(ref.namespace, f"set image {ref.kind.lower()}/{ref.name} {planned.name}={planned_image}")
-        raise BevelError(
-            Code.STEP_FAILED,
-            f"{comparison} in the plan. The image was set manually. {reason}",
-            remedy=f'Set platform.version: "{version}" in the preset, then run the same command again. If you know that the data is compatible with '
-            f"the older version, run: {set_image.for_context(client.context).spell()}",
-        )
-
-
-async def _has_run(client: ClusterClient, ref: ObjectRef, image: str) -> bool:
-    """Return whether any of the workload's pods has started a container with `image`.
-
-    The kubelet only reports an imageID once the container has started.
-    """
-    pods = map(Pod, await client.list("v1", "Pod", ref.namespace))
-    statuses = [status for pod in pods if is_pod_of(ref, pod) for status in pod.all_statuses]
-    return any(status.flag("imageID") and status.image.endswith(image) for status in statuses)
-
-
-def is_newer(image: str, other: str) -> bool:
-    """Return whether `image` is a newer version of the same repository as `other`, or False if that is unknown."""
-    first_match = _VERSION.match(image)
-    second_match = _VERSION.match(other)
-    if first_match is None or second_match is None:
-        return False
-    shorter, longer = sorted(
-        (f"/{qualify_image(match['repository'])}" for match in (first_match, second_match)), key=len
-    )
-    if not longer.endswith(shorter):  # a mirror only adds a prefix
-        return False
-    first, second = ([int(part) for part in match["version"].split(".")] for match in (first_match, second_match))
-    return first > second

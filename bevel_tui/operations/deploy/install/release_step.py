@@ -15,6 +15,7 @@ from bevel_tui.clusters.nodes.keep_volumes import keep_volumes, read_workload_po
 from bevel_tui.clusters.nodes.node_control import read_pods
 from bevel_tui.clusters.nodes.node_pods import NodePods, has_started
 from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
+from bevel_tui.operations.deploy.admission.image_pulls import require_images_of
 from bevel_tui.operations.deploy.dns.wait_cluster_dns import wait_for_names
 from bevel_tui.operations.deploy.install.apply_release import apply_release
 from bevel_tui.operations.deploy.install.begin_catch_up import begin_catch_up
@@ -26,6 +27,7 @@ from bevel_tui.operations.deploy.install.rollout import begin_restart, end_resta
 from bevel_tui.operations.deploy.install.terminating_objects import wait_for_deleted_objects
 from bevel_tui.operations.deploy.install.wait_for_ledger import select_first_joins, wait_for_ledger_sync
 from bevel_tui.operations.deploy.install.wait_until_ready import STOPPED_WAIT, ReleaseWait
+from bevel_tui.operations.deploy.recording.mark_volumes import mark_before_start
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, TaskHold
 from bevel_tui.operations.deploy.run.wait_for_nodes import follow_nodes, plan_job_wait
@@ -97,6 +99,7 @@ async def _apply_decision(ctx: RunContext, step: ReleaseStep, hold: TaskHold, bu
         waiting.parts.reached("begun")
     await waiting.follow()
     if decision.action != "none":
+        await ctx.cancel.unless_stopped(require_images_of(ctx, step.id))
         failure = await wait_for_changed_nodes(ctx, step, hold)
         failure = failure or await _install(ctx, step, decision, waiting, deadline)
         if failure:
@@ -167,6 +170,7 @@ async def _install(
     if unfinished is not None:
         return unfinished
     await begin_restart(ctx, step)
+    await mark_before_start(ctx, step)
     hook_timeout = _choose_hook_timeout(deadline(), extendable=ctx.control is not None)
     ctx.progress.changed.add(step.id)
     await wait_for_deleted_objects(ctx, step, waiting.objects.object_cache, repaired=decision.action == "repair")

@@ -93,6 +93,8 @@ async def wait_for_changed_nodes(ctx: RunContext, step: ReleaseStep, hold: TaskH
     if step.id not in ctx.proposal.nodes.restarting_ids or step.id in rollout.broken_ids:
         return None
     (own,) = await _read_states(ctx, [step.id])
+    if ctx.cancel.stopping.is_set():
+        return _STOPPED
     if own.state != "ready":  # nothing is left to break, and the change may be its fix
         return None
     if step.id not in rollout.idle_ids:  # nodes that are cut off from each other only recover together

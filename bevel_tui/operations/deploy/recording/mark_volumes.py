@@ -6,6 +6,7 @@ import contextlib
 from collections.abc import Iterable, Sequence
 
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.volumes.storage_formats import index_completed_releases
 from bevel_tui.plan.observed import stored_positions, volume_formats, volume_marks
@@ -18,6 +19,7 @@ from bevel_tui.plan.observed.node_volumes import (
     plan_images,
 )
 from bevel_tui.plan.observed.volume_marks import VolumeMark
+from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.steps import ReleaseStep, Step
@@ -25,19 +27,33 @@ from bevel_tui.tasks import gather_all
 
 
 async def mark_before_changes(run: Run, steps: Sequence[Step]) -> None:
-    """Record that the images in `steps` may use their nodes' volumes from now on. Raises BevelError."""
+    """Record the images that have used the volumes of `steps`, while the last plan is still known. Raises BevelError."""
     volumes = await run.evaluate(lambda now: list_volumes(now, steps))
     former_steps = {step.id: step for step in run.proposal.former_steps}
     completed_steps = index_completed_releases(run.proposal)
 
     async def store(volume: NodeVolume) -> None:
-        planned = plan_images(volume.step).get(volume.workload, frozenset())
         mark = volume.mark or infer_volume_mark(volume, former_steps.get(volume.step.id))
-        await _store_mark(
-            run, volume, mark.expect(planned | list_pod_images(volume)), completed_steps.get(volume.step.id)
-        )
+        await _store_mark(run, volume, mark.expect(list_pod_images(volume)), completed_steps.get(volume.step.id))
 
     await gather_all(map(store, volumes))
+
+
+async def mark_before_start(ctx: RunContext, step: ReleaseStep) -> None:
+    """Record that a release's images may use its volumes from now on. Raises BevelError.
+
+    A node that the run never reaches therefore keeps its way back.
+    """
+    if ctx.proposal.command.plan is not None or not list_rendered(step, "StatefulSet"):
+        return
+    for volume in await ctx.evaluate(lambda now: list_volumes(now.running, [step])):
+        planned = plan_images(step).get(volume.workload, frozenset())
+        text = volume_marks.format_mark((volume.mark or VolumeMark()).expect(planned | list_pod_images(volume)))
+        claim = KubeObject(volume.claim)
+        if claim.annotations.get(volume_marks.ANNOTATION) != text:
+            with contextlib.suppress(ApiError):  # the StatefulSet and its pod still show the images
+                patch = {"metadata": {"annotations": {volume_marks.ANNOTATION: text}}}
+                await ctx.access(step).client.patch(claim.ref, patch)
 
 
 async def mark_after_changes(run: Run, steps: Iterable[Step], *, is_stopping: bool = False) -> None:

@@ -11,6 +11,7 @@ from bevel_tui.network.ledger.services import list_services
 from bevel_tui.network.ledger.stop_rule import list_pauses, list_stoppable_nodes
 from bevel_tui.plan.decide.decision import Decision, pair_releases
 from bevel_tui.plan.decide.effects.applied_objects import list_applied_changes
+from bevel_tui.plan.decide.effects.new_images import list_new_images
 from bevel_tui.plan.decide.effects.object_change import (
     ObjectChange,
     list_restored_places,
@@ -31,13 +32,14 @@ from bevel_tui.plan.observed.node_roles import plan_stop_lanes
 from bevel_tui.plan.observed.node_volumes import NodeVolume, infer_volume_mark, list_volumes, plan_images
 from bevel_tui.plan.observed.observed_state import collect_each, pair_each
 from bevel_tui.plan.observed.rollout_marks import list_node_workloads
-from bevel_tui.plan.observed.volume_marks import Images
+from bevel_tui.plan.observed.volume_marks import Images, list_images
 from bevel_tui.plan.step_queries import find_gateway, list_rendered, select_releases
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, locate_in_cluster, make_effect
 from bevel_tui.records.events import Notice
 from bevel_tui.records.gateways.routes import Backend
+from bevel_tui.records.objects import Workload
 from bevel_tui.records.snapshot import ChangedObject
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
@@ -57,7 +59,11 @@ def describe_steps(proposal: DecidedProposal) -> Additions:
         effects=effects,
         gated_effects=effects,
         notices=notices,
-        nodes=NodeWork(changes=tuple(nodes), stopped=_list_stopped_places(proposal, changes, nodes)),
+        nodes=NodeWork(
+            changes=tuple(nodes),
+            stopped=_list_stopped_places(proposal, changes, nodes),
+            new_images=tuple(list_new_images(changes, nodes)),
+        ),
         restored=frozenset(list_restored_places(changes)),
         started=frozenset(change.place for change in changes if change.is_certain and starts_pods(change)),
     )
@@ -150,11 +156,11 @@ def list_changed_nodes(proposal: DecidedProposal, changes: Sequence[ObjectChange
     rebuilt_ids = {step.id.removeprefix(PREFIX) for step in proposal.removals.early}
     releases = (*list_changed_releases(proposal, proposal.decisions), *select_releases(proposal.removed))
     steps = [step for step in releases if _is_node(step, roles)]
-    volumes = list_volumes(proposal.running, (step for step in steps if step.id not in rebuilt_ids))
     affected_ids = {change.step_id for change in changes} - {step.id for step in steps}
     steps += [
         step for step in select_releases(proposal.plan.steps) if step.id in affected_ids and _is_node(step, roles)
     ]
+    volumes = list_volumes(proposal.running, (step for step in steps if step.id not in rebuilt_ids))
     former_steps = {step.id: step for step in proposal.former_steps}
     positions = {organization.name: index for index, organization in enumerate(proposal.network.organizations)}
     nodes = []
@@ -164,6 +170,7 @@ def list_changed_nodes(proposal: DecidedProposal, changes: Sequence[ObjectChange
         decision = proposal.decisions.get(step.id)
         workloads = _locate_workloads(step)
         refs = list_rendered(step, "StatefulSet")
+        own_changes = [change for change in changes if change.place in workloads]
         action: NodeAction
         if decision is None:
             action = "remove"
@@ -173,8 +180,8 @@ def list_changed_nodes(proposal: DecidedProposal, changes: Sequence[ObjectChange
             action = "resume" if own_volumes else "add"
         else:
             has_run = bool(own_volumes) or decision.records[-1].status == "deployed"
-            action = _classify_pod_action([change for change in changes if change.place in workloads], has_run=has_run)
-        images = _collect_images(step, own_volumes, former_steps.get(step_id), decision)
+            action = _classify_pod_action(own_changes, has_run=has_run)
+        images = _collect_images(step, own_volumes, former_steps.get(step_id), decision, own_changes)
         owner = str(step.organization)
         position = positions.get(owner, len(positions))
         nodes.append(NodeChange(step_id, owner, step.release, roles[step_id], action, *images, workloads, position))
@@ -242,20 +249,29 @@ def _is_node(step: ReleaseStep, roles: Container[str]) -> bool:
 
 
 def _collect_images(
-    step: ReleaseStep, volumes: Sequence[NodeVolume], former_step: Step | None, decision: Decision | None
+    step: ReleaseStep,
+    volumes: Sequence[NodeVolume],
+    former_step: Step | None,
+    decision: Decision | None,
+    changes: Sequence[ObjectChange],
 ) -> tuple[Images, Images, Images]:
     """Return three sets of images for a node's volumes.
 
     The first holds the planned images, the second those known to have used the volumes, and the third those that may
     have used them.
     """
-    images: Mapping[str, Images] = plan_images(step) if volumes and decision is not None else {}
+    images: Mapping[str, Images] = {}
+    if volumes and decision is not None and decision.changes:
+        images = plan_images(decision.uncorrected or step)
     marks = [volume.mark or infer_volume_mark(volume, former_step) for volume in volumes]
     planned = Images().union(*(images.get(volume.workload, ()) for volume in volumes))
     if decision is not None and decision.form is not None:
         # an adopted release keeps any image that the preset does not change
         kept = plan_images(former_step).values() if isinstance(former_step, ReleaseStep) else [planned]
         planned = planned.difference(*kept)
+        for change in changes:  # but it loses one that was set by hand
+            before, after = (list_images(Workload(obj).pod_spec) for obj in (change.before, change.after))
+            planned |= after - before
     opened = Images().union(*(mark.opened for mark in marks))
     return planned, opened, Images().union(*(mark.possible for mark in marks)) - opened
 

@@ -38,6 +38,11 @@ class ImageChange:
     is_only_checked: bool = False
 
     @property
+    def is_refused(self) -> bool:
+        """Whether the new image is an older version that cannot read the data."""
+        return self.is_downgrade and bool(self.conversion)
+
+    @property
     def is_converting(self) -> bool:
         """Whether the newer version changes the format of the data."""
         return bool(self.conversion) and not self.is_only_checked

@@ -1,7 +1,6 @@
 """The wait for a node's turn, on simulated clusters, for an operator who reaches only one of two clusters."""
 
 import asyncio
-import time
 
 import pytest
 
@@ -12,12 +11,8 @@ from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.plan.build import build
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.events import STEP_AWAITED
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from bevel_tui.views.deployment.run_problems import list_run_problems
-from bevel_tui.views.state import RunView
 from tests.deployed import with_deployed_copy
 from tests.network.documents import BESU, build_network, with_values
 from tests.operations.deploy.absence.outages import TRADE, deploy, edit
@@ -115,19 +110,3 @@ async def test_a_members_broken_validator_changes_before_the_founders(tmp_path, 
     assert events[-1].exit_code == 0
     finished = [e.step for e in events if e.type == "step-finished" and e.outcome == "ok"]
     assert finished.index("west/carrier-bes/validator-carrier-2") < finished.index("east/supplychain-bes/validator-1")
-
-
-@with_deployed_copy("besu-two-clusters")
-async def test_a_repeated_upgrade_does_not_wait_for_the_node_that_has_failed(deployed):
-    await activate_fault(deployed.sandbox.runtime.world, deployed.sandbox.clusters, "image-missing:*:26.11.99")
-    network = edit(deployed.network, ("platform.version", "26.11.99"))
-    assert (await deploy(deployed, network, check=False))[-1].exit_code == 1
-
-    began = time.monotonic()
-    view = RunView()
-    async for event in api.deploy(network, deployed.options):
-        view.apply(event)
-    assert time.monotonic() - began < node_stops.TIMEOUT_SECONDS / 3
-    assert view.finished.exit_code == 1
-    assert [step.label for step in view.list_steps("failed") if step.code == STEP_AWAITED] == ["validator-2"]
-    assert [problem.code for problem in list_run_problems(view)] == ["POD-IMG-NOTFOUND"]

@@ -1,0 +1,26 @@
+"""Every command, twice, after an upgrade has broken one node of a ledger that could spare another."""
+
+import pytest
+
+from tests.sequences import table
+from tests.sequences.sequence_runner import check_sequence, mark_sequence
+
+pytestmark = pytest.mark.sandbox
+
+_FAILED = ("found-with-quorum", "backup", "fail-upgrade")
+
+
+def make_case(platform, command):
+    # a second revert would bring the change back
+    commands = (command,) if command == "revert-preset" else (command, command)
+    steps = (*_FAILED, *commands, "count-broken-nodes")
+    marks = [mark_sequence(platform, 1, steps), pytest.mark.repeated]
+    return pytest.param(platform, steps, id=f"{platform}:{command}", marks=marks)
+
+
+@pytest.mark.parametrize(
+    ("platform", "steps"),
+    [make_case(platform, command) for platform in ("besu", "fabric") for command in table.COMMANDS],
+)
+def test_a_repeated_failure_breaks_no_further_node(states, platform, steps):
+    check_sequence(states, platform, 1, steps)
