@@ -111,6 +111,7 @@ async def write_backups(
     if not backups or not needed:
         raise BevelError(Code.INTERRUPTED, "Stopped. Nothing was saved.", remedy="")
     if options.volumes != "none":
+        failures += [needed.failure] if needed.failure else []
         may_stop = await _may_stop_nodes(needed, options, ask)
         saving = _add_volumes(network, backups, needed, options, record_failure, warn, may_stop=may_stop)
         backups = await _save_volumes(saving, cancel, failures) or backups
@@ -122,8 +123,9 @@ async def write_backups(
     missing = needed.list_missing(backups)
     failures += _report_missing_volumes(needed, missing, options, warn)
     lacking = {node.organization for copy in missing for node in copy.chosen}
+    lacking |= {loss.organization for loss in needed.losses}
     lacking |= {backup.organization for backup in backups if find_state_error([backup])}
-    sufficient = [backup for backup in backups if backup.organization not in lacking]
+    sufficient = [backup for backup in backups if backup.organization not in lacking and not needed.failure]
     recorded = await _record_backups(network, sufficient, options.kubeconfig, warn)
     others = [organization.name for organization in network.organizations if not organization.managed]
     if others:
@@ -254,7 +256,8 @@ def _report_missing_volumes(
     words += [f"--vault {quoted(options.vault)}"] if options.vault else []
     words += [f"--release {quoted(release)}" for release in options.releases]
     command = next_command(f"backup {' '.join(words)} --folder {quoted(options.folder)} --volumes needed --yes")
-    error = loss_gate.make_error(loss_gate.evaluate(describe_missing_volumes(missing, advise(command))))
+    gaps = needed.losses or describe_missing_volumes(missing, advise(command))
+    error = loss_gate.make_error(loss_gate.evaluate(gaps))
     return [error] if error else []
 
 

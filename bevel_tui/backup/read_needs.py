@@ -14,13 +14,24 @@ from bevel_tui.clusters.operation import NetworkOperation
 from bevel_tui.network.model import Network
 from bevel_tui.operations.connections import open_reachable_clusters
 from bevel_tui.plan.decide.volumes.irreplaceable_data import list_irreplaceable_data
+from bevel_tui.records.errors import BevelError
 
 
 async def read_needed_volumes(network: Network, backups: Sequence[Backup], kubeconfig: str | None) -> NeededVolumes:
-    """Return the volumes that these backups need. Those of a retired cluster need none. May raise BevelError."""
+    """Return the volumes that these backups need. Those of a retired cluster need none.
+
+    An error is part of the result, so that the keys are still written.
+    """
     organizations = [backup.organization for backup in backups if read_saved_records(backup).successor is None]
     if not organizations:
         return NeededVolumes(network, (), {})
+    try:
+        return await _ask_nodes(network, organizations, kubeconfig)
+    except BevelError as error:
+        return NeededVolumes(network, (), {}, error)
+
+
+async def _ask_nodes(network: Network, organizations: Sequence[str], kubeconfig: str | None) -> NeededVolumes:
     async with open_reachable_clusters(network, kubeconfig) as (clusters, _):
         proposal = await NetworkOperation(network, clusters, "back-up").propose()
         irreplaceable = list_irreplaceable_data(proposal.network, proposal.plan.steps)

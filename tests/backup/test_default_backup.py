@@ -12,6 +12,7 @@ from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.steps import ObjectRef
 from bevel_tui.views.dashboard.recorded_backups import list_backed_up
 from tests.deployed import with_deployed_copy
 from tests.faults.besu_scenarios import delete_namespaces
@@ -147,6 +148,24 @@ async def test_corda_comes_back_with_its_databases_and_not_without(deployed, tmp
     events = await testbed.recover(allow_destructive=("lost-data/manufacturer",))
     assert "starts-empty" in {getattr(event, "code", "") for event in events}
     await testbed.recover()
+
+
+@pytest.mark.repeated
+@with_deployed_copy("corda-two-clusters")
+async def test_a_database_that_kubernetes_has_replaced_is_neither_accepted_nor_called_saved(deployed, tmp_path: Path):
+    testbed = BackupTestbed(deployed, tmp_path)
+    pod = "corda-node-notary-supplychain-1-db-0"
+    async with await testbed.client("east") as client:
+        await client.delete(ObjectRef("v1", "PersistentVolumeClaim", f"data-h2-{pod}", "supplychain-ns"))
+        await client.delete(ObjectRef("v1", "Pod", pod, "supplychain-ns"))
+    await testbed.world.clock.sleep(120)
+
+    *_, end = await testbed.deploy()
+    assert "--allow-destructive lost-data/supplychain" in end.remedy
+    error, _ = await testbed.run_backup(volumes="needed")
+    assert error.exit_code == 1
+    assert error.details == ("supplychain/notary-supplychain-1 would run without states and transactions",)
+    assert await testbed.read_backed_up() == {"manufacturer"}
 
 
 @pytest.mark.repeated

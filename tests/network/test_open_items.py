@@ -11,9 +11,9 @@ from bevel_tui.records.network import Exposure
 @pytest.mark.parametrize(
     ("backed_up", "text"),
     [
-        ((), "No backup of the keys is recorded."),
-        (("supplychain", "former"), "No backup of the keys of carrier is recorded."),
-        (("supplychain", "carrier"), "A backup of your keys is recorded."),
+        ((), "No complete backup is recorded."),
+        (("supplychain", "former"), "No complete backup of carrier is recorded."),
+        (("supplychain", "carrier"), "A complete backup is recorded."),
     ],
 )
 def test_every_organization_needs_a_backup(backed_up, text):

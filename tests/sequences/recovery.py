@@ -18,8 +18,8 @@ _ADVICE = re.compile(r"^\s*(?:remedy[^:]*:|run:|\$|Fix (?:[\d,]+ )?|Run |Inspect
 _COMMAND = re.compile(r"\b(?:bevel-tui|kubectl|helm) .*")
 #: what ends a command inside a sentence
 _END = re.compile(r"(?:\)|[.,;:](?= |$)|,? (?:then|and|if|or|which|deletes|shows|brings)\b| \().*$")
-#: options that a refusal asks for in addition to those of the one before: for a lost cluster, and for a foreign release
-_ONE_MORE = re.compile(r"--forget-cluster |--allow-destructive [\w-]+/[\w-]+/[\w-]+$")
+#: options that a refusal asks for in addition to those of the one before: for a lost cluster or data, and for a foreign release
+_ONE_MORE = re.compile(r"--forget-cluster |--allow-destructive lost-data/|--allow-destructive [\w-]+/[\w-]+/[\w-]+$")
 #: the commands with which a refusal has a node stopped and saved, so that its blocks can be read and copied
 _SAVES_NODE = re.compile(r"kubectl .* scale --replicas=0 .*|bevel-tui backup .* --to PUBLIC-KEY$", re.MULTILINE)
 _RESERVES_VOLUMES = re.compile(r"kubectl [^&\n]* patch pv [^&\n]*Retain[^&\n]*'")

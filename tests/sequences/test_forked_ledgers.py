@@ -209,7 +209,7 @@ async def test_peer_with_the_wrong_state_is_marked_in_backups_and_rebuilt(operat
 
     await paste(operator, list_commands(finding["remedy"]), has_wrong_state=True)
     assert "Not tested" not in unwrap(await assert_succeeds(operator.run(f"bevel-tui status {PRESET}")))
-    assert "In this backup" not in unwrap(await back_up(operator, "repaired", "--release peer0"))
+    assert "In this backup" not in unwrap(await back_up(operator, "repaired", "--release peer0 --volumes needed"))
     for folder, key in (("running", "key.txt"), ("saved", next(Path().glob("beta-peer0-*.key")))):
         (file,) = Path(folder).glob("trade.beta.*Z.age")
         restored = await operator.run(f"bevel-tui restore {file} --key {key} --context east --yes")

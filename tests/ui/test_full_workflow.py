@@ -94,7 +94,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(tmp_path: Path, mo
         await ann.steps("ctrl+n", "d")
         await ann.waits_for_run(1)
         await ann.expect_screen("deployed", "is deployed and accepts transactions", "hostnames can be reached")
-        await ann.wait_for_text("No backup of the keys is recorded. B Back up")
+        await ann.wait_for_text("No complete backup is recorded. B Back up")
         await ann.press_keys("B")
         await ann.wait_for_text("public key")
         await ann.press_keys("escape")

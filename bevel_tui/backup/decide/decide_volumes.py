@@ -119,7 +119,7 @@ def decide_volumes(
     own = proposal.own_organizations
     nodes = collect_each(partial(find_nodes, proposal), own)
     available = {node.release for node in nodes}
-    unknown = sorted(set(releases) - available - {node.id for node in nodes})
+    unknown = sorted(set(releases) - available - {step.id for step in proposal.plan.steps})
     if unknown:
         message = f"None of your organizations has volumes in release {', '.join(unknown)}."
         raise BevelError(Code.USAGE, message, remedy=f"Specify one of: {', '.join(sorted(available))}")

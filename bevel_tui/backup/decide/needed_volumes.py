@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 from typing import NamedTuple
 
@@ -14,10 +15,13 @@ from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.network.ledger.stop_rule import State, list_pauses
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.volumes.empty_starts import list_empty_starts
 from bevel_tui.plan.decide.volumes.irreplaceable_data import OnlyCopy, list_only_copies
 from bevel_tui.plan.observed.observed_state import Forbidden, collect_each
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.records.effects import Effect
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.text.enumerations import join_names
 
@@ -43,6 +47,10 @@ class NeededVolumes:
     network: Network
     copies: tuple[NeededCopy, ...]
     nodes: Mapping[str, VolumeNode]
+    #: why it is unknown what is needed
+    failure: BevelError | None = None
+    #: the data that the volumes have already lost, as effects for the gate
+    losses: tuple[Effect, ...] = ()
 
     def list_chosen(self) -> list[LedgerNode]:
         """Return the nodes to save."""
@@ -83,7 +91,7 @@ def choose_needed_volumes(
         working = [node for node in own if sound_states.get(node) == "working"]
         if own:
             copies.append(_choose_nodes(proposal.network, copy, own, working, copies))
-    return NeededVolumes(proposal.network, tuple(copies), nodes)
+    return NeededVolumes(proposal.network, tuple(copies), nodes, losses=_list_losses(proposal, organizations))
 
 
 def _choose_nodes(
@@ -98,6 +106,13 @@ def _choose_nodes(
     chosen = {node for needed in earlier for node in needed.chosen}
     best = min(working, key=lambda node: (node not in chosen, len(list_pauses(network, [node.id]))))
     return NeededCopy(copy.data.title, (best,), tuple(working))
+
+
+def _list_losses(proposal: Proposal, organizations: Collection[str]) -> tuple[Effect, ...]:
+    with suppress(Forbidden):
+        losses = [loss for loss in list_empty_starts(proposal) if loss.organization in organizations]
+        return tuple(replace(loss, action="back-up", code="data-lost") for loss in losses)
+    return ()
 
 
 def _find_visible_nodes(proposal: Proposal, organization: Organization) -> list[VolumeNode]:

@@ -31,11 +31,11 @@ def evaluate_backup(network: Network, backed_up: Collection[str]) -> OpenItem:
     own = [organization.name for organization in network.organizations if organization.managed]
     missing = [name for name in own if name not in backed_up]
     if not missing:
-        return OpenItem(topic="backup", state="ok", text="A backup of your keys is recorded.")
-    text = "No backup of the keys is recorded."
+        return OpenItem(topic="backup", state="ok", text="A complete backup is recorded.")
+    text = "No complete backup is recorded."
     summary = "no backup recorded"
     if missing != own:
-        text = f"No backup of the keys of {join_names(missing, most=3)} is recorded."
+        text = f"No complete backup of {join_names(missing, most=3)} is recorded."
         summary = f"no backup recorded for {join_names(missing, most=2)}"
     return OpenItem(topic="backup", state="warning", text=text, summary=summary, action="back-up")
 

@@ -83,7 +83,7 @@ async def test_the_readmes_network_fits_50_lines_and_ends_in_18(tmp_path: Path, 
         "  east     maker    ●●●    peer0.maker-net.east.example.test:443",
     ]
     assert lines[-5:] == [
-        "! No backup of the keys is recorded.",
+        "! No complete backup is recorded.",
         "  bevel-tui backup trade --new-key backup-key.txt",
         "! Anyone can connect to the gateways.  Set `exposure` in my-network.yaml",
         "",

@@ -144,6 +144,7 @@ def _describe_loss(proposal: PlannedProposal, data: IrreplaceableData) -> Effect
         consents=frozenset({consent, node.organization, GENESIS}),
         name=consent,
         words={
+            "nodes": join_names(data.holders, most=3),
             "context": quoted(cluster.context),
             "kubeconfig": f" --kubeconfig {quoted(cluster.kubeconfig)}" if cluster.kubeconfig else "",
         },
