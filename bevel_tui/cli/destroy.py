@@ -127,7 +127,7 @@ async def _show_losses(network: Network, run_options: api.RunOptions) -> api.Run
         raise BevelError(
             Code.DESTRUCTIVE, message, details=tuple(change.cause for change in needed), remedy=needed[0].remedy
         )
-    for line in preview.notes:
+    for line in filter(None, (preview.ledger, *preview.notes)):
         TextStream(sys.stderr).line(line, hang=2)
     for effect in sorted(preview.effects, key=lambda effect: (not effect.is_loss, effect.kind == "note")):
         if effect.is_loss or effect.code != "data-deleted":  # the list above covers what a deployment can recreate

@@ -252,6 +252,8 @@ class Preview:
     unready_nodes: tuple[str, ...] = field(default=(), kw_only=True)
     #: The IDs of the steps that each absent organization would still have to perform after the deployment.
     pending: Mapping[str, tuple[str, ...]] = field(default_factory=dict, hash=False, kw_only=True)
+    #: A sentence with the ID and the age of the ledger that a purge would delete.
+    ledger: str = field(default="", kw_only=True)
     #: The preset's edited fields, such as ``platform.chaincodes.assets.version``. None if the run does more than apply them.
     edited_fields: frozenset[str] | None = field(default=None, compare=False, repr=False, kw_only=True)
     #: The value to pass as `RunOptions.shown` once the user has confirmed this preview.
@@ -374,9 +376,8 @@ async def preview_removal(network: Network, options: RunOptions) -> Preview:
             if each.row.outcome == "refuse"
         ]
         notes = tuple(notice.text for notice in list_removals(proposal))
-        if options.purge_data and (ledger := describe_ledger(proposal.running)):
-            notes = (ledger, *notes)
-        return Preview(compared.effects, (*refused, *removals), notes, shown=describe_shown(compared))
+        ledger = describe_ledger(proposal.running) if options.purge_data else ""
+        return Preview(compared.effects, (*refused, *removals), notes, ledger=ledger, shown=describe_shown(compared))
 
 
 async def _list_changes(proposal: Proposal, tools: StepTools) -> list[Change]:

@@ -18,6 +18,7 @@ from bevel_tui import api
 from bevel_tui.api.inventory import read_deployed
 from bevel_tui.api.previews import preview_removal
 from bevel_tui.backup import backup_folder
+from bevel_tui.clusters.local_networks import is_local
 from bevel_tui.network.wizard import tables
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
@@ -353,15 +354,18 @@ class NetworkActions:
 
     def _confirm_removal(self, *, purges: bool = False) -> None:
         options = self._setup.make_options(purge_data=purges)
-        if all(organization.managed for organization in self._network.organizations):
+        is_whole = all(organization.managed for organization in self._network.organizations)
+        if is_whole and (not purges or is_local(self._network)):  # local clusters may be stopped
             self._confirm_by_name(options)
         else:
             self._start(partial(self._preview_removal, options))
 
     async def _preview_removal(self, options: RunOptions) -> None:
-        """Ask for confirmation, showing how the removal affects the organizations that other operators run."""
+        """Ask for confirmation, showing which ledger a purge deletes, and the effects on other operators."""
         preview = await preview_removal(self._network, options)
         losses = [clean(format_effect(effect)) for effect in preview.effects]
+        if preview.ledger:
+            losses.insert(0, clean(preview.ledger))
         self._confirm_by_name(
             replace(options, shown=preview.shown, allow_destructive=list_needed_names(preview)), losses
         )
