@@ -11,7 +11,7 @@ from datetime import UTC, datetime, timedelta
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
-from cryptography.x509.oid import NameOID
+from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from bevel_tui.platforms.common.certificates.enrolment_records import is_issued_by
 
@@ -143,7 +143,7 @@ def create_corda_certificate(hosts: Sequence[str], days: int, age: float = 0.0) 
     certificate = (
         x509.CertificateBuilder(name, name, key.public_key(), x509.random_serial_number(), *dates)
         .add_extension(x509.KeyUsage(True, *[False] * 8), critical=False)
-        .add_extension(x509.ExtendedKeyUsage([x509.ExtendedKeyUsageOID.SERVER_AUTH]), critical=False)
+        .add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH]), critical=False)
         .add_extension(x509.SubjectAlternativeName(map(x509.DNSName, dict.fromkeys(hosts))), critical=False)
         .sign(key, hashes.SHA256())
     )

@@ -21,7 +21,7 @@ async def test_other_edits_and_repairs_need_confirmation(deployed, tmp_path):
     source = api.ContractSource(path=tmp_path / "code", name="asset", registry="registry.example.test/team")
 
     async def confirm(network):
-        wanted = api.add_contract(network, source)
+        wanted = api.add_contract(network.with_earlier_settings(None), source)
         entry = contracts.name_preset_entry(wanted, source)
         return await confirm_effects("Deploy?", wanted, deployed.options, requested_entry=entry)
 

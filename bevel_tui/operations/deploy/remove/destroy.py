@@ -339,7 +339,7 @@ class Removal:
             return Result("unchanged")
         steps = self.run.proposal.all_steps
         is_own = is_ours(existing_namespace, self.run.plan.network_name)
-        if not is_own or await self.run.evaluate(lambda now: list_supplied_secrets(now, step, steps)):
+        if not is_own or await self.run.evaluate(lambda now: bool(list_supplied_secrets(now, step, steps))):
             return await self._delete_contract_objects(step, access)
         await access.client.delete(ref, uid=existing_namespace["metadata"].get("uid"))
         # No need to wait for these claims: they go before the namespace does, and permission to read them may go with

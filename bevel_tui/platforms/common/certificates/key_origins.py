@@ -78,6 +78,7 @@ def _is_from_corda_chart(certificate: Certificate) -> bool:
     [corda-certs-gen/templates/job.yaml]
     """
     from cryptography import x509
+    from cryptography.x509.oid import ExtendedKeyUsageOID
 
     try:
         extensions = {type(extension.value): extension.value for extension in certificate.extensions}
@@ -88,5 +89,5 @@ def _is_from_corda_chart(certificate: Certificate) -> bool:
         is_self_signed(certificate)
         and x509.BasicConstraints not in extensions
         and extensions.get(x509.KeyUsage) == only_signing
-        and list(extensions.get(x509.ExtendedKeyUsage, ())) == [x509.ExtendedKeyUsageOID.SERVER_AUTH]
+        and list(extensions.get(x509.ExtendedKeyUsage, ())) == [ExtendedKeyUsageOID.SERVER_AUTH]
     )
