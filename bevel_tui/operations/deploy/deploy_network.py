@@ -51,7 +51,7 @@ async def _deploy(run: Run) -> bool:
         return False
     await run.cancel.unless_stopped(build_images(run, proposal.running))
     if proposal.nodes.new_images:
-        from bevel_tui.operations.deploy.admission.image_pulls import require_images
+        from bevel_tui.operations.deploy.install.image_pulls import require_images
 
         await run.cancel.unless_stopped(require_images(create_run_context(run, proposal)))
     if run.cancel.stopping.is_set():

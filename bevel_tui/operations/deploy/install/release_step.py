@@ -15,11 +15,11 @@ from bevel_tui.clusters.nodes.keep_volumes import keep_volumes, read_workload_po
 from bevel_tui.clusters.nodes.node_control import read_pods
 from bevel_tui.clusters.nodes.node_pods import NodePods, has_started
 from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
-from bevel_tui.operations.deploy.admission.image_pulls import require_images_of
 from bevel_tui.operations.deploy.dns.wait_cluster_dns import wait_for_names
 from bevel_tui.operations.deploy.install.apply_release import apply_release
 from bevel_tui.operations.deploy.install.begin_catch_up import begin_catch_up
 from bevel_tui.operations.deploy.install.check_branches import check_branches
+from bevel_tui.operations.deploy.install.image_pulls import require_images_of
 from bevel_tui.operations.deploy.install.release_milestones import ReleaseMilestones
 from bevel_tui.operations.deploy.install.reset_round_timers import resume_ledger
 from bevel_tui.operations.deploy.install.rolling_restart import wait_for_turn

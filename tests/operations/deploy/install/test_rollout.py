@@ -6,9 +6,13 @@ import re
 import pytest
 
 from bevel_tui import api
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import CHANGE_HELD, STEP_AWAITED
 from bevel_tui.records.labels import WORKED_WITH
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.renewal import node_replacements
+from bevel_tui.renewal.decide.due_certificates import RenewalScope
+from bevel_tui.renewal.renew import renew
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.views.deployment.next_steps import after
 from bevel_tui.views.deployment.run_problems import list_run_problems
@@ -156,3 +160,21 @@ async def test_a_version_that_never_started_needs_no_consent_after_a_stop(deploy
         assert (await deploy(deployed, mistyped, check=False))[-1].exit_code == 1
         assert [event async for event in api.destroy(mistyped, deployed.options)][-1].exit_code == 0
     await deploy_successfully(deployed, deployed.network, check=False)
+
+
+@pytest.mark.repeated
+@with_deployed_copy("fabric-two-clusters")
+async def test_a_repeated_renewal_breaks_no_further_node(deployed, monkeypatch):
+    monkeypatch.setattr(node_replacements, "_READY_TIMEOUT", 30.0)
+    monkeypatch.setattr(node_replacements, "_READY_TIMEOUT_IF_DOWN", 30.0)
+    await inject(deployed, "crash:fabric-orderernode-*")
+    scope = RenewalScope(2000 * 86400)
+    errors = []
+    for _ in range(2):
+        with pytest.raises(BevelError) as error:
+            async for _ in renew(deployed.network, scope, kubeconfig=deployed.options.kubeconfig):
+                pass
+        errors.append(error.value.message)
+    (broken,) = list_down(deployed)
+    name = f"supplychain/{broken.removeprefix('fabric-orderernode-')}"
+    assert errors[1] == f"{name} has not worked since a renewal restarted it, so no other node is restarted."

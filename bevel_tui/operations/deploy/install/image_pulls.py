@@ -4,7 +4,7 @@ Only a kubelet knows which credentials, mirrors and cached images it has. So a J
 pull secrets and placement. It mounts no volume, and does not start the images' programs. It prefers the Kubernetes node
 of the running pod, where the pulled image shortens the restart.
 
-Only a failed pull stops the run. If the pod cannot run, the run says so and continues: `install.rollout` still keeps a
+Only a failed pull stops the run. If the pod cannot run, the run says so and continues: `rollout` still keeps a
 missing image from reaching a second node.
 """
 
