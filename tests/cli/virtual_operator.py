@@ -13,7 +13,8 @@ from typing import Any
 import yaml
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
-from bevel_tui.plan.observed import fingerprints, volume_marks
+from bevel_tui.kubernetes_objects import volume_marks
+from bevel_tui.plan.observed import fingerprints
 from bevel_tui.records.steps import ObjectRef
 from tests.cli.preset_operator import KINDS, find_gateway_address
 from tests.sequences.shell import Result, Shell

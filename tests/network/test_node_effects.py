@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from bevel_tui.kubernetes_objects.volume_marks import ANNOTATION, VolumeMark, format_mark, read_mark
 from bevel_tui.network.changes.node_effects import NodeChange, list_node_effects
-from bevel_tui.plan.observed.volume_marks import ANNOTATION, VolumeMark, format_mark, read_mark
 
 BESU, BEVEL = "docker.io/hyperledger/besu", "ghcr.io/hyperledger/bevel"
 

@@ -15,6 +15,7 @@ from bevel_tui.backup.backup_file import SavedVolume
 from bevel_tui.backup.decide.restarting_tools import describe_how_to_pause, find_restarting_tool
 from bevel_tui.backup.decide.volume_nodes import WORKLOAD_KINDS, OrganizationLocation, VolumeNode, list_volume_nodes
 from bevel_tui.deferred_dataclass import dataclass
+from bevel_tui.kubernetes_objects import volume_marks
 from bevel_tui.kubernetes_objects.deleted_claims import DeletedClaim
 from bevel_tui.kubernetes_objects.workload_pods import refuse_orphans
 from bevel_tui.network.model import Network, Organization
@@ -23,7 +24,7 @@ from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.volumes.pull_secrets import list_missing_pull_secrets
 from bevel_tui.plan.decide.volumes.volume_losses import advise_on_claims, describe_volume_losses
-from bevel_tui.plan.observed import data_origins, volume_marks
+from bevel_tui.plan.observed import data_origins
 from bevel_tui.plan.observed.data_origins import DataOrigin
 from bevel_tui.plan.observed.held_claims import read_claims_of_workloads
 from bevel_tui.plan.observed.observed_state import (

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import re
 
+from bevel_tui.kubernetes_objects.volume_marks import read_workload_mark
 from bevel_tui.network.changes.node_effects import find_refused_downgrade
-from bevel_tui.plan.observed.volume_marks import read_workload_mark
 from bevel_tui.platforms.common.versions.data_versions import ImageChange
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot

@@ -13,6 +13,7 @@ from bevel_tui.clusters.kube.guarded_client import is_irreplaceable
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.kubernetes_objects.deleted_claims import CLAIM, DeletedClaim
 from bevel_tui.kubernetes_objects.permit import Permit
+from bevel_tui.kubernetes_objects.volume_marks import list_images, read_workload_mark
 from bevel_tui.network.changes.node_effects import find_refused_downgrade
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.gate import loss_gate
@@ -20,7 +21,6 @@ from bevel_tui.plan.decide.volumes.volume_losses import describe_volume_losses
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.plan.observed.held_claims import read_claims_of_pods, read_claims_of_workloads
 from bevel_tui.plan.observed.observed_state import ObservedNamespace, ObservedState, Question, apply_to_each, find_named
-from bevel_tui.plan.observed.volume_marks import list_images, read_workload_mark
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.actions import Action
 from bevel_tui.records.effects import Effect, Fact

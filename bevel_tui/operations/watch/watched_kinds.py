@@ -12,9 +12,9 @@ from collections.abc import Callable
 from sys import intern
 from typing import NamedTuple
 
+from bevel_tui.kubernetes_objects import volume_marks
 from bevel_tui.kubernetes_objects.argocd import TRACKING
 from bevel_tui.kubernetes_objects.kinds import KUSTOMIZE_API
-from bevel_tui.plan.observed import volume_marks
 from bevel_tui.plan.observed.installed_values import FLUX_NAME
 from bevel_tui.plan.observed.stored_records import BACKED_UP, FAILED_CHECKS, OWED
 from bevel_tui.records.gateways.facts import AMBASSADOR_API, GATEWAY_API, GATEWAY_API_ROUTES

@@ -12,7 +12,7 @@ from collections.abc import Iterable
 from dataclasses import asdict
 
 from bevel_tui.deferred_dataclass import dataclass
-from bevel_tui.plan.observed.volume_marks import is_claim_of
+from bevel_tui.kubernetes_objects.volume_marks import is_claim_of
 from bevel_tui.records.labels import RESTORED, RESTORED_FROM, UNFINISHED
 from bevel_tui.records.objects import KubeObject, PodSpec, Workload
 

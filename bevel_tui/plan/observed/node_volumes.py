@@ -7,10 +7,10 @@ from collections.abc import Iterable, Mapping
 from functools import partial
 
 from bevel_tui.deferred_dataclass import dataclass
+from bevel_tui.kubernetes_objects import volume_marks
+from bevel_tui.kubernetes_objects.volume_marks import Images, VolumeMark, is_claim_of
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.plan.observed import volume_marks
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, collect_each
-from bevel_tui.plan.observed.volume_marks import Images, VolumeMark, is_claim_of
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.records.objects import KubeObject, Object, Pod, Workload
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step

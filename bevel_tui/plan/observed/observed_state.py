@@ -18,11 +18,11 @@ from functools import cached_property
 from typing import Any, ClassVar, Generic, TypeVar, cast
 
 from bevel_tui.deferred_dataclass import dataclass
+from bevel_tui.kubernetes_objects.volume_marks import is_claim_of
 from bevel_tui.kubernetes_objects.workload_pods import is_pod_of, list_deleted_sets
 from bevel_tui.plan.observed import cluster_identities, stored_records
 from bevel_tui.plan.observed.placement import NetworkPlacement, NetworkSite, Standing, resolve_placement
 from bevel_tui.plan.observed.stored_records import StoredHistory
-from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.network import Network, Organization

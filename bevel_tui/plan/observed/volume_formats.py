@@ -5,8 +5,8 @@ Later presets don't reveal it, so an annotation on the claim preserves it, as `v
 
 from __future__ import annotations
 
+from bevel_tui.kubernetes_objects import volume_marks
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.plan.observed import volume_marks
 from bevel_tui.plan.observed.node_volumes import NodeVolume
 from bevel_tui.platforms.common.volumes import StorageFormat
 from bevel_tui.platforms.registry import platform

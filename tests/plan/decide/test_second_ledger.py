@@ -4,11 +4,12 @@ from dataclasses import replace
 
 import pytest
 
+from bevel_tui.kubernetes_objects import volume_marks
 from bevel_tui.operations.deploy.recording import founding_record
 from bevel_tui.plan.decide.network_state import describe_as_checks
 from bevel_tui.plan.decide.recovery.ledger_copies import CATCHING_UP, check_voter_starts
 from bevel_tui.plan.decide.recovery.second_ledger import needs_deployment
-from bevel_tui.plan.observed import fingerprints, stored_positions, volume_marks
+from bevel_tui.plan.observed import fingerprints, stored_positions
 from bevel_tui.plan.observed.stored_records import founding_ref
 from bevel_tui.platforms.common.chain_files import ChainPosition
 from bevel_tui.records.invocation import Invocation, set_invocation

@@ -6,10 +6,12 @@ import contextlib
 from collections.abc import Iterable, Sequence
 
 from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.kubernetes_objects import volume_marks
+from bevel_tui.kubernetes_objects.volume_marks import VolumeMark
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.volumes.storage_formats import index_completed_releases
-from bevel_tui.plan.observed import stored_positions, volume_formats, volume_marks
+from bevel_tui.plan.observed import stored_positions, volume_formats
 from bevel_tui.plan.observed.data_origins import IDLE_SINCE
 from bevel_tui.plan.observed.node_volumes import (
     NodeVolume,
@@ -18,7 +20,6 @@ from bevel_tui.plan.observed.node_volumes import (
     list_volumes,
     plan_images,
 )
-from bevel_tui.plan.observed.volume_marks import VolumeMark
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.objects import KubeObject, Pod

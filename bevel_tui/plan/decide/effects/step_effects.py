@@ -6,6 +6,7 @@ from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.kubernetes_objects.changed_objects import DELETED, describe_fields, name_object
+from bevel_tui.kubernetes_objects.volume_marks import Images, list_images
 from bevel_tui.network.changes.node_effects import NodeAction, NodeChange, list_node_effects
 from bevel_tui.network.ledger.services import list_services
 from bevel_tui.network.ledger.stop_rule import list_pauses, list_stoppable_nodes
@@ -32,7 +33,6 @@ from bevel_tui.plan.observed.node_roles import plan_stop_lanes
 from bevel_tui.plan.observed.node_volumes import NodeVolume, infer_volume_mark, list_volumes, plan_images
 from bevel_tui.plan.observed.observed_state import collect_each, pair_each
 from bevel_tui.plan.observed.rollout_marks import list_node_workloads
-from bevel_tui.plan.observed.volume_marks import Images, list_images
 from bevel_tui.plan.step_queries import find_gateway, list_rendered, select_releases
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform

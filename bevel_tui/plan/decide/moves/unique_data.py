@@ -9,10 +9,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 
+from bevel_tui.kubernetes_objects.volume_marks import is_claim_of
 from bevel_tui.network.ledger.services import list_services
 from bevel_tui.network.model import Network
 from bevel_tui.plan.observed.node_roles import is_raft_voter
-from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.platforms.registry import platform

@@ -12,7 +12,9 @@ from dataclasses import replace
 from functools import partial
 
 from bevel_tui.deferred_dataclass import dataclass
+from bevel_tui.kubernetes_objects import volume_marks
 from bevel_tui.kubernetes_objects.deleted_claims import read_creation_time
+from bevel_tui.kubernetes_objects.volume_marks import is_claim_of
 from bevel_tui.network.changes.membership import list_memberships
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.recovery.node_participation import is_block_overdue, is_stopped, is_taking_part
@@ -29,7 +31,7 @@ from bevel_tui.plan.decide.start_rules.former_voters import PassingVoters, list_
 from bevel_tui.plan.decide.start_rules.known_ledger import KnownLedger
 from bevel_tui.plan.decide.start_rules.raft_rule import check_raft_start, follows_former_consenters
 from bevel_tui.plan.decide.start_rules.start_verdict import LedgerCopy, StartVerdict
-from bevel_tui.plan.observed import fingerprints, volume_marks
+from bevel_tui.plan.observed import fingerprints
 from bevel_tui.plan.observed.held_claims import has_lost_volume
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists
 from bevel_tui.plan.observed.node_roles import (
@@ -43,7 +45,6 @@ from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState, appl
 from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
 from bevel_tui.plan.observed.stored_positions import read_known_positions
 from bevel_tui.plan.observed.stored_records import UNREADABLE, find_applied_network, read_backup_time, read_facts
-from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import add_dependent_ids, list_rendered, map_needs, select_releases
 from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.common.chain_files import ChainPosition

@@ -10,6 +10,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 from typing import NamedTuple
 
+from bevel_tui.kubernetes_objects.volume_marks import is_claim_of
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.observed import data_origins
@@ -17,7 +18,6 @@ from bevel_tui.plan.observed.node_roles import list_ledger_sets
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.other_clusters import observe_other_cluster
 from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
-from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.objects import KubeObject, Workload

@@ -10,13 +10,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from bevel_tui.kubernetes_objects.volume_marks import is_claim_of
 from bevel_tui.network.changes.membership import list_memberships
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.observed import fingerprints
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists
 from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer, pair_each
-from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.membership import QUORUM
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts

@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from bevel_tui.deferred_dataclass import dataclass
+from bevel_tui.kubernetes_objects.volume_marks import is_claim_of
 from bevel_tui.network.model import Network
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.observed import volume_formats
@@ -22,7 +23,6 @@ from bevel_tui.plan.observed.stored_positions import (
     pair_claim_positions,
     read_stored_positions,
 )
-from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.chain_files import ChainPosition
 from bevel_tui.platforms.common.volumes import CLUSTER_CLASS

@@ -10,6 +10,7 @@ from collections.abc import Iterable, Mapping
 
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.kubernetes_objects.deleted_claims import read_creation_time
+from bevel_tui.kubernetes_objects.volume_marks import is_claim_of
 from bevel_tui.plan.decide.decision import Decision, LostResults, pair_releases
 from bevel_tui.plan.decide.keys.reissued_certificates import list_reissued
 from bevel_tui.plan.decide.proposal import Additions, DecidedProposal, ReviewedProposal
@@ -17,7 +18,6 @@ from bevel_tui.plan.decide.recovery.ledger_copies import read_completion_times
 from bevel_tui.plan.observed.handoff_copies import find_handoff_copy
 from bevel_tui.plan.observed.mounted_objects import MountedObject, find_mounted, list_necessary_keys, read_secret_data
 from bevel_tui.plan.observed.observed_state import ObservedState, pair_each, select_each
-from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ObjectRef, ReleaseStep

@@ -9,6 +9,7 @@ from __future__ import annotations
 from functools import partial
 from typing import Literal
 
+from bevel_tui.kubernetes_objects.volume_marks import is_claim_of
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
 from bevel_tui.plan.decide.proposal import PlannedProposal
@@ -19,7 +20,6 @@ from bevel_tui.plan.observed.data_origins import find_backup_time
 from bevel_tui.plan.observed.held_claims import has_lost_volume
 from bevel_tui.plan.observed.node_roles import list_ledger_sets
 from bevel_tui.plan.observed.observed_state import apply_to_each, select_each
-from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.records.effects import GENESIS, Effect, make_effect
 from bevel_tui.records.objects import KubeObject, Workload

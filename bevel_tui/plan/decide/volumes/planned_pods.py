@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from bevel_tui.kubernetes_objects.volume_marks import is_claim_of
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.observed.data_origins import list_mounted_claims
-from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.records.objects import Object, Workload
 from bevel_tui.records.steps import ReleaseStep
 

@@ -7,7 +7,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.plan.observed.volume_marks import ANNOTATION, read_mark
+from bevel_tui.kubernetes_objects.volume_marks import ANNOTATION, read_mark
 from bevel_tui.records.steps import ObjectRef, SecretStep
 from tests.deployed import with_deployed_copy
 
