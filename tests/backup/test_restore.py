@@ -54,7 +54,7 @@ async def test_a_restored_organization_has_its_keys_and_its_genesis(tmp_path: Pa
             backup = api.unseal_backup(one, [str(key).encode()])
             assert await api.restore_backup(backup, CONTEXT, kubeconfig=kubeconfig) > 0
             assert await api.restore_backup(backup, CONTEXT, kubeconfig=kubeconfig) == 0
-        await deploy(empty, "old-nodes")
+        await deploy(empty, "old-nodes", "lost-data/supplychain")
         assert [await data(empty, *one) for one in wanted] == before
 
 
