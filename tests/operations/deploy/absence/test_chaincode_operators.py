@@ -55,7 +55,7 @@ async def upgrade_with_bundles():
     domains = [cluster.domain for cluster in clusters]
     with tempfile.TemporaryDirectory() as folder:
         async with serve(specs, speed=30, state_dir=Path(folder), domains=domains) as sandbox:
-            options = RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False)
+            options = RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False, allow_destructive=("init/assets",))
             runs = [asyncio.create_task(deploy(FIRST, name, options)) for name in NAMES]
             await exchange_until_done(FIRST, runs, options)
 
