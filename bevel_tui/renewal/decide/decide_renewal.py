@@ -87,7 +87,7 @@ def require_kept_volumes(
     stopped = [(step.cluster, list_rendered(step, "StatefulSet")) for step in releases]
     for due in (due for due in renewal.organizations if due.ca_due):
         name = due.own.authority_workload(renewal.network, due.organization)
-        stopped.append((due.organization.cluster, (ObjectRef("apps/v1", "StatefulSet", name, due.namespace),)))
+        stopped.append((due.organization.cluster, [ObjectRef("apps/v1", "StatefulSet", name, due.namespace)]))
     claims = collect_each(lambda pair: read_claims_of_workloads(running, *pair), stopped)
     refuse_volume_losses(running, claims, allowed)
 
