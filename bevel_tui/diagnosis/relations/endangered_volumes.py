@@ -21,7 +21,7 @@ from bevel_tui.kubernetes_objects.deleted_claims import (
 from bevel_tui.records.findings import FindingDraft
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.remedy import Remedy
-from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.steps import ObjectRef
 
 
@@ -40,16 +40,24 @@ def list_deleted_claims(cluster: ClusterSnapshot) -> tuple[DeletedClaim, ...]:
     return tuple(one for one in found if one is not None)
 
 
-def list_network_claims(snapshot: Snapshot, network: NetworkFacts) -> list[DeletedClaim]:
-    """Return the deleted claims in a network's namespaces."""
-    claims = (one for cluster in snapshot.clusters for one in list_deleted_claims(cluster))
-    return [one for one in claims if one.claim.namespace in network.namespaces.get(one.cluster, ())]
+def group_by_network(snapshot: Snapshot) -> dict[str, list[DeletedClaim]]:
+    """Return the deleted claims in the watched namespaces, by the name of their network, which is "" if it is unknown."""
+    groups: dict[str, list[DeletedClaim]] = {}
+    for cluster in snapshot.clusters:
+        for one in list_deleted_claims(cluster):
+            if cluster.covers(one.claim.namespace):
+                groups.setdefault(_name_network(snapshot, one), []).append(one)
+    return groups
+
+
+def _name_network(snapshot: Snapshot, deleted: DeletedClaim) -> str:
+    owners = (one for one in snapshot.networks if deleted.claim.namespace in one.namespaces.get(deleted.cluster, ()))
+    return next((network.name for network in owners), "")
 
 
 def advise_on_claims(snapshot: Snapshot, claims: Sequence[DeletedClaim]) -> Remedy:
-    """Return the remedy that saves the claims' data."""
-    owners = (network.name for network in snapshot.networks if claims[0] in list_network_claims(snapshot, network))
-    return advise_on_rescue(claims, next(owners, ""), lambda cluster: find_access(snapshot, cluster, None))
+    """Return the remedy that saves the data of one network's claims."""
+    return advise_on_rescue(claims, _name_network(snapshot, claims[0]), lambda name: find_access(snapshot, name, None))
 
 
 def hold_back_stops(snapshot: Snapshot, findings: Iterable[FindingDraft]) -> list[FindingDraft]:

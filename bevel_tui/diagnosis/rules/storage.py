@@ -28,7 +28,7 @@ from bevel_tui.diagnosis.preflight.storage import (
     find_default_class,
 )
 from bevel_tui.diagnosis.relations.awaited_controllers import AwaitedProgram, find_program
-from bevel_tui.diagnosis.relations.endangered_volumes import advise_on_claims, list_deleted_claims, list_network_claims
+from bevel_tui.diagnosis.relations.endangered_volumes import advise_on_claims, group_by_network, list_deleted_claims
 from bevel_tui.diagnosis.relations.network_presence import is_run_active
 from bevel_tui.kubernetes_objects.deleted_claims import DeletedClaim
 from bevel_tui.records.commands import kubectl
@@ -104,9 +104,8 @@ def report_deleted_claims(snapshot: Snapshot) -> Iterator[FindingDraft]:
 
     Each network gets one finding for each namespace, and one command for all of them.
     """
-    for network in snapshot.networks:
-        claims = list_network_claims(snapshot, network)
-        if not claims or is_run_active(snapshot, network.name):
+    for network, claims in group_by_network(snapshot).items():
+        if is_run_active(snapshot, network):
             continue
         remedy = advise_on_claims(snapshot, claims)
         for cluster, namespace in dict.fromkeys((one.cluster, str(one.claim.namespace)) for one in claims):
