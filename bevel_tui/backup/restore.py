@@ -35,7 +35,7 @@ from bevel_tui.plan.observed.stored_records import BACKED_UP, inventory_ref
 from bevel_tui.platforms.common.organizations import find_organization
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.labels import HOME, RESTORED
+from bevel_tui.records.labels import HOME, RESTORED, RESTORED_FROM
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ObjectRef
@@ -146,5 +146,5 @@ def mark_restored(obj: KubeObject, backup: Backup) -> Object:
             annotations[BACKED_UP + backup.organization] = backup.taken
     elif obj.namespace is not None:
         labels[data_origins.RESTORED_FOR] = backup.network
-        annotations[data_origins.RESTORED_FROM] = data_origins.format_origins([describe_origin(backup)])
+        annotations[RESTORED_FROM] = data_origins.format_origins([describe_origin(backup)])
     return {**obj, "metadata": {**obj.meta, "labels": labels, "annotations": annotations}}

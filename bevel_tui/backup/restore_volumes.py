@@ -40,7 +40,7 @@ from bevel_tui.plan.decide.volumes.pull_secrets import list_pull_secrets
 from bevel_tui.plan.observed import data_origins
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.labels import RESTORED, UNFINISHED, network_labels
+from bevel_tui.records.labels import RESTORED, RESTORED_FROM, UNFINISHED, network_labels
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_all
@@ -196,7 +196,7 @@ def build_completion_patch(backup: Backup, volume: SavedVolume) -> Object:
         **KubeObject(volume.claim).annotations,
         RESTORED: backup.taken,
         data_origins.IDLE_SINCE: backup.taken,
-        data_origins.RESTORED_FROM: data_origins.format_origins(list_volume_origins(backup, volume)),
+        RESTORED_FROM: data_origins.format_origins(list_volume_origins(backup, volume)),
     }
     return {"metadata": {"labels": {UNFINISHED: None}, "annotations": annotations}}
 

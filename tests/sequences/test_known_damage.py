@@ -134,7 +134,7 @@ async def test_empty_tessera_is_reported_until_that_is_acknowledged(operator):
             await assert_succeeds(operator, f"{scale}1")
             await operator.wait(120)
         else:
-            deployed = await operator.deploy()
+            deployed = await operator.deploy("--allow-destructive lost-data/beta")
             assert deployed.code == 1 and "private data is missing" in deployed.output, deployed.output
         assert await list_damage(operator) == [("LEDGER-DATA", claim.namespace)]
         await assert_succeeds(operator, f"bevel-tui damage {PRESET} --acknowledge --yes")

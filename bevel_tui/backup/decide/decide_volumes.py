@@ -41,7 +41,7 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.commands import kubectl
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.labels import LOST_DATA, PEER_STATE, UNFINISHED
+from bevel_tui.records.labels import LOST_DATA, PEER_STATE, RESTORED_FROM, UNFINISHED
 from bevel_tui.records.objects import KubeObject, MutableObject, Workload
 from bevel_tui.records.remedy import Remedy, advise
 from bevel_tui.records.steps import ObjectRef, SecretStep, Step
@@ -325,7 +325,7 @@ def _describe_volume(running: ObservedState, node: VolumeNode, claim: KubeObject
     """
     metadata = _select_metadata(claim)
     origins = data_origins.format_origins([origin, *data_origins.read_origins(claim)])
-    metadata.setdefault("annotations", {})[data_origins.RESTORED_FROM] = origins
+    metadata.setdefault("annotations", {})[RESTORED_FROM] = origins
     pods = running.namespace(node.cluster, node.namespace).pods
     mark = volume_marks.read_mark(claim, volume_marks.find_pod(claim, pods))
     if mark is not None:  # a restored volume must record which versions can read it

@@ -108,6 +108,11 @@ def format_losses(sentences: Iterable[str]) -> dict[str, str | None]:
     return {LOST_DATA: json.dumps(list(dict.fromkeys(sentences)))}
 
 
+def is_loss_acknowledged(claim: KubeObject) -> bool:
+    """Return whether the user has accepted that a claim is missing data."""
+    return LOST_DATA in claim.annotations and not read_losses([claim])
+
+
 def is_payload_claim(claim: KubeObject) -> bool:
     """Return whether a claim holds the payloads of a Tessera."""
     return claim.name.startswith(_PAYLOAD_CLAIM_PREFIX)
@@ -120,6 +125,8 @@ def has_replaced_payloads(claim: KubeObject, neighbours: Iterable[KubeObject]) -
     claim without it was created after the node had joined the chain.
     """
     if not is_payload_claim(claim) or any(name in claim.annotations for name in _HISTORY):
+        return False
+    if "dataSource" in claim.spec or "dataSourceRef" in claim.spec:  # another tool has restored it
         return False
     marked = (one for one in neighbours if FINGERPRINT in one.annotations)
     return any((one.created_at or 0.0) < (claim.created_at or 0.0) for one in marked)

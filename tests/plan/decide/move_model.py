@@ -27,7 +27,7 @@ from bevel_tui.plan.observed.site_search import SiteSearch
 from bevel_tui.plan.observed.stored_records import founding_ref
 from bevel_tui.platforms.common.chain_files import ChainPosition
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.labels import RESTORED
+from bevel_tui.records.labels import RESTORED, RESTORED_FROM
 from bevel_tui.records.objects import KubeObject, Workload
 from tests.laws.cluster_model import ClusterModel, plan_network
 
@@ -191,5 +191,5 @@ def _save_claim(claim, view, has_origins):
     if has_origins:
         origin = DataOrigin("", claim=claim.uid, stop_token=data_origins.read_stop_token(claim, view.stateful_sets))
         origins = data_origins.format_origins([origin, *data_origins.read_origins(claim)])
-        metadata["annotations"] = {data_origins.RESTORED_FROM: origins}
+        metadata["annotations"] = {RESTORED_FROM: origins}
     return SavedVolume(release="node", claim={"apiVersion": "v1", "kind": CLAIM, "metadata": metadata, "spec": {}})

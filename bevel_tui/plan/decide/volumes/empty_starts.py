@@ -10,6 +10,7 @@ from functools import partial
 from typing import Literal
 
 from bevel_tui.kubernetes_objects.volume_marks import is_claim_of
+from bevel_tui.network.ledger.damage_marks import is_loss_acknowledged
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
 from bevel_tui.plan.decide.proposal import PlannedProposal
@@ -121,6 +122,8 @@ def _classify_claim(proposal: PlannedProposal, step: ReleaseStep, claim: KubeObj
     if claim is None or has_lost_volume(proposal.running, step, claim):
         return "empty"
     if fingerprints.is_marked(claim) or find_backup_time(claim) or {"dataSource", "dataSourceRef"} & claim.spec.keys():
+        return "kept"
+    if is_loss_acknowledged(claim):
         return "kept"
     # A complete deployment marks keys and claims together. If only the keys are marked, the claim was created later.
     if not any(map(fingerprints.is_marked, proposal.running.namespace(step.cluster, step.namespace).secrets)):
