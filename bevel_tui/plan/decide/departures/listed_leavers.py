@@ -32,7 +32,7 @@ def list_unconfirmed_leavers(proposal: ReviewedProposal) -> list[ListedLeaver]:
     facts = proposal.former_state
     if facts is None or "member_reader" not in platform(facts.applied.platform.type).modules:
         return []
-    late = select_releases(proposal.removals.late)
+    late = [step for step in select_releases(proposal.removals.late) if step in proposal.removed]
     deleted = {(step.organization, step.release) for step in late if proposal.running.is_own(step)}
     leavers = [
         (member, membership)
