@@ -345,7 +345,7 @@ async def move_with_early_backup(operator: Operator, _: Random) -> bool:
 async def move_without_volumes(operator: Operator, _: Random) -> bool:
     """Move with a backup that only has the keys."""
     await _stop_last_cluster(operator)
-    return await _move_until_refused(operator, await _back_up_last_cluster(operator, options=""))
+    return await _move_until_refused(operator, await _back_up_last_cluster(operator, options="--volumes none"))
 
 
 def _read_volumes(operator: Operator, context: str) -> dict[tuple[str, str], object]:
