@@ -107,8 +107,8 @@ async def write_backups(
 
     taking = take_backups(network, options.kubeconfig, options.vault, record_failure, options.retired_contexts)
     backups = await cancel.unless_stopped(taking)
-    needed = backups and await cancel.unless_stopped(read_needed_volumes(network, backups, options.kubeconfig))
-    if not backups or not needed:
+    needed = await cancel.unless_stopped(read_needed_volumes(network, backups or (), options.kubeconfig))
+    if backups is None or needed is None:
         raise BevelError(Code.INTERRUPTED, "Stopped. Nothing was saved.", remedy="")
     if options.volumes != "none":
         failures += [needed.failure] if needed.failure else []

@@ -11,7 +11,6 @@ from typing import Literal, NamedTuple
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.network.ledger.services import list_private_stores, list_releases, list_services
 from bevel_tui.network.model import Network
-from bevel_tui.plan.decide.moves.unique_data import has_all_blocks_of
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.platforms.registry import platform
@@ -83,7 +82,8 @@ def list_only_copies(network: Network, steps: Iterable[Step], seen: Collection[L
 def _can_recover(data: IrreplaceableData, survivors: set[LedgerNode]) -> bool:
     if not survivors or data.is_rewound:
         return False
-    return data.unstaged is None or has_all_blocks_of(data.unstaged, survivors)
+    # voters that return empty must be too few to start a second ledger
+    return data.unstaged is None or not data.unstaged.quorum.is_met(set(data.holders) - survivors)
 
 
 def _list_databases(
@@ -117,7 +117,7 @@ def _list_blocks(
     recovery = platform(network.platform.type).checks().recovery
     for service in chains:
         holders = list(service.quorum.list_nodes())
-        partners: Sequence[str] = ()
+        partners: Iterable[str] = ()
         if recovery and not service.channel:  # unlike an orderer, a validator can download blocks from any node
             holders += [node for node in nodes if node.role == "member"]
             partners = recovery.list_partners(network, "")
