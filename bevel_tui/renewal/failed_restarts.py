@@ -39,20 +39,21 @@ class RenewalRestarts:
 
         `is_idle` means that the node takes no part in the ledger, even if its pod is ready.
         """
-        nodes = [step for step in select_releases(self.steps) if step.cluster in self.clusters]
-        step = next((step for step in nodes if step.id == step_id), None)
-        if step is None:
+        step = next((step for step in select_releases(self.steps) if step.id == step_id), None)
+        if step is None or step.cluster not in self.clusters:
             yield
             return
         access = self.clusters[step.cluster]
         revision = None if is_idle else await evaluate_in(access, partial(_find_working_revision, step))
         if revision is not None:
-            await self._require_none_broken([other for other in nodes if list_node_workloads(other)])
+            await self.require_none_broken()
             await label_release(access, step, RENEWING, str(revision))
         yield
         await label_release(access, step, RENEWING, None)
 
-    async def _require_none_broken(self, nodes: Sequence[ReleaseStep]) -> None:
+    async def require_none_broken(self) -> None:
+        """Raise BevelError if a node has not worked since a renewal restarted it."""
+        nodes = [step for step in select_releases(self.steps) if list_node_workloads(step)]
         reads = (evaluate_in(access, partial(_list_broken, nodes)) for access in self.clusters.values())
         for broken in await gather_all(reads):
             if broken:

@@ -75,7 +75,8 @@ async def replace_due_nodes(
         return
     clusters = {org.access.name: org.access for org in organizations}
     stops = NodeStops(organizations[0].network, steps, clusters)
-    down, waiting = await _split_due_nodes(organizations, stops, RenewalRestarts(steps, clusters))
+    restarts = RenewalRestarts(steps, clusters)
+    down, waiting = await _split_due_nodes(organizations, stops, restarts)
     for index, due_node in enumerate(waiting):
         if due_node.ledger_node is not None and due_node.ledger_node.id in unguarded_ids:
             waiting[index] = due_node._replace(ledger_node=None)
@@ -86,6 +87,8 @@ async def replace_due_nodes(
                 yield report
     except BevelError as error:
         errors.append(error)
+    if waiting:  # a wait for the quorum would only delay this refusal
+        await restarts.require_none_broken()
     with_orderers = {org.organization.name: org for org, identity, *_ in waiting if identity.role == "orderer"}
     await gather_all(map(require_working_orderers, with_orderers.values()))
     async with aclosing(replace_lanes([waiting], stops, stop_signal)) as reports:
