@@ -141,7 +141,7 @@ upgraded:
   retry-release: 'allows: alpha-bes/validator-1 beta-bes/validator-beta-1'
   rollback: not applicable
   put-back: not applicable
-  force-rollback: 'allows: alpha-bes/validator-1 beta-bes/validator-beta-1'
+  force-rollback: 'rejects: alpha-bes/validator-1 beta-bes/validator-beta-1'
   revert-preset: 'refused: destructive-change; rules: set-field(version)'
   drop-organization: 'refused: destructive-change; rules: delete-data(beta) set-field(validators)'
   purge-namesake: 'refused: destructive-change; rules: use-ledger()'
