@@ -83,9 +83,9 @@ def _announce_new_claims(kept: Mapping[str, Sequence[DeletedClaim]]) -> list[Eff
     claims = [one for own in kept.values() for one in own]
     if not claims:
         return []
-    pods = _name_pods(claims)
-    sentence = f"these pods restart with new claims for the same volumes: {pods}"
-    result = f"these pods restarted with new claims for the same volumes: {pods}"
+    names = join_names(dict.fromkeys(f"{one.pod.namespace}/{one.pod.workload.name}" for one in claims))
+    sentence = f"the pods of {names} restart with new claims for the same volumes"
+    result = f"the pods of {names} restarted with new claims for the same volumes"
     objects = tuple(sorted(set(map(_locate_holder, claims))))
     return [replace(make_effect("nodes-restart", "claims", sentence, result=result), objects=objects)]
 
