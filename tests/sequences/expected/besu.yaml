@@ -98,7 +98,7 @@ restored:
   stop-as-first: 'effects: voters-afterwards; uninstalls in: alpha-bes'
   stop-as-last: 'skips: remove-shared'
   purge: 'deletes data: alpha-bes beta-bes data-deleted; uninstalls in: alpha-bes'
-  purge-as-first: 'refused: destructive-change; rules: delete-keys(quorum)'
+  purge-as-first: 'refused: destructive-change; rules: delete-copy(last-copy) delete-keys(quorum)'
   purge-as-last: 'refused: destructive-change; rules: delete-keys(quorum)'
   renew-all: no change
   renew-as-last: no change

@@ -9,7 +9,7 @@ changed-rules:
   stop-as-last: 'effects: ledger-stops; skips: remove-shared; uninstalls in: beta-net'
   purge: 'deletes data: alpha-net beta-net data-deleted; uninstalls in: alpha-net beta-net'
   purge-as-first: 'refused: destructive-change; rules: delete-keys(quorum)'
-  purge-as-last: 'deletes data: beta-net data-deleted; effects: ledger-stops; skips: remove-shared; uninstalls in: beta-net'
+  purge-as-last: 'refused: destructive-change; rules: set-field(majority/goods)'
   renew-all: 'due: alpha/admin alpha/alpha-ca alpha/orderer1 alpha/peer0 beta/admin beta/beta-ca beta/peer0'
   renew-as-last: 'due: beta/admin beta/beta-ca beta/peer0'
   copy-volumes: 'copies: alpha/alpha-ca alpha/orderer1 alpha/peer0 beta/beta-ca beta/peer0'
@@ -69,7 +69,7 @@ stopped:
   stop-as-last: no change
   purge: 'deletes data: alpha-net beta-net data-deleted'
   purge-as-first: 'refused: destructive-change; rules: delete-keys(quorum)'
-  purge-as-last: 'deletes data: beta-net data-deleted; skips: remove-shared'
+  purge-as-last: 'refused: destructive-change; rules: set-field(majority/goods)'
   renew-all: 'due: alpha/admin alpha/alpha-ca alpha/orderer1 alpha/peer0 beta/admin beta/beta-ca beta/peer0'
   renew-as-last: 'due: beta/admin beta/beta-ca beta/peer0'
   copy-volumes: 'copies: alpha/alpha-ca alpha/orderer1 alpha/peer0 beta/beta-ca beta/peer0'
@@ -83,7 +83,7 @@ stopped:
   put-back: not applicable
   force-rollback: not applicable
   revert-preset: 'applies releases in: alpha-net beta-net; effects: nodes-resume setting-kept'
-  drop-organization: 'refused: destructive-change; rules: delete-data(beta)'
+  drop-organization: 'refused: destructive-change; rules: delete-data(beta) set-field(majority/goods)'
   purge-namesake: 'refused: destructive-change; rules: use-ledger()'
   restore-oldest: exit 0
   deploy-contract: not applicable
@@ -98,8 +98,8 @@ restored:
   stop-as-first: 'effects: ledger-stops; uninstalls in: alpha-net'
   stop-as-last: 'skips: remove-shared'
   purge: 'deletes data: alpha-net beta-net data-deleted; uninstalls in: alpha-net'
-  purge-as-first: 'refused: destructive-change; rules: delete-keys(quorum)'
-  purge-as-last: 'deletes data: beta-net data-deleted; skips: remove-shared'
+  purge-as-first: 'refused: destructive-change; rules: delete-copy(last-copy) delete-keys(quorum)'
+  purge-as-last: 'refused: destructive-change; rules: set-field(majority/goods)'
   renew-all: 'due: alpha/admin alpha/alpha-ca alpha/orderer1 alpha/peer0 beta/admin beta/beta-ca beta/peer0'
   renew-as-last: 'due: beta/admin beta/beta-ca beta/peer0'
   copy-volumes: 'copies: alpha/alpha-ca alpha/orderer1 alpha/peer0; incomplete: beta'
@@ -113,7 +113,7 @@ restored:
   put-back: not applicable
   force-rollback: not applicable
   revert-preset: 'applies releases in: beta-net; effects: nodes-add setting-kept; uninstalls in: alpha-net'
-  drop-organization: 'refused: destructive-change; rules: delete-data(beta)'
+  drop-organization: 'refused: destructive-change; rules: delete-data(beta) set-field(majority/goods)'
   purge-namesake: 'refused: destructive-change; rules: use-ledger()'
   restore-oldest: exit 0
   deploy-contract: not applicable
@@ -129,7 +129,7 @@ upgraded:
   stop-as-last: 'effects: ledger-stops; skips: remove-shared; uninstalls in: beta-net'
   purge: 'deletes data: alpha-net beta-net data-deleted; uninstalls in: alpha-net beta-net'
   purge-as-first: 'refused: destructive-change; rules: delete-keys(quorum)'
-  purge-as-last: 'deletes data: beta-net data-deleted; effects: ledger-stops; skips: remove-shared; uninstalls in: beta-net'
+  purge-as-last: 'refused: destructive-change; rules: set-field(majority/goods)'
   renew-all: 'due: alpha/admin alpha/alpha-ca alpha/orderer1 alpha/peer0 beta/admin beta/beta-ca beta/peer0'
   renew-as-last: 'due: beta/admin beta/beta-ca beta/peer0'
   copy-volumes: 'copies: alpha/alpha-ca alpha/orderer1 alpha/peer0 beta/beta-ca beta/peer0'
@@ -159,7 +159,7 @@ killed-run:
   stop-as-last: 'effects: ledger-stops; skips: remove-shared; uninstalls in: beta-net'
   purge: 'deletes data: alpha-net beta-net data-deleted; uninstalls in: alpha-net beta-net'
   purge-as-first: 'refused: destructive-change; rules: delete-keys(quorum)'
-  purge-as-last: 'deletes data: beta-net data-deleted; effects: ledger-stops; skips: remove-shared; uninstalls in: beta-net'
+  purge-as-last: 'refused: destructive-change; rules: set-field(majority/goods)'
   renew-all: 'due: alpha/admin alpha/alpha-ca alpha/orderer1 alpha/peer0 beta/admin beta/beta-ca beta/peer0'
   renew-as-last: 'due: beta/admin beta/beta-ca beta/peer0'
   copy-volumes: 'copies: alpha/alpha-ca alpha/orderer1 alpha/peer0 beta/beta-ca beta/peer0'
@@ -189,7 +189,7 @@ manual-change:
   stop-as-last: 'effects: ledger-stops; skips: remove-shared; uninstalls in: beta-net'
   purge: 'deletes data: alpha-net beta-net data-deleted; uninstalls in: alpha-net beta-net'
   purge-as-first: 'refused: destructive-change; rules: delete-keys(quorum)'
-  purge-as-last: 'deletes data: beta-net data-deleted; effects: ledger-stops; skips: remove-shared; uninstalls in: beta-net'
+  purge-as-last: 'refused: destructive-change; rules: set-field(majority/goods)'
   renew-all: 'due: alpha/admin alpha/alpha-ca alpha/orderer1 alpha/peer0 beta/admin beta/beta-ca beta/peer0'
   renew-as-last: 'due: beta/admin beta/beta-ca beta/peer0'
   copy-volumes: 'copies: alpha/alpha-ca alpha/orderer1 alpha/peer0 beta/beta-ca beta/peer0'
@@ -249,7 +249,7 @@ shared-gateway:
   stop-as-last: 'effects: ledger-stops; skips: remove-shared; uninstalls in: beta-net'
   purge: 'deletes data: alpha-net beta-net data-deleted; skips: remove-shared; uninstalls in: alpha-net beta-net'
   purge-as-first: 'refused: destructive-change; rules: delete-keys(quorum)'
-  purge-as-last: 'deletes data: beta-net data-deleted; effects: ledger-stops; skips: remove-shared; uninstalls in: beta-net'
+  purge-as-last: 'refused: destructive-change; rules: set-field(majority/goods)'
   renew-all: 'due: alpha/admin alpha/alpha-ca alpha/orderer1 alpha/peer0 beta/admin beta/beta-ca beta/peer0'
   renew-as-last: 'due: beta/admin beta/beta-ca beta/peer0'
   copy-volumes: 'copies: alpha/alpha-ca alpha/orderer1 alpha/peer0 beta/beta-ca beta/peer0'
@@ -279,7 +279,7 @@ deleted-claim:
   stop-as-last: 'effects: ledger-stops; skips: remove-shared; uninstalls in: beta-net'
   purge: 'deletes data: alpha-net beta-net data-deleted; uninstalls in: alpha-net beta-net'
   purge-as-first: 'refused: destructive-change; rules: delete-keys(quorum)'
-  purge-as-last: 'deletes data: beta-net data-deleted; effects: ledger-stops; skips: remove-shared; uninstalls in: beta-net'
+  purge-as-last: 'refused: destructive-change; rules: set-field(majority/goods)'
   renew-all: 'due: alpha/admin alpha/alpha-ca alpha/orderer1 alpha/peer0 beta/admin beta/beta-ca beta/peer0'
   renew-as-last: 'due: beta/admin beta/beta-ca beta/peer0'
   copy-volumes: 'copies: beta/beta-ca beta/peer0; incomplete: alpha'

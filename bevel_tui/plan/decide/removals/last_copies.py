@@ -127,9 +127,9 @@ def _list_replicas(
 
 
 def _read_height(step: ReleaseStep, channel: str, readings: NodeReadings) -> int | None:
-    """Return a node's height, which is 0 if it only reports other channels, or None if it is unknown."""
+    """Return a node's height, which is 0 if it responds without that channel, or None if it is unknown."""
     channels = readings.get(step.id)
-    if not channels:
+    if channels is None:
         return None
     return channels[channel].height if channel in channels else 0
 
