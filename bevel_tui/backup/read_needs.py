@@ -13,7 +13,7 @@ from bevel_tui.clusters.observe import apply_rule
 from bevel_tui.clusters.operation import NetworkOperation
 from bevel_tui.network.model import Network
 from bevel_tui.operations.connections import open_reachable_clusters
-from bevel_tui.plan.decide.volumes.irreplaceable_data import list_irreplaceable_data
+from bevel_tui.plan.decide.recovery.irreplaceable_data import list_irreplaceable_data
 from bevel_tui.records.errors import BevelError
 
 

@@ -58,7 +58,7 @@ from bevel_tui.operations.volumes.volume_pod import (
     run_volume_pod,
 )
 from bevel_tui.plan.decide.gate import loss_gate
-from bevel_tui.plan.decide.volumes.irreplaceable_data import CHAIN_VOTER_ROLES
+from bevel_tui.plan.decide.recovery.irreplaceable_data import CHAIN_VOTER_ROLES
 from bevel_tui.plan.observed.data_origins import IDLE_SINCE
 from bevel_tui.plan.observed.stored_positions import can_record_positions
 from bevel_tui.platforms.common.organizations import find_organization, namespace_of

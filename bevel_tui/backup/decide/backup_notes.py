@@ -8,7 +8,7 @@ from bevel_tui.network.ledger.fatal_losses import describe_data_losses
 from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
 from bevel_tui.network.ledger.stop_rule import list_pauses, list_stoppable_nodes
 from bevel_tui.network.model import Network
-from bevel_tui.plan.decide.volumes.irreplaceable_data import CHAIN_VOTER_ROLES, list_irreplaceable_data
+from bevel_tui.plan.decide.recovery.irreplaceable_data import CHAIN_VOTER_ROLES, list_irreplaceable_data
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.text.enumerations import join_names

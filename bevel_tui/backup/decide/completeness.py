@@ -12,7 +12,7 @@ from bevel_tui.network.context_option import has_edits
 from bevel_tui.network.ledger.services import list_releases
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
-from bevel_tui.plan.decide.volumes.irreplaceable_data import list_only_copies
+from bevel_tui.plan.decide.recovery.irreplaceable_data import list_only_copies
 from bevel_tui.plan.observed.irreplaceable_objects import list_produced_objects
 from bevel_tui.plan.observed.key_evidence import collect_key_evidence, list_products
 from bevel_tui.plan.observed.stored_records import find_applied_network, read_facts

@@ -15,8 +15,8 @@ from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.network.ledger.stop_rule import State, list_pauses
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.volumes.empty_starts import list_empty_starts
-from bevel_tui.plan.decide.volumes.irreplaceable_data import OnlyCopy, list_only_copies
+from bevel_tui.plan.decide.recovery.empty_starts import list_empty_starts
+from bevel_tui.plan.decide.recovery.irreplaceable_data import OnlyCopy, list_only_copies
 from bevel_tui.plan.observed.observed_state import Forbidden, collect_each
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.quorums import LedgerNode

@@ -32,8 +32,8 @@ from bevel_tui.operations.deploy.install.changed_workloads import reclaim_for_re
 from bevel_tui.operations.deploy.install.outdated_pods import find_stuck_pods
 from bevel_tui.operations.watch.decide_repair import RepairProposal, RevisionObjects, decide_repair, find_network
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.recovery.empty_starts import has_lost_data
 from bevel_tui.plan.decide.recovery.second_ledger import needs_deployment
-from bevel_tui.plan.decide.volumes.empty_starts import has_lost_data
 from bevel_tui.plan.observed.ledger_members import LedgerMembers
 from bevel_tui.plan.observed.observed_state import Forbidden
 from bevel_tui.plan.observed.questions import NewestBlocks

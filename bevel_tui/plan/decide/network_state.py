@@ -15,7 +15,7 @@ from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
 from bevel_tui.plan.decide.gate.gate_table import Refusal
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.recovery import second_ledger
-from bevel_tui.plan.decide.volumes.empty_starts import list_empty_starts
+from bevel_tui.plan.decide.recovery.empty_starts import list_empty_starts
 from bevel_tui.plan.observed import fingerprints, stored_records
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each, collect_each
 from bevel_tui.plan.observed.placement import Standing

@@ -32,6 +32,7 @@ from bevel_tui.plan.decide.moves import cluster_rules
 from bevel_tui.plan.decide.neighbours.share_clusters import share_clusters
 from bevel_tui.plan.decide.option_effects import add_option_effects
 from bevel_tui.plan.decide.proposal import PlannedProposal, Proposal, ReviewedProposal
+from bevel_tui.plan.decide.recovery.empty_starts import announce_empty_starts
 from bevel_tui.plan.decide.recovery.forked_ledger import list_additions_to_forks
 from bevel_tui.plan.decide.removals import decide_removals, remaining_organizations
 from bevel_tui.plan.decide.removals.decide_removals import describe_staying_releases
@@ -45,7 +46,6 @@ from bevel_tui.plan.decide.removals.unrecorded_nodes import list_forgotten_nodes
 from bevel_tui.plan.decide.single_node_clusters import relax_budgets
 from bevel_tui.plan.decide.steps.stopped_peers import check_stopped_peers
 from bevel_tui.plan.decide.volumes.claim_rules import list_losses_of_stop
-from bevel_tui.plan.decide.volumes.empty_starts import announce_empty_starts
 from bevel_tui.plan.decide.volumes.root_owned_volumes import warn_about_root_owned_volumes
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.removal_order import removal_order

@@ -14,8 +14,8 @@ from bevel_tui.network.ledger.damage_marks import is_loss_acknowledged
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
 from bevel_tui.plan.decide.proposal import PlannedProposal
+from bevel_tui.plan.decide.recovery.irreplaceable_data import IrreplaceableData, list_irreplaceable_data
 from bevel_tui.plan.decide.recovery.second_ledger import advise_replacement
-from bevel_tui.plan.decide.volumes.irreplaceable_data import IrreplaceableData, list_irreplaceable_data
 from bevel_tui.plan.observed import fingerprints
 from bevel_tui.plan.observed.data_origins import find_backup_time
 from bevel_tui.plan.observed.held_claims import has_lost_volume
