@@ -121,7 +121,7 @@ async def check_exported_preset(network: Network) -> None:
         recorded_state = stored_records.parse_founding(founding)
     except stored_records.UNREADABLE as error:
         raise stored_records.describe_unreadable(network.name, error) from None
-    refuse_own_rules(recorded_state)
+    refuse_own_rules(network.name, recorded_state.describe_own_rules())
 
 
 async def missing_roles(network: Network, options: RunOptions | None = None) -> Mapping[str, str]:

@@ -5,7 +5,6 @@ An export is generated from the preset alone, so it does not reflect the network
 
 from __future__ import annotations
 
-from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code
@@ -13,11 +12,9 @@ from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ReleaseStep
 
 
-def refuse_own_rules(recorded_state: RecordedState) -> None:
-    """Raise BevelError(DESTRUCTIVE) if nodes with the exported values could no longer follow the recorded ledger."""
-    rules = recorded_state.describe_own_rules()
+def refuse_own_rules(name: str, rules: str) -> None:
+    """Raise BevelError(DESTRUCTIVE) if a network's ledger has `rules`, as its record's `describe_own_rules` gives them."""
     if rules:
-        name = recorded_state.applied.name
         raise BevelError(
             Code.DESTRUCTIVE,
             f"An export cannot include the {rules}, so nodes deployed from it could not follow the ledger of {name}.",
@@ -36,7 +33,7 @@ def list_differing_releases(proposal: Proposal) -> list[str]:
     """
     if proposal.last.record is None:
         return []
-    refuse_own_rules(proposal.last.record)
+    refuse_own_rules(proposal.network.name, proposal.last.record.describe_own_rules())
     exported = proposal.command.planner(proposal.network, None).steps
     values = {step.id: step.values for step in exported if isinstance(step, ReleaseStep)}
     running = (step for step in proposal.former_steps if isinstance(step, ReleaseStep) and step.managed)
