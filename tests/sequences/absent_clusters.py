@@ -1,16 +1,18 @@
-"""The table's states on three clusters: the last cluster is away, or a firewall has cut it off from the others.
+"""The table's states on three clusters: the last cluster is away, forbids every request, or is cut off by a firewall.
 
 Commands are executed in these states and not only decided, because what matters is how a run ends: it either completes, or
-it has changed nothing.
+it has changed nothing. In two more states, only the first cluster can be seen, so it may have the last copy of the ledger.
 """
 
 from __future__ import annotations
 
 import copy
 import json
+import re
 from random import Random
 
 from bevel_tui.diagnosis.relations.ledger_nodes import SIMULATED_DISCOVERY_SECONDS
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from tests.sequences import ground_truth, table
 from tests.sequences.changes import edit_preset
 from tests.sequences.commands import TIMEOUT_OPTION, deploy_edit
@@ -24,10 +26,15 @@ from tests.sequences.table import Steps
 STATES: dict[str, Steps] = {
     "cluster-away": ("found", "backup", "switch-off-last-cluster"),
     "cluster-cut-off": ("found", "backup", "cut-off-last-cluster"),
+    "cluster-forbidden": ("found", "backup", "forbid-last-cluster"),
+    "others-away": ("found", "backup", "stop-other-nodes", "switch-off-other-clusters"),
+    "others-forbidden": ("found", "backup", "stop-other-nodes", "forbid-other-clusters"),
 }
 #: the prefix of an operation that is judged by `COMPLETES`
 CHECKED = "checked:"
 COMPLETES = "a run either completes or changes nothing"
+KEEPS_LAST_COPY = "the last copy that can be seen is not deleted without consent"
+_LEDGER_CLAIM = re.compile(r"validator|member|orderer|peernode")
 #: With exit code 5, every change was made, and the final checks report the cluster that is cut off.
 _COMPLETED = (0, 5)
 
@@ -38,6 +45,8 @@ _OWN_COMMANDS = (
     "forget-last-cluster",
     "export-network-yaml",
 )
+#: the commands that could delete the first cluster's volumes, with every consent but that for the last copy
+_DELETIONS = ("force-purge-as-first", "clean-up-first", "forget-other-clusters")
 #: by platform, the edits that are tried. Those of an organization concern the absent one
 _EDITS = {
     "besu": ("pods.labels", "platform.block_period", "platform.node_allowlist", "organization.besu.members"),
@@ -65,6 +74,10 @@ _SAME_FOR_ALL_LEDGERS = (
 
 def list_commands(platform: str, state: str) -> Steps:
     """The operations that are executed in one of the `STATES`."""
+    if state.startswith("others-"):
+        return _DELETIONS if platform == "besu" else _DELETIONS[:1]
+    if state == "cluster-forbidden" and platform != "besu":  # a denied login ends a command alike on every ledger
+        return ("purge", "purge-as-first", "purge-as-last", "drop-organization", "forget-last-cluster")
     omitted = ("export-name", "export-as-last", *_NOT_APPLICABLE, *_OTHER_DEPLOYMENTS, *_FOREIGN[platform])
     if platform != "besu":
         omitted += _SAME_FOR_ALL_LEDGERS
@@ -82,6 +95,67 @@ async def switch_off_last_cluster(operator: Operator, _: Random) -> bool:
     await operator.wait(60)
     await operator.servers[context].stop()
     operator.history.append(f"# the API server of {context} stops")
+    return True
+
+
+def _refuse_request(request: object) -> None:
+    raise ApiRefusal(403, "forbidden", reason="Forbidden")
+
+
+def _forbid(operator: Operator, context: str) -> None:
+    operator.servers[context].faults.append(_refuse_request)
+    operator.history.append(f"# the API server of {context} forbids every request")
+
+
+@operation(0)
+async def forbid_last_cluster(operator: Operator, _: Random) -> bool:
+    """The user loses all roles there. Its nodes keep running."""
+    _forbid(operator, _ABSENT)
+    return True
+
+
+@operation(0)
+async def stop_other_nodes(operator: Operator, _: Random) -> bool:
+    for context, namespace in list(operator.namespaces().values())[1:]:
+        await operator.run(f"kubectl --context {context} -n {namespace} scale statefulsets --all --replicas=0")
+    await operator.wait(60)
+    return True
+
+
+@operation(0)
+async def switch_off_other_clusters(operator: Operator, _: Random) -> bool:
+    for context in CLUSTERS[1:]:
+        await operator.servers[context].stop()
+        operator.history.append(f"# the API server of {context} stops")
+    return True
+
+
+@operation(0)
+async def forbid_other_clusters(operator: Operator, _: Random) -> bool:
+    for context in CLUSTERS[1:]:
+        _forbid(operator, context)
+    return True
+
+
+@operation(0)
+async def force_purge_as_first(operator: Operator, _: Random) -> bool:
+    await operator.confirm(f"bevel-tui destroy --preset {PRESET} --as alpha --purge-data --allow-destructive quorum")
+    return True
+
+
+@operation(0)
+async def clean_up_first(operator: Operator, _: Random) -> bool:
+    await operator.confirm(f"bevel-tui cleanup trade --context {CLUSTERS[0]}")
+    return True
+
+
+@operation(0)
+async def forget_other_clusters(operator: Operator, _: Random) -> bool:
+    """Give up the other clusters, and purge the first organization to set it up again."""
+    flags = " ".join(f"--forget-cluster {cluster}" for cluster in CLUSTERS[1:])
+    await operator.confirm(
+        f"bevel-tui destroy --preset {PRESET} --as alpha --purge-data --allow-destructive quorum {flags}"
+    )
     return True
 
 
@@ -150,15 +224,31 @@ async def forget_last_cluster(operator: Operator, _: Random) -> bool:
 def _check_completion(perform: Operation) -> Operation:
     async def perform_checked(operator: Operator, chance: Random) -> bool:
         before = _read_contents(operator)
+        copies = _list_first_copies(operator)
+        is_only_copy = not _has_other_running_node(operator)
         first_result = len(operator.shell.log)
         is_applied = await perform(operator, chance)
         results = operator.shell.log[first_result:]
         changed = sorted({name for name, _ in _read_contents(operator).items() ^ before.items()})
         if results and results[0].code not in _COMPLETED and changed:
             raise ViolationError(COMPLETES, f"{', '.join(changed[:4])} changed\n{results[0]}")
+        if is_only_copy and copies and not _list_first_copies(operator):
+            raise ViolationError(KEEPS_LAST_COPY, str(results[-1]))
         return is_applied
 
     return perform_checked
+
+
+def _list_first_copies(operator: Operator) -> list[str]:
+    """The claims in the first cluster that hold blocks."""
+    claims = (claim["metadata"] for claim in operator.objects(CLUSTERS[0], "PersistentVolumeClaim"))
+    return [one["name"] for one in claims if _LEDGER_CLAIM.search(one["name"]) and "deletionTimestamp" not in one]
+
+
+def _has_other_running_node(operator: Operator) -> bool:
+    """In the `STATES`, a cluster whose nodes are stopped cannot be read either."""
+    node_sets = (node_set for context in CLUSTERS[1:] for node_set in operator.objects(context, "StatefulSet"))
+    return any(node_set["spec"]["replicas"] for node_set in node_sets)
 
 
 def _read_contents(operator: Operator) -> dict[str, str]:
@@ -167,5 +257,5 @@ def _read_contents(operator: Operator) -> dict[str, str]:
     return {name: text for name, text in contents.items() if not name.endswith("/kube-root-ca.crt")}
 
 
-for _name in dict.fromkeys(name for platform in _EDITS for name in list_commands(platform, "cluster-away")):
+for _name in dict.fromkeys(name for platform in _EDITS for state in STATES for name in list_commands(platform, state)):
     register(CHECKED + _name, _check_completion(OPERATIONS[_name].perform), weight=0)

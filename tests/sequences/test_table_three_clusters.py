@@ -1,4 +1,4 @@
-"""Commands on the wizard's three clusters, while one of them is away or cut off.
+"""Commands on the wizard's three clusters, while some of them are away, forbidden or cut off.
 
 `expected/three-clusters.yaml` holds each cell's exit codes. Record it like the other tables (see `cells`), but without `-m`.
 """

@@ -7,7 +7,7 @@ besu:cluster-away:
   stop-as-first: exit 0
   stop-as-last: exit 3
   purge: exit 3
-  purge-as-first: exit 0
+  purge-as-first: exit 2
   purge-as-last: exit 3
   renew-all: exit 3
   copy-volumes: exit 3
@@ -56,7 +56,7 @@ fabric:cluster-away:
   stop: exit 3
   stop-as-first: exit 0
   purge: exit 3
-  purge-as-first: exit 0
+  purge-as-first: exit 2
   purge-as-last: exit 3
   renew-all: exit 2
   renew-as-last: exit 3
@@ -95,3 +95,50 @@ fabric:cluster-cut-off:
   exchange-bundle: exit 0 0
   export-network-yaml: exit 0
   edit-with-short-retry: exit 5
+besu:cluster-forbidden:
+  add-node-to-present: exit 3
+  close: exit 3
+  copy-volumes: exit 3
+  copy-volumes-as-last: exit 3
+  deploy-as-first: exit 0
+  deploy-as-last: exit 3
+  deploy-as-present: exit 0
+  deploy-contract: exit 0 0
+  deploy-file: exit 3
+  drop-organization: exit 3
+  exchange-bundle: exit 0 3
+  export-network-yaml: exit 0
+  forget-last-cluster: exit 0 0
+  purge: exit 3
+  purge-as-first: exit 0
+  purge-as-last: exit 3
+  purge-namesake: exit 3
+  renew-all: exit 3
+  rerun-job: exit 0
+  restart-pod: exit 0
+  restore-oldest: exit 3
+  set:organization.besu.members: exit 3
+  set:platform.block_period: exit 3
+  set:platform.node_allowlist: exit 3
+  set:pods.labels: exit 3
+  stop: exit 3
+  stop-as-first: exit 0
+  stop-as-last: exit 3
+fabric:cluster-forbidden:
+  drop-organization: exit 3
+  forget-last-cluster: exit 0 0
+  purge: exit 3
+  purge-as-first: exit 0
+  purge-as-last: exit 3
+besu:others-forbidden:
+  clean-up-first: exit 2
+  force-purge-as-first: exit 2
+  forget-other-clusters: exit 2
+besu:others-away:
+  clean-up-first: exit 2
+  force-purge-as-first: exit 2
+  forget-other-clusters: exit 2
+fabric:others-forbidden:
+  force-purge-as-first: exit 2
+fabric:others-away:
+  force-purge-as-first: exit 2
