@@ -122,3 +122,13 @@ def test_a_network_with_a_partner_survives_a_sequence(states, steps) -> None:
     assert all(step.is_applied for step in played)
     assert played[1].exit_codes == (0,)
     assert played[-1].exit_codes[-1] == 0
+
+
+@pytest.mark.repeated
+@scenario_starting_from(found_with_bank, "fabric", 1)
+async def test_a_channel_is_not_retired_with_its_partner_in_it(operator: Operator) -> None:
+    drop_bank(operator)
+    document = operator.preset | {"platform": dict(operator.preset["platform"])}
+    document["platform"] |= {"channels": [{"name": "pilot", "participants": ["alpha", "beta"]}], "chaincodes": []}
+    operator.write_preset(document, "another channel instead of goods")
+    await assert_refused(operator, "--allow-destructive stays/bank")
