@@ -25,7 +25,7 @@ KEPT_OPTIONS: dict[str, tuple[str, ...]] = {
     **dict.fromkeys(("plan", "close", "doctor", "contract deploy"), (*_NETWORK, *_CHARTS)),
     **dict.fromkeys(("images", "export"), ("--preset", *SELECTION, *_CHARTS)),
     **dict.fromkeys(("status", "check", "diagnose", "dashboard", "dns", "certificates", "bundle"), _NETWORK),
-    **dict.fromkeys(("renew", "backup", "damage", "destroy", "connect", "ledger"), _NETWORK),
+    **dict.fromkeys(("renew", "backup", "destroy", "connect", "ledger"), _NETWORK),
     **dict.fromkeys(("contract invoke", "contract query", "handoff export", "handoff import"), _NETWORK),
     **dict.fromkeys(("restore", "cleanup", "adopt", "import"), _ACCESS),
 }

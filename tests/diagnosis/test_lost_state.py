@@ -97,7 +97,14 @@ def mark_claims(snapshot, kind):
 def test_mark_replaces_the_log_of_the_former_pod(kind):
     (finding,) = list_state_findings(mark_claims(restart_peer(is_new_pod=True), kind))
     assert (finding.code, finding.severity) == ("LEDGER-STATE", "error")
-    assert "-n bank-net delete pvc" in finding.remedy and "bevel-tui damage" not in finding.remedy
+    assert "-n bank-net delete pvc" in finding.remedy and "annotate" not in finding.remedy
+
+
+def test_printed_restart_of_a_crashing_peer_marks_only_its_own_claims():
+    restart = kubectl("bank-net", "delete pod fabric-peernode-peer0-0")
+    marking, _ = store_evidence_first(load(CRASHED), "north", restart).steps
+    claims = {"datadir-fabric-peernode-peer0-0", "datadir-couchdb-fabric-peernode-peer0-0"}
+    assert set(marking.arguments) == {"annotate", "pvc", *claims, f"{PEER_STATE}=crashed", "--overwrite"}
 
 
 def test_restored_note_of_a_difference_is_no_mark():
@@ -107,7 +114,7 @@ def test_restored_note_of_a_difference_is_no_mark():
 def test_printed_commands_store_the_evidence_before_they_stop_the_peer():
     snapshot = restart_peer()
     (finding,) = list_state_findings(snapshot)
-    assert finding.remedy.index("bevel-tui damage") < finding.remedy.index("--replicas=0")
+    assert finding.remedy.index(f"{PEER_STATE}=lost") < finding.remedy.index("--replicas=0")
     restart = kubectl("bank-net", "delete pod fabric-peernode-peer0-0")
-    assert [step.verb for step in store_evidence_first(snapshot, "north", restart).steps] == ["damage", "delete"]
+    assert [step.verb for step in store_evidence_first(snapshot, "north", restart).steps] == ["annotate", "delete"]
     assert store_evidence_first(mark_claims(snapshot, "lost"), "north", restart) == restart

@@ -11,7 +11,6 @@ from bevel_tui import api
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.network.load import parse
-from bevel_tui.operations.volumes.known_damage import store_known_damage
 from bevel_tui.platforms.fabric.queries.private_blocks import WAIT_VARIABLE
 from bevel_tui.sandbox.ledgers.common.log_formats import format_fabric_line
 from bevel_tui.sandbox.ledgers.fabric.blocks import PEER_PORT, running_nodes
@@ -147,8 +146,6 @@ async def test_a_restored_peer_fetches_shared_data_from_behind_lost_data_and_nam
     assert not [event for event in await testbed.recover() if event.type == "notice" and event.level == "warning"]
     assert [testbed.find_peer("mill"), testbed.find_peer("bakery")] == peers
     assert await testbed.list_reported_losses() == list_notices(events, "private-data-lost")
-    await store_known_damage(testbed.network, testbed.kubeconfig, acknowledge=True)
-    assert not await testbed.list_reported_losses()
 
 
 @with_deployed_copy(str(PRESET))

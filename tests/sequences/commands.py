@@ -116,13 +116,6 @@ for _name in REPAIRS:
     register(_name, _choose_repair(_name), weight=2)
 
 
-@operation(1)
-async def acknowledge_damage(operator: Operator, _: Random) -> bool:
-    """Store the known damage, and acknowledge the losses. That only changes annotations."""
-    await operator.confirm("bevel-tui damage trade --acknowledge")
-    return True
-
-
 @operation(2)
 async def force_rollback(operator: Operator, chance: Random) -> bool:
     """A program asks `api.act` for a node's former revision, whether the dashboard offers that or not."""

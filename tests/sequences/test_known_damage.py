@@ -35,11 +35,15 @@ def read_marks(operator):
     return {(one.namespace, one.name): one.annotations[PEER_STATE] for one in claims if PEER_STATE in one.annotations}
 
 
-async def list_damage(operator):
-    """Return the code and namespace of each finding about damage, which must also decide the exit code of `status`."""
+async def list_findings(operator):
     output = (await operator.run(f"bevel-tui diagnose {PRESET} -o json")).output
     findings = json.loads(output[output.index("{") : output.rindex("}") + 1])["findings"]
-    found = [(one["code"], one["namespace"]) for one in findings if one["code"] in {"LEDGER-STATE", "LEDGER-DATA"}]
+    return [one for one in findings if one["code"] in {"LEDGER-STATE", "LEDGER-DATA"}]
+
+
+async def list_damage(operator):
+    """Return the code and namespace of each finding about damage, which must also decide the exit code of `status`."""
+    found = [(one["code"], one["namespace"]) for one in await list_findings(operator)]
     status = await operator.run(f"bevel-tui status {PRESET}")
     assert status.code == (7 if found else 0), status.output
     return found
@@ -87,7 +91,6 @@ async def test_mark_travels_with_a_backup_and_goes_with_the_claims(operator):
     saved = await operator.run(f"bevel-tui backup {PRESET} --to {operator.public_key} --volumes copy --yes")
     assert saved.code == 1 and "Backed up the keys and" in saved.output, saved.output
     assert read_marks(operator) == MARKED
-    await assert_succeeds(operator, f"bevel-tui damage {PRESET} --acknowledge --yes")
 
     kubectl = "kubectl --context east -n beta-net"
     await assert_succeeds(operator, f"{kubectl} scale statefulset {PEER} --replicas=0")
@@ -106,7 +109,7 @@ async def test_dashboard_stores_the_evidence_before_it_restarts_the_pod(operator
     await lose_state(operator)
     offered = list_offered_repairs(operator, await api.snapshot([operator.network]), "restart-pod")
     (restart,) = (one for one in offered if (one.namespace, one.name) == ("beta-net", f"{PEER}-0"))
-    assert restart.command.startswith("bevel-tui damage trade && kubectl --context east -n beta-net delete pod")
+    assert restart.command.startswith("kubectl --context east -n beta-net annotate pvc datadir-")
     result = await operator.act(restart)
     assert result.code == 0, result.output
     assert read_marks(operator) == MARKED
@@ -137,6 +140,7 @@ async def test_empty_tessera_is_reported_until_that_is_acknowledged(operator):
             deployed = await operator.deploy("--allow-destructive lost-data/beta")
             assert deployed.code == 1 and "private data is missing" in deployed.output, deployed.output
         assert await list_damage(operator) == [("LEDGER-DATA", claim.namespace)]
-        await assert_succeeds(operator, f"bevel-tui damage {PRESET} --acknowledge --yes")
+        (finding,) = await list_findings(operator)
+        await assert_succeeds(operator, finding["command"])
         await assert_succeeds(operator)
         assert not await list_damage(operator)

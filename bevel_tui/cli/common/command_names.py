@@ -21,7 +21,6 @@ SECTIONS = {
         "renew": "Renew a network's certificates, one node at a time.",
         "backup": "Create an encrypted backup of keys, genesis and certificates.",
         "restore": "Restore a backup to a cluster that has lost its keys.",
-        "damage": "Store the evidence of damaged data, or acknowledge a loss.",
         "destroy": "Stop a network, or delete it with --purge-data.",
         "cleanup": "Empty a retired cluster or one used for a restore drill.",
     },

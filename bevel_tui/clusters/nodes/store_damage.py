@@ -99,13 +99,6 @@ async def store_losses(client: ClusterClient, claims: Iterable[KubeObject], sent
         await _annotate(client, claim, damage_marks.format_losses([*damage_marks.read_losses([claim]), *sentences]))
 
 
-async def acknowledge_losses(client: ClusterClient, claims: Iterable[KubeObject]) -> None:
-    """Remove the losses from a node's claims. Raises ApiError."""
-    for claim in claims:
-        if damage_marks.read_losses([claim]):
-            await _annotate(client, claim, damage_marks.format_losses([]))
-
-
 async def read_claims(client: ClusterClient, step: ReleaseStep, stateful_sets: Iterable[ObjectRef]) -> list[KubeObject]:
     """Return the claims of some of a release's StatefulSets. Raises ApiError."""
     claims = map(KubeObject, await client.list("v1", "PersistentVolumeClaim", step.namespace))

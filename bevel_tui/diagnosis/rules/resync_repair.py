@@ -12,10 +12,11 @@ from dataclasses import replace
 
 from bevel_tui.diagnosis.finding import find_access
 from bevel_tui.diagnosis.health.model import Health, join_node_names
-from bevel_tui.diagnosis.health.stored_states import find_stored_mark, list_node_claims
+from bevel_tui.diagnosis.health.stored_states import find_stored_mark, judge_peer, list_node_claims
 from bevel_tui.diagnosis.object_fields import identify_object, list_claim_names
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods, read_shape
 from bevel_tui.kubernetes_objects.workload_pods import build_stop_commands, list_deleted_sets
+from bevel_tui.network.ledger.damage_marks import StateMark, build_mark_command
 from bevel_tui.platforms.common.quorums import LedgerNode, count_majority
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, kubectl
 from bevel_tui.records.remedy import Remedy
@@ -63,8 +64,6 @@ def list_resync_steps(
 ) -> Remedy:
     """Return the commands in two groups, so that pasting the first one deletes nothing if a backup fails."""
     stops: list[ShellCommand] = []
-    if has_wrong_state and not all(find_stored_mark(snapshot, state) for state in states):
-        stops.append(bevel_tui_command(network.name, "damage"))  # the stop would erase the evidence
     backups = []
     deletions = []
     for state in states:
@@ -78,6 +77,9 @@ def list_resync_steps(
         claims = " ".join(names)
         if cluster is None or not claims:
             return Remedy(" See docs/recovery.md#a-volume-is-lost for the steps.")
+        if has_wrong_state and not find_stored_mark(snapshot, state):  # the stop would erase the evidence
+            mark = judge_peer(snapshot, state) or StateMark("wrong")
+            stops.append(build_mark_command(node.namespace, names, mark).bind(access))
         sets = [one for one in cluster.of("StatefulSet") if identify_object("StatefulSet", one) in state.workloads]
         sets += list_deleted_sets(sets, (pod.json for pod in list_node_pods(cluster, state)))
         stops += (command.bind(access) for command in build_stop_commands(node.namespace, sets))

@@ -11,7 +11,6 @@ from bevel_tui.diagnosis.health.stored_states import find_stored_mark
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
 from bevel_tui.diagnosis.rules.resync_repair import advise_on_resync
 from bevel_tui.network.ledger import damage_marks
-from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
 
@@ -42,11 +41,13 @@ def _report_losses(cluster: ClusterSnapshot, network: NetworkFacts, state: NodeS
     keys = (key for step in network.steps if step.id == node.id for key in step.renders)
     names = [key.rpartition("/")[2] for key in keys if key.startswith("StatefulSet/")]
     claims = damage_marks.select_claims(cluster.of("PersistentVolumeClaim"), node.namespace, names)
+    replaced = [claim for claim in claims if damage_marks.has_replaced_payloads(claim, claims)]
     losses = damage_marks.read_losses(claims)
-    if any(damage_marks.has_replaced_payloads(claim, claims) for claim in claims):
+    if replaced:
         losses.append(damage_marks.describe_lost_payloads(node))
     if losses:
-        command = bevel_tui_command(network.name, "damage --acknowledge")
+        affected = [claim.name for claim in claims if claim in replaced or damage_marks.read_losses([claim])]
+        command = damage_marks.build_acknowledgement(node.namespace, affected)
         yield _locate(state).report("LEDGER-DATA", " ".join(losses), _ACKNOWLEDGE, command=command, facts=_NAMES_NODE)
 
 
@@ -57,7 +58,8 @@ def _report_stopped_peer(
     if mark:
         cause = f"Peer {mark.describe(state.node)}."
         remedy = advise_on_resync(snapshot, network, health, [state], has_wrong_state=True)
-        yield _locate(state).report("LEDGER-STATE", cause, remedy, evidence=[mark.evidence], facts=_NAMES_NODE)
+        evidence = [mark.evidence] if mark.evidence else []
+        yield _locate(state).report("LEDGER-STATE", cause, remedy, evidence=evidence, facts=_NAMES_NODE)
 
 
 def _locate(state: NodeState) -> ClusterItem:

@@ -1,7 +1,8 @@
 """The annotations that store known damage on a node's claims. All functions are pure.
 
 A mark lives as long as the data that it describes: it survives a restart and `destroy`, is saved and restored with the
-volume, and goes when the claim is replaced. `clusters.nodes.store_damage` writes the marks.
+volume, and goes when the claim is replaced. `clusters.nodes.store_damage` writes the marks, and a printed fix that
+stops a peer with kubectl begins with the command that does the same.
 
 A wrong state cannot be acknowledged, because the peer goes on returning wrong results. Lost data can, because the node
 works without it.
@@ -16,6 +17,7 @@ from typing import Literal, NamedTuple
 
 from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX
 from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.records.commands import ShellCommand, kubectl
 from bevel_tui.records.labels import FINGERPRINT, LOST_DATA, PEER_STATE, PEER_STATE_EVIDENCE, RESTORED, RESTORED_FROM
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import LedgerMetrics
@@ -68,6 +70,11 @@ def format_state_mark(mark: StateMark | None) -> dict[str, str | None]:
     return {PEER_STATE: mark.kind, PEER_STATE_EVIDENCE: mark.evidence or None}
 
 
+def build_mark_command(namespace: str, claim_names: Iterable[str], mark: StateMark) -> ShellCommand:
+    """Return the command that stores a mark on a peer's claims."""
+    return kubectl(namespace, f"annotate pvc {' '.join(claim_names)} {PEER_STATE}={mark.kind} --overwrite")
+
+
 def judge_state(stored: StateMark | None, crash_line: str, figures: Sequence[LedgerMetrics]) -> StateMark | None:
     """Return the mark that a peer deserves, given the crash in its log and the metrics of its current process.
 
@@ -106,6 +113,11 @@ def read_losses(claims: Iterable[KubeObject]) -> list[str]:
 def format_losses(sentences: Iterable[str]) -> dict[str, str | None]:
     """Return the annotations that store losses. An empty list stays on the claim, and shows that they were acknowledged."""
     return {LOST_DATA: json.dumps(list(dict.fromkeys(sentences)))}
+
+
+def build_acknowledgement(namespace: str, claim_names: Iterable[str]) -> ShellCommand:
+    """Return the command that acknowledges the losses on a node's claims."""
+    return kubectl(namespace, f"annotate pvc {' '.join(claim_names)} '{LOST_DATA}=[]' --overwrite")
 
 
 def is_loss_acknowledged(claim: KubeObject) -> bool:

@@ -95,11 +95,11 @@ async def _take_turn(action: Action, access: ConnectedCluster, kubeconfig: str |
         with contextlib.suppress(Forbidden):  # without permission, rely on the check that was made against the snapshot
             network = await evaluate_in(access, partial(find_network, action), action.network)
     if network is None:
-        if action.shell_command and action.shell_command.subcommand == "damage":
+        if action.shell_command and action.shell_command.verb == "annotate":  # see `store_evidence_first`
             cause = (
                 "A peer has lost a state database. The network's records are needed to store that, and cannot be read."
             )
-            raise ProblemError(Problem(cause, f"With permission to read them, run: {action.command}"))
+            raise ProblemError(Problem(cause, f"Run this instead: {action.command}"))
         yield
         return
     clusters, _ = await connect_some(network, [name for name, _, _ in action.clusters], kubeconfig)

@@ -6,11 +6,13 @@ from collections.abc import Iterable, Mapping
 from functools import partial
 
 from bevel_tui.clusters.observe import evaluate
+from bevel_tui.network.ledger.damage_marks import describe_lost_payloads, is_payload_claim
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.recovery.emptied_stores import list_emptied_stores
+from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.quorums import LedgerNode
-from bevel_tui.records.commands import DIAGNOSE, next_command
+from bevel_tui.records.commands import DIAGNOSE, STATUS
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.remedy import advise
@@ -47,11 +49,17 @@ async def mark_emptied_stores(run: Run, emptied: Mapping[LedgerNode, ReleaseStep
     """Store and report the loss of these nodes' payloads, before their claims get a fingerprint. Raises ApiError."""
     if not emptied:
         return
-    from bevel_tui.operations.volumes.known_damage import store_lost_payloads
+    from bevel_tui.clusters.nodes.store_damage import read_claims, store_losses
 
-    for sentence in await store_lost_payloads(run.clusters, emptied):
-        run.progress.losses.append(sentence)
-        run.emit(Notice(level="warning", text=sentence, code=PAYLOADS_LOST))
+    for node, step in emptied.items():
+        client = run.clusters[step.cluster].client
+        claims = await read_claims(client, step, list_rendered(step, "StatefulSet"))
+        payload_claims = list(filter(is_payload_claim, claims))
+        if payload_claims:  # without one, the Tessera has not started
+            sentence = describe_lost_payloads(node)
+            await store_losses(client, payload_claims, [sentence])
+            run.progress.losses.append(sentence)
+            run.emit(Notice(level="warning", text=sentence, code=PAYLOADS_LOST))
 
 
 def build_loss_error(run: Run) -> BevelError:
@@ -61,8 +69,8 @@ def build_loss_error(run: Run) -> BevelError:
         "The network is deployed, but private data is missing.",
         details=tuple(dict.fromkeys(run.progress.losses)),
         remedy=advise(
-            "Get the data back or write it again, as described in docs/recovery.md#private-data-is-missing. The loss is "
-            "reported until you acknowledge it: ",
-            next_command("damage --acknowledge"),
+            "Get the data back or write it again, as described in docs/recovery.md#private-data-is-missing. Then "
+            "acknowledge the loss with the command from: ",
+            STATUS,
         ),
     )
