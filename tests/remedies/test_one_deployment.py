@@ -78,7 +78,7 @@ async def test_a_healthy_network_is_not_forecast(deployed, monkeypatch):
 async def test_a_deployment_that_resumes_a_failed_change_says_so(deployed):
     user = User(deployed, "bevel-west", "carrier-net")
     user.world.unpullable.add("*:2.5.99")
-    user.edit_preset({"platform.version": "2.5.99"})
+    user.edit_preset({"platform.version": "2.5.99", "probe.pods": False})  # or else the run does not begin
     options = replace(user.options, timeout=90)
     assert [event async for event in api.deploy(user.network, options)][-1].exit_code
     await user.run("k delete statefulset fabric-peernode-peer0")

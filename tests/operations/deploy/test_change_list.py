@@ -49,11 +49,12 @@ async def test_two_edits_are_two_rows(deployed):
 async def test_a_failed_upgrade_is_not_claimed_and_can_be_taken_back(deployed):
     await activate_fault(deployed.sandbox.runtime.world, deployed.sandbox.clusters, "image-missing:*:26.11.99")
     network = edit_network(deployed.network, {"probe.pods": False})  # or else the upgrade does not begin
-    await deploy_as_previewed(network, deployed.options)
     missing = edit_network(network, {"platform.version": "26.11.99"})
-    ((upgrade, state),) = await deploy_as_previewed(missing, deployed.options)
+    rows = await deploy_as_previewed(missing, deployed.options)
+    ((upgrade, state),) = (each for each in rows if "probe" not in each[0].subject)
     assert (upgrade.subject, upgrade.new, state) == ("Besu: version", "26.11.99", "not finished")
-    ((rollback, state),) = await deploy_as_previewed(network, deployed.options)
+    rows = await deploy_as_previewed(network, deployed.options)
+    ((rollback, state),) = (each for each in rows if "probe" not in each[0].subject)
     assert (rollback.old, rollback.new, state) == (upgrade.new, upgrade.old, "done")
 
 
