@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui.network.changes.change_rules import list_effects
+from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.platforms.common.permanent_facts import Installed, LedgerLists
 from bevel_tui.platforms.fabric.channel_members import SEQUENCE, name_definition_list
 from bevel_tui.platforms.fabric.configuration.definition_settings import list_preset_settings
@@ -18,8 +19,9 @@ POLICY = "OR('carrierMSP.peer')"
 SOURCE = {"source": "assets", "registry": "example.test", "version": "h000000001"}
 
 
-def observe(recorded_state, sequence: int, version: str = "1", policy: str | None = POLICY):
-    settings = list_preset_settings(Definition(sequence, version=version, endorsement=policy), {})
+def observe(recorded_state, sequence: int, version: str = "1", policy: str | None = POLICY, *, needs_init=False):
+    definition = Definition(sequence, version=version, endorsement=policy, needs_init=needs_init)
+    settings = list_preset_settings(definition, {})
     values = {key: setting.value for key, setting in settings.items()} | {SEQUENCE: str(sequence)}
     return replace(recorded_state, listed=LedgerLists({name_definition_list("allchannel", "assets"): values}))
 
@@ -79,3 +81,15 @@ def test_a_revert_that_failed_before_its_commit_is_not_recorded(ledger, expected
 def test_a_network_with_other_operators_only_gets_a_warning():
     network = make_network(**IMAGE, is_shared=True)
     assert plan_commit(observe(record_deployment(network), 2), network) == (False, ["setting-differs"])
+
+
+@pytest.mark.parametrize(
+    ("version", "needs_init", "init", "is_refused"),
+    [("7", True, ["Seed"], True), ("1", False, ["Seed"], True), ("1", True, ["Seed"], False), ("7", True, None, False)],
+)
+def test_init_needs_consent_if_only_the_ledger_has_the_chaincode(version, needs_init, init, is_refused):
+    wanted = make_network(**IMAGE, init=init)
+    empty = wanted.model_copy(update={"platform": wanted.platform.model_copy(update={"chaincodes": ()})})
+    effects = list_effects(observe(record_deployment(empty), 1, version, None, needs_init=needs_init), wanted)
+    assert [refusal.effect.code for refusal in loss_gate.evaluate(effects)] == ["first-call-repeated"] * is_refused
+    assert not loss_gate.evaluate(effects, ["init/assets"])

@@ -63,6 +63,8 @@ def find_outside_changes(
         values = lists.get(name_definition_list(str(chaincode.channel), chaincode.name))
         if values and place in definitions:
             _add_definition(changes, wanted, chaincode, definitions[place], values)
+        if values and (place not in definitions or definitions[place].committed is None):
+            changes.effects += _check_unrecorded_init(chaincode, values)
     return changes
 
 
@@ -119,12 +121,29 @@ def _add_definition(
         changes.sequences[place] = sequence + 1
         changes.versions[place] = values["version"]
         if chaincode.init and values["version"] != chaincode.version == committed.version:
-            sentence = (
-                f"{chaincode.init[0]} is called again on the existing data of {chaincode.name} on channel "
-                f"{chaincode.channel} if version {values['version']} was initialized"
+            changes.effects.append(
+                describe_repeated_init(chaincode, f" if version {values['version']} was initialized")
             )
-            consent = f"{INIT}{chaincode.name}"
-            changes.effects.append(make_effect("first-call-repeated", chaincode.name, sentence, "risk", consent))
+
+
+def _check_unrecorded_init(chaincode: Chaincode, values: Mapping[str, str]) -> Iterator[Effect]:
+    """Ask for consent before `init` is called on a chaincode that only the ledger knows.
+
+    Fabric initializes each version once, and a version that requires the call has no data before it.
+    """
+    planned = list_preset_settings(define(chaincode), {})
+    if chaincode.init and any(values[key] != planned[key].value for key in ("version", "init")):
+        yield describe_repeated_init(chaincode, f", where version {values['version']} is already committed")
+
+
+def describe_repeated_init(chaincode: Chaincode, clause: str) -> Effect:
+    """Return the effect of calling a chaincode's `init` function on a channel. `clause` ends the sentence."""
+    function = (chaincode.init or ("",))[0]
+    data = f"the existing data of {chaincode.name} on channel {chaincode.channel}"
+    sentence = f"{function} is called on {data}{clause}"
+    consent = f"{INIT}{chaincode.name}"
+    result = f"{function} was called on {data}"
+    return make_effect("first-call-repeated", chaincode.name, sentence, "risk", consent, result=result)
 
 
 def _describe_difference(

@@ -26,7 +26,7 @@ from bevel_tui.platforms.fabric.definitions.ledger_messages import (
 from bevel_tui.platforms.fabric.members import hash_public_key
 from bevel_tui.platforms.fabric.messages.gateway_messages import EVALUATE, ChaincodeProposal, make_proposal_request
 from bevel_tui.platforms.fabric.msp import CHANNEL_PARTS, Msp
-from bevel_tui.platforms.fabric.names import chaincodes, channels, fabric_roles, has_system_channel, list_partners
+from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel, list_partners
 from bevel_tui.platforms.fabric.queries.peer_gateway import PeerGateway, open_gateway, query_definitions
 from bevel_tui.protobuf import read_bytes, read_fields, read_text
 from bevel_tui.reachability.protocols.grpc_call import GrpcError
@@ -93,11 +93,10 @@ async def _read_channel(network: Network, gateway: PeerGateway, channel: str) ->
     lists = read_lists(channel, config)
     decoded = decode_config(config, list_owners(network))
     lists[name_list(channel, "settings")] = {**decoded.values, SEQUENCE: str(decoded.sequence)}
-    definitions = []
     if list_partners(network, channel):
         definitions = await query_definitions(gateway, channel)
         lists[name_list(channel, "chaincodes")] = {one.name: " ".join(sorted(one.list_msps())) for one in definitions}
-    elif any(channel in chaincode.channels for chaincode in chaincodes(network)):
+    else:  # even without a deployed chaincode, because the preset may add one that the channel already has
         definitions = await _try_definitions(gateway, channel)
     for definition in definitions:
         values = {key: setting.value for key, setting in list_definition_settings(definition).items()}

@@ -11,13 +11,14 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.platforms.fabric.configuration.outside_changes import describe_repeated_init
 from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions, define, list_places
 from bevel_tui.platforms.fabric.definitions.source_versions import list_changed_files
 from bevel_tui.platforms.fabric.history import get_channel_history
 from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.platforms.fabric.rules.chaincode_rules import KEEP_COLLECTION, find_policy_problems
 from bevel_tui.platforms.fabric.settings import Chaincode
-from bevel_tui.records.effects import CONTRACT, INIT, Effect, make_effect
+from bevel_tui.records.effects import CONTRACT, Effect, make_effect
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import format_path
 from bevel_tui.text.enumerations import join_names
@@ -113,14 +114,7 @@ def _check_init(chaincode: Chaincode, committed: Definition, path: str) -> Itera
 def _check_repeated_init(chaincode: Chaincode, committed: Definition, changed_files: str) -> Iterator[Effect]:
     """Ask for consent before `init` is called on a channel on which the chaincode may have data."""
     if chaincode.init and (chaincode.version != committed.version or not committed.needs_init):
-        data = f"the existing data of {chaincode.name} on channel {chaincode.channel}"
-        sentence = f"{chaincode.init[0]} is called again on {data}"
-        if changed_files:
-            sentence += f", because of the changes in {changed_files}"
-        result = f"{chaincode.init[0]} was called again on {data}"
-        yield make_effect(
-            "first-call-repeated", chaincode.name, sentence, "risk", f"{INIT}{chaincode.name}", result=result
-        )
+        yield describe_repeated_init(chaincode, f", because of the changes in {changed_files}" if changed_files else "")
 
 
 def _describe_source(chaincode: Chaincode, changed_files: str) -> Iterator[Effect]:
