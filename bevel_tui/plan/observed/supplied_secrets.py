@@ -25,14 +25,13 @@ _PULL_SECRET_TYPES = frozenset({"kubernetes.io/dockerconfigjson", "kubernetes.io
 _JOB_ENTRIES = ({"sudoKeygenOutput"}, {"confirmed"})
 #: Indy's Jobs keep a seed under such a name until they have stored all keys
 _JOB_SUFFIX = "-unfinished"
+#: the keys that the pods of Emissary and Edge Stack generate. The other gateways store none
+_GATEWAY_SECRETS = frozenset({"ambassador-internal", "emissary-ingress-webhook-ca", "fallback-self-signed-cert"})
 
 
 def list_supplied_secrets(running: ObservedState, namespace: NamespaceStep, steps: Sequence[Step]) -> list[KubeObject]:
     """Return the user's Secrets in a namespace of the network that `steps` deploy or have deployed."""
     releases = select_releases(steps)
-    place = (namespace.cluster, namespace.namespace)
-    if namespace.organization is None and any((step.cluster, step.namespace) == place for step in releases):
-        return []  # a gateway's controller generates certificates that no plan lists
     products = [product for step in releases for product in list_products(step) if product.ref.kind == "Secret"]
     planned_names = {product.ref.name for step in steps for product in list_products(step)}
 
@@ -47,10 +46,10 @@ def list_supplied_secrets(running: ObservedState, namespace: NamespaceStep, step
             return False
         return not secret.name.endswith(_JOB_SUFFIX) and not any(_is_like(secret, each) for each in products)
 
-    secrets = [KubeObject(secret) for secret in running.namespace(*place).secrets]
+    secrets = [KubeObject(secret) for secret in running.namespace(namespace.cluster, namespace.namespace).secrets]
     # a controller, such as cert-manager, may have put the user's certificate in the place of a generated one
     names = planned_names | {secret.name for secret in select_irreplaceable(secrets, steps)}
-    return [secret for secret in secrets if secret.name in names and is_from_user(secret)]
+    return [secret for secret in secrets if secret.name in names - _GATEWAY_SECRETS and is_from_user(secret)]
 
 
 def _is_like(secret: KubeObject, product: Produced) -> bool:

@@ -51,6 +51,8 @@ async def test_supplied_secrets_outlive_an_edit_a_departure_and_a_purge(tmp_path
             await client.patch(ObjectRef("v1", "Secret", "bevel-rpc-tls", "maker-bes"), {"data": OWN})
             metadata = {"name": "wallet-keys", "namespace": "shop-bes"}
             await client.create({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": {"key": "eA=="}})
+            metadata = {"name": "wildcard", "namespace": "ingress-controller"}
+            await client.create({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": OWN})
 
             edited = load.parse(PRESET.replace("rpc: token", "rpc: none").rpartition("  - {name: shop")[0])
             events = await run(api.deploy(edited, replace(options, allow_destructive=("shop",))))
@@ -59,6 +61,7 @@ async def test_supplied_secrets_outlive_an_edit_a_departure_and_a_purge(tmp_path
 
             secrets = map(KubeObject, await client.list("v1", "Secret", None))
             assert {(secret.namespace, secret.name): secret.data for secret in secrets} == {
+                ("ingress-controller", "wildcard"): OWN,
                 ("maker-bes", "bevel-rpc-tls"): OWN,
                 ("shop-bes", "wallet-keys"): {"key": "eA=="},
             }
