@@ -45,6 +45,9 @@ RESTORED = "bevel-tui.dev/restored"
 PREPARED = "bevel-tui.dev/prepared"
 #: how the common name of a certificate that bevel-tui has generated for a route starts
 GENERATED_NAME_PREFIX = "bevel-tui "
+#: annotation on the CA's Secret with the lifetime of a new CA certificate, in seconds. It cannot be derived from the
+#: certificate, because a renewed certificate keeps the start date of the old one
+CA_PERIOD = "bevel-tui.dev/ca-period"
 #: annotation on restored objects with their origins (see `plan.observed.data_origins`)
 RESTORED_FROM = "bevel-tui.dev/restored-from"
 #: annotation on the objects that hold an organization's data, with its network and fingerprint

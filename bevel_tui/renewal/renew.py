@@ -32,13 +32,14 @@ from bevel_tui.operations.certificates.revocation_record import read_record
 from bevel_tui.operations.certificates.secret_data import patch_secret, patch_secrets_and_vault
 from bevel_tui.plan.observed.handoff_material import HandoffMaterial, StoreUpdates
 from bevel_tui.plan.observed.observed_state import ObservedState
-from bevel_tui.plan.observed.organization_certificates import CA_PERIOD, UNFINISHED, read_expiry, renewal_error
+from bevel_tui.plan.observed.organization_certificates import UNFINISHED, read_expiry, renewal_error
 from bevel_tui.plan.ownership import list_own_clusters
 from bevel_tui.platforms.common.certificates.enrolment_records import BEFORE, CertificateChange, EnrolledIdentity
 from bevel_tui.platforms.common.certificates.extend_certificate import ExtendedCertificate, lifetime
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
+from bevel_tui.records.labels import CA_PERIOD
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.renewal import self_signed
 from bevel_tui.renewal.certificate_copies import replace_copies

@@ -17,7 +17,7 @@ from bevel_tui.plan.decide.proposal import propose_plan
 from bevel_tui.plan.observed.observed_state import NotObserved, ObjectList, ObservedCluster, ObservedState
 from bevel_tui.platforms.common.certificates.extend_certificate import ExtendedCertificate
 from bevel_tui.platforms.fabric.certificates.identities import CA_SECRET
-from bevel_tui.records.labels import PREPARED
+from bevel_tui.records.labels import CA_PERIOD, PREPARED
 from bevel_tui.renewal.decide.decide_renewal import list_due_renewals
 from bevel_tui.renewal.decide.due_certificates import RenewalScope
 from bevel_tui.sandbox.ledger_certificates import (
@@ -89,14 +89,22 @@ def test_intermediate_fabric_ca_is_left_to_its_issuer(ca_days, peer_days, author
     assert reports == [("left", "ca", ASK_ISSUER), *others]
 
 
-def test_self_signed_fabric_ca_is_renewed():
-    reports = list_reports("fabric-one-cluster", make_fabric_secrets(ROOT, ROOT_KEY, 300), authorities=True)
+def make_root_secrets(days):
+    return make_fabric_secrets(*create_authority(make_subject("", "root"), [], days), 300)
+
+
+@pytest.mark.parametrize(("days", "annotations"), [(1024, {}), (2000, {CA_PERIOD: str(1024 * DAY)})])
+def test_a_generated_root_is_renewed(days, annotations):
+    reports = list_reports("fabric-one-cluster", make_root_secrets(days), authorities=True, annotations=annotations)
     assert reports == [("due", "ca", ""), ("due", "peer", "")]
 
 
-def test_a_supplied_root_is_only_renewed_with_consent():
-    secrets = make_fabric_secrets(ROOT, ROOT_KEY, 300)
-    options = {"authorities": True, "annotations": {PREPARED: "true"}}
+@pytest.mark.parametrize(
+    ("days", "annotations"), [(1024, {PREPARED: "true"}), (3650, {}), (5000, {CA_PERIOD: str(3650 * DAY)})]
+)
+def test_a_supplied_root_is_only_renewed_with_consent(days, annotations):
+    secrets = make_root_secrets(days)
+    options = {"authorities": True, "annotations": annotations}
     assert [report[:2] for report in list_reports("fabric-one-cluster", secrets, **options)] == [("left", "ca")]
     assert list_reports("fabric-one-cluster", secrets, **options, allowed=("root/supplychain",))[0] == ("due", "ca", "")
 

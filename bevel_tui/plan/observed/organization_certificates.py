@@ -26,9 +26,6 @@ from bevel_tui.records.renewal import Renewal, State
 from bevel_tui.records.steps import ObjectRef
 
 REMEDY = "Fix the problem shown, then run the same command again to continue."
-#: annotation on the CA's Secret with the lifetime of a new CA certificate, in seconds. It cannot be derived from the
-#: certificate, because a renewed certificate keeps the start date of the old one
-CA_PERIOD = "bevel-tui.dev/ca-period"
 #: annotation on the CA's Secret with the time of its renewal (ISO 8601), present until the renewing run finishes
 UNFINISHED = "bevel-tui.dev/ca-renewed"
 

@@ -9,7 +9,6 @@ from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each
 from bevel_tui.plan.observed.organization_certificates import (
-    CA_PERIOD,
     UNFINISHED,
     OrganizationCertificates,
     read_expiry,
@@ -27,6 +26,7 @@ from bevel_tui.platforms.common.certificates.key_origins import is_supplied
 from bevel_tui.records.commands import DEPLOY, bevel_tui_command
 from bevel_tui.records.effects import ROOT, USER
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import CA_PERIOD
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.remedy import advise
 

@@ -8,7 +8,7 @@ Users can supply these Secrets:
 
 - at any time, `bevel-rpc-tls` and `tls-tls-certs` on Besu and GoQuorum, and ``NAME-tls-certs`` on both Cordas
 - before an organization's first deployment, a Fabric CA's root, the keys of Besu and GoQuorum members, and passwords.
-  These look like generated ones, so `plan.decide.keys.prepared_objects` annotates them while it can tell the difference
+  These can look like generated ones, so `plan.decide.keys.prepared_objects` annotates them while it can tell the difference
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from datetime import timedelta
 from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.certificates.enrolment_records import is_authority, is_self_signed, subject_values
-from bevel_tui.records.labels import GENERATED_NAME_PREFIX, PREPARED
+from bevel_tui.records.labels import CA_PERIOD, GENERATED_NAME_PREFIX, PREPARED
 from bevel_tui.records.objects import KubeObject
 
 if TYPE_CHECKING:
@@ -33,6 +33,8 @@ _TESSERA_DAYS = [1000, 1024]
 #: the common name that `renew` gives to Tessera's certificate ends with the time
 _RENEWED_NAME = re.compile(r".*\.20[0-9]{10}")
 _FABRIC_CA_SECRET = "fabric-ca-server-certs"  # noqa: S105 - a name
+#: the days for which a generated root is valid [fabric-ca-server/templates/statefulset.yaml]
+_FABRIC_DAYS = 1024
 
 
 def is_supplied(secret: KubeObject) -> bool:
@@ -46,7 +48,7 @@ def is_supplied(secret: KubeObject) -> bool:
     try:
         chain = x509.load_pem_x509_certificates(base64.b64decode(secret.data.get("tls.crt") or ""))
         if secret.name == _FABRIC_CA_SECRET:
-            return not (is_authority(chain[0]) and is_self_signed(chain[0]))
+            return not _is_from_fabric_chart(chain[0], secret)
         return not (_is_route_certificate(chain[0]) or _is_from_tessera_chart(chain) or _is_from_corda_chart(chain[0]))
     except ValueError:
         return True
@@ -65,10 +67,21 @@ def _is_route_certificate(certificate: Certificate) -> bool:
     return _read_common_name(certificate).startswith(GENERATED_NAME_PREFIX) and is_self_signed(certificate)
 
 
+def _count_days(certificate: Certificate) -> int:
+    return round((certificate.not_valid_after_utc - certificate.not_valid_before_utc) / timedelta(days=1))
+
+
+def _is_from_fabric_chart(certificate: Certificate, secret: KubeObject) -> bool:
+    """Compare the root's first lifetime, which a renewal stores before it extends the certificate."""
+    period = secret.annotations.get(CA_PERIOD)
+    days = round(timedelta(seconds=float(period)) / timedelta(days=1)) if period else _count_days(certificate)
+    return days == _FABRIC_DAYS and is_authority(certificate) and is_self_signed(certificate)
+
+
 def _is_from_tessera_chart(chain: Sequence[Certificate]) -> bool:
     if is_self_signed(chain[0]):
         return _RENEWED_NAME.fullmatch(_read_common_name(chain[0])) is not None
-    days = [round((each.not_valid_after_utc - each.not_valid_before_utc) / timedelta(days=1)) for each in chain]
+    days = [_count_days(each) for each in chain]
     return days == _TESSERA_DAYS or f"CN={_TESSERA_CA}" in chain[0].issuer.rfc4514_string()
 
 
