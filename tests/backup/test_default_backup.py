@@ -167,6 +167,9 @@ async def test_a_database_that_kubernetes_has_replaced_is_neither_accepted_nor_c
     assert error.details == ("supplychain/notary-supplychain-1 would run without states and transactions",)
     assert await testbed.read_backed_up() == {"manufacturer"}
 
+    await testbed.recover(allow_destructive=("lost-data/supplychain",))
+    await testbed.recover()
+
 
 @pytest.mark.repeated
 @with_deployed_copy("indy-one-cluster")

@@ -11,6 +11,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.records.labels import PEER_STATE
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.sandbox.apiserver.logs import LogStore
 from bevel_tui.sandbox.apiserver.rbac import AccessControl
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.ledgers.fabric.lost_state import drop_database
@@ -86,6 +87,41 @@ async def test_stop_needs_the_evidence_and_the_mark_outlives_it(operator):
 
 @pytest.mark.repeated
 @scenario_starting_from(deploy_first_preset, "fabric", 1)
+async def test_crash_whose_log_is_gone_and_missing_permissions_prevent_no_stop(operator):
+    await lose_state(operator)
+    logs = LogStore.get
+
+    def get_current(self, *names, previous=False):
+        return None if previous else logs(self, *names)
+
+    with (
+        mock.patch.object(LogStore, "get", get_current),
+        forbid("patch", "persistentvolumeclaims"),
+        forbid("get", "pods", "portforward"),
+        forbid("create", "pods", "portforward"),
+    ):
+        await assert_succeeds(operator, DESTROY)
+
+
+@pytest.mark.repeated
+@operator_scenario("fabric", 1)
+async def test_marked_peer_is_no_substitute_for_a_healthy_one(operator):
+    document = copy.deepcopy(operator.preset)
+    document["organizations"][1]["fabric"]["peers"] = 2
+    operator.write_preset(document, "a second peer for beta")
+    await assert_succeeds(operator)
+    backup = f"bevel-tui backup {PRESET} --as beta --to {operator.public_key} --volumes copy --release peer1 --yes"
+    await assert_succeeds(operator, f"{backup} --folder before")
+
+    claim = f"datadir-{PEER}-0"
+    await assert_succeeds(operator, f"kubectl --context east -n beta-net annotate pvc {claim} {PEER_STATE}=lost")
+    refused = await operator.run(f"{backup} --folder after")
+    assert refused.code == 1, refused.output
+    assert "peer1: skipping its volumes, because the ledger needs the node" in " ".join(refused.output.split())
+
+
+@pytest.mark.repeated
+@scenario_starting_from(deploy_first_preset, "fabric", 1)
 async def test_mark_travels_with_a_backup_and_goes_with_the_claims(operator):
     await lose_state(operator)
     saved = await operator.run(f"bevel-tui backup {PRESET} --to {operator.public_key} --volumes copy --yes")
@@ -129,14 +165,14 @@ async def test_empty_tessera_is_reported_until_that_is_acknowledged(operator):
     kubectl = f"kubectl --context east -n {claim.namespace}"
     scale = f"{kubectl} scale statefulset {claim.name.removeprefix('data-mysql-').removesuffix('-0')} --replicas="
 
-    for is_started_by_hand in (True, False):
+    for is_started_by_hand, is_deployed in ((True, False), (True, True), (False, True)):
         await assert_succeeds(operator, f"{scale}0")
         await operator.wait(60)
         await assert_succeeds(operator, f"{kubectl} delete pvc {claim.name}")
         if is_started_by_hand:
             await assert_succeeds(operator, f"{scale}1")
             await operator.wait(120)
-        else:
+        if is_deployed:
             deployed = await operator.deploy("--allow-destructive lost-data/beta")
             assert deployed.code == 1 and "private data is missing" in deployed.output, deployed.output
         assert await list_damage(operator) == [("LEDGER-DATA", claim.namespace)]

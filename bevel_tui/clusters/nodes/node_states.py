@@ -1,7 +1,8 @@
 """Collect the evidence about a ledger's nodes for a command that stops them, and ask the judge.
 
 The snapshot has only the pods and one response from each node, so it needs no more than permission to list pods, and is
-fast enough to take before every stop. Nodes whose pods cannot be read are probed at their endpoints.
+fast enough to take before every stop. Nodes whose pods cannot be read are probed at their endpoints. A peer's claims are
+read too, if that is allowed, because they may show that it has the wrong state.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from functools import cached_property
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.nodes.health_evidence import read_cluster
+from bevel_tui.clusters.nodes.health_evidence import list_objects, read_cluster
 from bevel_tui.clusters.nodes.node_control import read_pods
 from bevel_tui.clusters.nodes.node_pods import NodePods, has_started
 from bevel_tui.clusters.nodes.node_queries import NO_ANSWERS, read_figures, sample_nodes
@@ -25,6 +26,7 @@ from bevel_tui.diagnosis.health.evaluate import judge_snapshot
 from bevel_tui.diagnosis.health.judge.consensus import ELECTION_SECONDS
 from bevel_tui.diagnosis.health.model import VOTER_ROLES, Health, NodeCode, Participation, QuorumCount, Verdict
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, list_node_states
+from bevel_tui.network.ledger.damage_marks import read_state_mark, select_claims
 from bevel_tui.network.ledger.services import list_ledger_nodes
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
@@ -36,6 +38,7 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.channel_health import LATENESS
 from bevel_tui.reachability.ledger_facts import read_facts
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ClusterSnapshot, LedgerMetrics, ListedVoters, NetworkFacts, Snapshot
 from bevel_tui.records.steps import Endpoint, ObjectRef, ReleaseStep, Step
 from bevel_tui.tasks import gather_all
@@ -149,10 +152,30 @@ class NodeReader:
         ):
             if is_starting:
                 testimony[state.node] = Participation("unknown", "starting", f"{state.node} is starting")
-        peers = {state.node for state in ready if state.node.role == "peer" and state.figures}
+        marked = await self._select_marked([state.node for state in ready if state.node.role == "peer"])
+        testimony |= {node: Participation("no", "state", f"{node} has the wrong state") for node in marked}
+        # Two peers that have lost the same database agree with each other, and must not outvote a healthy one.
+        peers = {state.node for state in ready if state.node.role == "peer" and state.figures} - marked
         for node, channels in (await self._outvoted.find_channels(peers)).items():
             testimony.setdefault(node, Participation("no", "state", f"{node} has the wrong state", channels))
         return judge_snapshot(snapshot, facts, shape, previous, testimony)
+
+    async def _select_marked(self, peers: Sequence[LedgerNode]) -> set[LedgerNode]:
+        """Return the peers whose claims prove that their state is wrong."""
+        places = list({(peer.cluster, peer.namespace) for peer in peers})
+        lists = await gather_all(
+            list_objects(self.clusters[cluster].client, "PersistentVolumeClaim", [namespace])
+            for cluster, namespace in places
+        )
+        by_place = dict(zip(places, lists, strict=True))
+        marked = set()
+        for peer in peers:
+            claims = map(KubeObject, by_place[peer.cluster, peer.namespace] or ())
+            names = [ref.name for ref in list_workloads(self.steps[peer.id])]
+            mark = read_state_mark(select_claims(claims, peer.namespace, names))
+            if mark and mark.is_proven:
+                marked.add(peer)
+        return marked
 
     async def _compare_peers(self, peers: Set[LedgerNode]) -> PeerOutcomes:
         from bevel_tui.clusters.nodes.compared_blocks import read_peer_states

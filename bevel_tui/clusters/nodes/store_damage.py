@@ -41,6 +41,8 @@ _PANIC_EXIT_CODE = 2
 _LOG_LINES = 5000
 #: the API server would wait much longer for the kubelet of a dead machine
 _LOG_SECONDS = 20.0
+#: the responses if the kubelet has removed the container or the pod, so that a stop has no log left to erase
+_LOG_GONE_STATUSES = (400, 404)
 _MAX_EVIDENCE_LENGTH = 400
 #: fewer peers cannot outvote one
 _MIN_PEERS = 3
@@ -149,7 +151,8 @@ async def _read_crash_line(peer: PeerDamage, *, is_required: bool) -> str:
                         str(pod.namespace), pod.name, container.name, previous=is_previous, tail=_LOG_LINES
                     )
             except (ApiError, OSError) as error:
-                if is_required and run.exit_code == _PANIC_EXIT_CODE:
+                is_gone = isinstance(error, ApiError) and error.status in _LOG_GONE_STATUSES
+                if is_required and run.exit_code == _PANIC_EXIT_CODE and not is_gone:
                     raise _build_log_error(peer, container, error) from None
                 continue
             line = find_crash_line(log)

@@ -42,6 +42,7 @@ from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.decision import NOTHING, may_change
 from bevel_tui.plan.decide.effects.step_effects import list_changed_releases
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.recovery.empty_starts import list_emptied_clusters
 from bevel_tui.plan.removal_order import cluster_of
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
@@ -65,7 +66,7 @@ async def execute(run: Run, proposal: Proposal) -> None:
     outdated_records = find_outdated_records(proposal, record, ctx.checks.pending_mark)
     if not is_changing and not are_facts_outdated(proposal, outdated_records):
         outdated_records = {}
-    changing_clusters |= outdated_records.keys()
+    changing_clusters |= outdated_records.keys() | list_emptied_clusters(proposal)
     if record.state is not None and record.state.is_begun:  # completion is recorded in every cluster
         changing_clusters |= ctx.clusters.keys()
     unchanged_clusters = [access for name, access in ctx.clusters.items() if name not in changing_clusters]
@@ -73,7 +74,6 @@ async def execute(run: Run, proposal: Proposal) -> None:
     if changing_clusters:
         await _change_clusters(run, ctx, changing_clusters, record, outdated_records)
     else:
-        await mark_damage.mark_emptied_stores(run, await mark_damage.find_emptied_stores(run))
         await retire_predecessors(run)  # a lost cluster may have come back
         _remember_ledger(run)
         if ctx.checks.pending_clusters:

@@ -13,7 +13,7 @@ from bevel_tui.kubernetes_objects.volume_marks import is_claim_of
 from bevel_tui.network.ledger.damage_marks import is_loss_acknowledged
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
-from bevel_tui.plan.decide.proposal import PlannedProposal
+from bevel_tui.plan.decide.proposal import PlannedProposal, Proposal
 from bevel_tui.plan.decide.recovery.irreplaceable_data import IrreplaceableData, list_irreplaceable_data
 from bevel_tui.plan.decide.recovery.second_ledger import advise_replacement
 from bevel_tui.plan.observed import fingerprints
@@ -31,6 +31,8 @@ from bevel_tui.text.shell import quoted
 
 #: prefix of the ``--allow-destructive`` values that give up an organization's lost data
 LOST_DATA = "lost-data/"
+#: `Effect.code` of an accepted loss
+_STARTS_EMPTY = "starts-empty"
 #: endings of the volume claim templates whose contents a node rebuilds or does not need
 _REBUILT_TEMPLATES = ("-logs", "-cordapps", "-nodeinfo", "-couchdb")
 
@@ -48,7 +50,13 @@ def announce_empty_starts(proposal: PlannedProposal) -> list[Effect]:
     if not any(name.startswith(LOST_DATA) for name in proposal.command.allowed):
         return []
     accepted = [loss for loss in list_empty_starts(proposal) if loss.name in proposal.command.allowed]
-    return [make_effect("starts-empty", loss.organization, loss.subject, "warning") for loss in accepted]
+    return [make_effect(_STARTS_EMPTY, loss.organization, loss.subject, "warning") for loss in accepted]
+
+
+def list_emptied_clusters(proposal: Proposal) -> set[str]:
+    """Return the clusters with an accepted loss. The run must mark their claims, even if it changes nothing else."""
+    names = {effect.subject for effect in proposal.effects if effect.code == _STARTS_EMPTY}
+    return {organization.cluster for organization in proposal.network.organizations if organization.name in names}
 
 
 def has_lost_data(node_id: str, proposal: PlannedProposal) -> bool:
