@@ -11,6 +11,7 @@ import json
 import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict, field, replace
+from functools import partial
 from typing import get_args
 
 from bevel_tui.deferred_dataclass import dataclass
@@ -18,6 +19,7 @@ from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
 from bevel_tui.platforms.besu import observed_rules
 from bevel_tui.platforms.besu.chain_rules import CONFIRMATION, ChainRules, RuleChange, State, choose_rollout_seconds
 from bevel_tui.platforms.besu.founding import can_share_genesis
+from bevel_tui.platforms.besu.original_validators import find_original_validators
 from bevel_tui.platforms.besu.versions import read_settings
 from bevel_tui.platforms.besu.voted_out import explain_rerun, list_leavers, list_missing_validators, list_voted_out
 from bevel_tui.platforms.common.history_hooks import HistoryHooks
@@ -321,8 +323,10 @@ def observe(
     change = plan_change(replace(recorded_state, ledger=ledger), wanted)
     has_new_genesis = read_settings(wanted).genesis != read_settings(recorded_state.applied).genesis
     leavers = _find_departing_validators(recorded_state, wanted, read)
+    find_originals = partial(find_original_validators, recorded_state.founding, wanted, read)
     return replace(
         ledger,
+        sets=ledger.sets or history.presume_validator_sets(recorded_state, find_originals),
         observed_at=int(now),
         head=read_height() if has_new_genesis or (change is not None and change.block) else None,
         absent_leavers=tuple(leaver for leaver, workload in leavers.items() if workload is None),

@@ -7,7 +7,7 @@ or empty volume. A set is recorded before the first vote for it, because a run c
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import field, replace
 from itertools import groupby
 
@@ -104,18 +104,24 @@ def has_recorded_sets(recorded_state: PermanentFacts) -> bool:
 
 
 def list_validator_sets(recorded_state: PermanentFacts) -> tuple[ValidatorSet, ...]:
-    """Return the sets of validators that the chain may have had, oldest first, and without the steps between them.
+    """Return the sets of validators that the chain may have had, oldest first, and without the steps between them."""
+    return _read_history(recorded_state).sets or presume_validator_sets(recorded_state)
 
-    Without a recorded history, the chain is taken to have shrunk as far as a preset allows, unless the records show that
-    its validators have never changed.
+
+def presume_validator_sets(
+    recorded_state: PermanentFacts, find_originals: Callable[[], ValidatorSet] = frozenset
+) -> tuple[ValidatorSet, ...]:
+    """Return the worst case for a chain without a recorded history: it has shrunk as far as a preset allows.
+
+    `find_originals` returns the validators that are known never to have been removed.
     """
-    if has_recorded_sets(recorded_state):
-        return _read_history(recorded_state).sets
     founding = recorded_state.founding
+    if founding.platform.joins_chain:
+        return ()
     sets = [_list_wanted(founding)]
     if _may_have_changed(recorded_state):
         fewest = 1 if founding.platform.type == "besu" else BFT_VALIDATORS
-        sets.append(_list_first_validators(founding, min(fewest, validators_of(founding))))
+        sets.append(_list_first_validators(founding, min(fewest, validators_of(founding))) | find_originals())
     return _drop_repeats([*sets, _list_wanted(recorded_state.deployed), _list_wanted(recorded_state.applied)])
 
 

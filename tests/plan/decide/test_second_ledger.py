@@ -1,5 +1,8 @@
 """The facts that the rules in `start_rules` get from the claims, the records and the nodes, and the refusals that follow."""
 
+import base64
+import hashlib
+import json
 from dataclasses import replace
 
 import pytest
@@ -12,6 +15,7 @@ from bevel_tui.plan.decide.recovery.second_ledger import needs_deployment
 from bevel_tui.plan.observed import fingerprints, stored_positions
 from bevel_tui.plan.observed.stored_records import founding_ref
 from bevel_tui.platforms.common.chain_files import ChainPosition
+from bevel_tui.platforms.ethereum.members import derive_address
 from bevel_tui.records.invocation import Invocation, set_invocation
 from bevel_tui.records.labels import RESTORED
 from tests.plan.decide.move_model import CLAIM, deploy_layout
@@ -237,9 +241,9 @@ def pass_through_one_validator(model):
     return resize(resize(model, validators=1), validators=4)
 
 
-def forget_validator_sets(model):
+def forget_validator_sets(model, contexts=("old", "east")):
     """Leave the records of a version that did not store the sets."""
-    for context in ("old", "east"):
+    for context in contexts:
         record = model.objects_in(context)[founding_ref("pay")]
         data = dict(record["data"])
         del data["validator-sets.json"]
@@ -276,6 +280,13 @@ def test_a_validator_that_was_alone_between_two_equal_sets_needs_the_chain_first
     assert list_refused(other) == []
     lose_volume(model, "validator-1", is_restored=is_restored)
     assert list_refused(model) == ["former-quorum"]
+    assert (
+        model.propose(model.network)
+        .error.details[0]
+        .endswith(
+            "mint/validator-1 may once have been the only validator, so it can create blocks before it has caught up."
+        )
+    )
     stop_and_save_member(model)
     proposal = model.propose(model.network)
     assert proposal.error is None
@@ -288,6 +299,59 @@ def test_older_records_that_show_unchanged_validators_need_no_copy():
     forget_validator_sets(model)
     lose_volume(model, "validator-1", is_restored=True)
     assert list_refused(model) == []
+
+
+def list_keys_in_genesis(model, releases):
+    """Give the validators real public keys, and write a genesis that has the addresses of the `releases`."""
+    addresses = []
+    for context in ("east", "old"):
+        for secret in model.list_objects(context, "Secret"):
+            if "nodekey.pub" in secret.data:
+                public = hashlib.sha512(secret.name.encode()).digest()
+                data = {**secret.data, "nodekey.pub": base64.b64encode(public.hex().encode()).decode()}
+                model.put(context, {**secret, "data": data})
+                if any(secret.name == f"besu-node-{release}-keys" for release in releases):
+                    addresses.append(derive_address(public).removeprefix("0x"))
+    for context in ("east", "old"):
+        for genesis in model.list_objects(context, "ConfigMap"):
+            if genesis.name == "besu-genesis":
+                text = json.dumps({"extraData": "0xf8" + "94".join(addresses)})
+                model.put(context, {**genesis, "data": {"genesis.json": text}})
+        record = model.objects_in(context)[founding_ref("pay")]
+        data = {key: text for key, text in record["data"].items() if key != fingerprints.KEY}
+        model.put(context, {**record, "data": data})
+        for obj in list(model.objects_in(context).values()):
+            model.put(context, obj, annotations={})
+
+
+@pytest.mark.parametrize("is_deployed", [False, True], ids=["older", "older-then-deployed"])
+@pytest.mark.parametrize(
+    ("originals", "dangers"),
+    [
+        (["validator-1", "validator-2", "validator-bank-1", "validator-bank-2"], []),
+        (["validator-1"], ["former-quorum"]),
+    ],
+    ids=["same-keys", "new-keys"],
+)
+def test_keys_in_the_genesis_show_that_a_validator_was_never_alone(originals, dangers, is_deployed):
+    model = deploy_layout("half-of-the-validators")
+    model.height = 9
+    forget_validator_sets(model)
+    list_keys_in_genesis(model, originals)
+    if is_deployed:
+        model.deploy(model.network).enforce()
+    model.delete_objects("east", lambda ref: ref.kind in {CLAIM, "StatefulSet"} and "validator-1" in ref.name)
+    assert list_refused(model) == dangers
+
+
+def test_an_older_backup_of_a_grown_chain_needs_no_consent_if_nothing_else_is_left():
+    model = grow("whole-besu", validators=4)
+    model.height = 5
+    forget_validator_sets(model, ["old"])
+    backups = model.back_up()
+    model.responding = ("new",)
+    model.restore_backups(backups)
+    assert list_dangers(model) == []
 
 
 def test_a_backup_with_todays_validators_is_outdated_if_they_have_changed_in_between():

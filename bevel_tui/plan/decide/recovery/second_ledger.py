@@ -158,6 +158,9 @@ def _explain_danger(verdict: StartVerdict) -> str:
     silent = [voter for voter in verdict.voters if voter.block is None and voter.volume == "kept"]
     if silent and verdict.danger == "peer-ahead":
         sentence += f" First try to bring back {_join_nodes(silent)}, which may have those blocks."
+    alone = [voter for voter in verdict.returning if voter.was_only_voter]
+    if alone and len(verdict.voters) > 1:
+        sentence += f" {_join_nodes(alone)} may once have been the only validator, so it can create blocks before it has caught up."
     return sentence
 
 
