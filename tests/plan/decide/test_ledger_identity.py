@@ -260,6 +260,23 @@ def test_a_file_that_deploys_a_new_ledger_in_the_same_clusters_forgets_the_earli
     assert laptop.propose("staging", "pay.yaml", purge=True).error is None
 
 
+def test_a_purge_accepts_the_ledger_that_a_colleague_has_deployed_to_the_same_clusters(laptop):
+    own = laptop.deploy("staging", "pay.yaml")
+    laptop.model.objects.clear()
+    assert laptop.deploy("staging") != own
+    assert laptop.propose("staging", "pay.yaml", purge=True).error is None
+    laptop.deploy("production")
+    assert set(list_codes(laptop.propose("production", "pay.yaml", purge=True))) == {"ledger-unexpected"}
+
+
+def test_a_state_folder_that_cannot_be_created_only_loses_the_memory(laptop, tmp_path, monkeypatch):
+    (tmp_path / "file").touch()
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "file" / "state"))
+    laptop.deploy("staging", "pay.yaml")
+    assert read_deployed_ledgers() == ()
+    assert laptop.propose("staging", "pay.yaml", purge=True).error is None
+
+
 def test_the_confirmation_names_the_ledger_and_its_age():
     model = deploy_model("e", "w")
     running = replace(model.propose(NETWORK, "destroy", purge=True).running, time=3.5 * 86400)

@@ -95,11 +95,11 @@ def _find_doubt(proposal: PlannedProposal, cluster: str, site: NetworkSite) -> t
     own = [entry for entry in entries if entry.file == file or not file]
     # the screens and the API do not know the file that they deploy
     possible = [entry for entry in entries if entry.file in (file, "")]
-    if file and own and not any(_has_ledger(site, entry) for entry in possible):
+    if file and own and not any(_is_meant(site, entry) for entry in possible):
         deployed = ", ".join(dict.fromkeys(entry.ledger_id for entry in own))
-        return "ledger-unexpected", f"{_name_ledger(site)}, but {file} has deployed ledger {deployed}"
-    rivals = [entry for entry in own if entry.context == site.context and not _has_ledger(site, entry)]
-    rival = _find_living(proposal, site, rivals)
+        return "ledger-unexpected", f"{_name_ledger(site)}, but {file} has deployed ledger {deployed} elsewhere"
+    rivals = [entry for entry in own if entry.context == site.context and not _is_meant(site, entry)]
+    rival = _find_living(proposal, rivals)
     if rival is None:
         return None
     where = f"kubeconfig {rival.kubeconfig}" if rival.kubeconfig else "your kubeconfig"
@@ -108,21 +108,18 @@ def _find_doubt(proposal: PlannedProposal, cluster: str, site: NetworkSite) -> t
 
 def _has_ledger(site: NetworkSite, entry: DeployedLedger) -> bool:
     identity = read_identity(site.history.founding)
-    if identity is not None and entry.ledger_id in identity.ids:
-        return True
-    # If the record was lost, or rewritten by an earlier version, the same ledger has no ID or has got another one.
-    is_new = identity is not None and (identity.is_original or bool(identity.replaces))
-    return not is_new and entry.uid == site.uid != ""
+    return identity is not None and entry.ledger_id in identity.ids
 
 
-def _find_living(proposal: PlannedProposal, own: NetworkSite, entries: Sequence[DeployedLedger]) -> NetworkSite | None:
+def _is_meant(site: NetworkSite, entry: DeployedLedger) -> bool:
+    """Colleagues may have moved the ledger, or replaced it in the same cluster. Neither is a wrong context."""
+    return _has_ledger(site, entry) or entry.uid == site.uid != ""
+
+
+def _find_living(proposal: PlannedProposal, entries: Sequence[DeployedLedger]) -> NetworkSite | None:
     """Return another cluster that still has one of these ledgers. Test clusters are often deleted without a purge."""
-    entries = [entry for entry in entries if not entry.uid or entry.uid != own.uid]
     if not entries:
         return None
     files = tuple(sorted({path for entry in entries for path in entry.kubeconfigs}))
-    for result in proposal.running.answer(SiteSearch(own.network, files)):
-        identity = read_identity(result.site.history.founding)
-        if identity is not None and any(entry.ledger_id in identity.ids for entry in entries):
-            return result.site
-    return None
+    sites = (result.site for result in proposal.running.answer(SiteSearch(proposal.running.network, files)))
+    return next((site for site in sites if any(_has_ledger(site, entry) for entry in entries)), None)
