@@ -73,9 +73,9 @@ def plan_command(preset: Network, running: ObservedState, command: Command) -> P
         # while a run is replacing the ledger, the nodes still belong to the previous one
         if command.goal.changes_releases and find_attempted_network(running, recorded_state) is None:
             recorded_state = update_from_live_nodes(recorded_state, running)
-        sources = platform(preset.platform.type).sources() if command.goal.runs_preset else None
-        if sources is not None:
-            preset = sources.keep_versions(preset, recorded_state)
+        if command.goal.runs_preset:
+            hooks = platform(recorded_state.founding.platform.type).history_hooks()
+            preset = hooks.keep_versions(recorded_state, preset)
     network, plan = _plan_provisionally(preset, recorded_state, running, command)
     proposal = DraftProposal(
         command=command,

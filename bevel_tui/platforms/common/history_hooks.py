@@ -49,6 +49,8 @@ class HistoryHooks:
     name_compared_lists: Callable[[PermanentFacts], Mapping[str, str]] = lambda facts: {}
     #: whether `PermanentFacts.listed` differs from the preset in a way that a deployment has to act on
     has_outside_changes: Callable[[PermanentFacts, Network], bool] = lambda facts, network: False
+    #: (facts, result of `Sources.read_versions`) -> that network with the running version of each unchanged folder
+    keep_versions: Callable[[PermanentFacts, Network], Network] = lambda facts, network: network
     #: (facts, wanted network, an unchanged release) -> why its Job must put its result on the ledger again, or ""
     explain_rerun: Callable[[PermanentFacts, Network, ReleaseStep], str] = lambda facts, network, step: ""
     #: (facts, wanted network, planned releases) -> those that have done their work, and may need other organizations

@@ -45,7 +45,7 @@ from bevel_tui.platforms.fabric.definitions import committed
 from bevel_tui.platforms.fabric.definitions.committed import Definitions, State
 from bevel_tui.platforms.fabric.definitions.policies import DEFAULT_POLICIES
 from bevel_tui.platforms.fabric.definitions.settling import settle_definitions
-from bevel_tui.platforms.fabric.definitions.source_versions import SourceSummaries, plan_summaries
+from bevel_tui.platforms.fabric.definitions.source_versions import SourceSummaries, keep_running_version, plan_summaries
 from bevel_tui.platforms.fabric.names import (
     channels,
     find_msp_id,
@@ -54,7 +54,7 @@ from bevel_tui.platforms.fabric.names import (
     list_partners,
     releases_by_role,
 )
-from bevel_tui.platforms.fabric.settings import Batch, SourceSummary
+from bevel_tui.platforms.fabric.settings import Batch, Fabric, SourceSummary
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import ReleaseStep
 
@@ -297,6 +297,15 @@ def compare_with_ledger(recorded_state: PermanentFacts, network: Network) -> Out
         return OutsideChanges()
     definitions = read_facts(recorded_state).definitions
     return find_outside_changes(recorded_state, definitions, list_established_channels(recorded_state), network)
+
+
+def keep_versions(recorded_state: PermanentFacts, network: Network) -> Network:
+    """Return a copy of the network in which each chaincode whose code is unchanged has its running version."""
+    if not isinstance(network.platform, Fabric) or not any(one.source_summary for one in network.platform.chaincodes):
+        return network
+    facts = read_facts(recorded_state)
+    kept = tuple(keep_running_version(one, facts.definitions, facts.sources) for one in network.platform.chaincodes)
+    return network.model_copy(update={"platform": network.platform.model_copy(update={"chaincodes": kept})})
 
 
 def explain_rerun(recorded_state: PermanentFacts, network: Network, step: ReleaseStep) -> str:
@@ -647,6 +656,7 @@ HOOKS = HistoryHooks(
     describe_own_rules=describe_own_rules,
     name_compared_lists=name_compared_lists,
     has_outside_changes=has_outside_changes,
+    keep_versions=keep_versions,
     explain_rerun=explain_rerun,
     list_completed_jobs=list_completed_jobs,
     reopen_updates=reopen_updates,

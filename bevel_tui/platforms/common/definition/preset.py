@@ -13,7 +13,6 @@ from bevel_tui.records.network import CURRENT_DEFAULTS, Defaults, Network, Platf
 
 if TYPE_CHECKING:
     from bevel_tui.platforms.common.image_build import ImageBuild
-    from bevel_tui.platforms.common.permanent_facts import PermanentFacts
     from bevel_tui.records.preset_problem import PresetProblem
 
 
@@ -93,10 +92,6 @@ class Sources(Protocol):
 
         Raises BevelError on failure.
         """
-        ...
-
-    def keep_versions(self, network: Network, recorded_state: PermanentFacts) -> Network:
-        """Return the result of `read_versions` with the running version of each folder whose code is unchanged."""
         ...
 
     def forget_versions(self, network: Network) -> Network:

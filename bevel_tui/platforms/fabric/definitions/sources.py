@@ -16,7 +16,6 @@ from pathlib import Path
 from bevel_tui.locations import expand_home
 from bevel_tui.platforms.common.image_build import ImageBuild
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric.definitions.dockerfiles import (
     BUILD_ARGUMENTS,
     SERVER_PORT,
@@ -24,11 +23,9 @@ from bevel_tui.platforms.fabric.definitions.dockerfiles import (
     make_dockerfile,
 )
 from bevel_tui.platforms.fabric.definitions.source_versions import (
-    keep_running_version,
     select_build_files,
     summarize_source,
 )
-from bevel_tui.platforms.fabric.history import read_facts
 from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.platforms.fabric.settings import INDEX_FOLDER, INDEX_PATH, Chaincode, Fabric
 from bevel_tui.records.errors import BevelError, Code
@@ -55,15 +52,6 @@ def read_versions(network: Network) -> Network:
         return network
     versioned = tuple(_read_version(one) if _has_folder(one) else one for one in network.platform.chaincodes)
     return network.model_copy(update={"platform": network.platform.model_copy(update={"chaincodes": versioned})})
-
-
-def keep_versions(network: Network, recorded_state: PermanentFacts) -> Network:
-    """Return a copy of the network in which each chaincode whose code is unchanged has its running version. No I/O."""
-    if not isinstance(network.platform, Fabric) or not any(one.source_summary for one in network.platform.chaincodes):
-        return network
-    facts = read_facts(recorded_state)
-    kept = tuple(keep_running_version(one, facts.definitions, facts.sources) for one in network.platform.chaincodes)
-    return network.model_copy(update={"platform": network.platform.model_copy(update={"chaincodes": kept})})
 
 
 def forget_versions(network: Network) -> Network:

@@ -10,6 +10,7 @@ from bevel_tui.network.changes.history import of_data, to_data
 from bevel_tui.network.save import dump
 from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.platforms.fabric.definitions import sources
+from bevel_tui.platforms.fabric.history import keep_versions
 from tests.operations.deploy.chaincode_sources import GO, PRESET, write_preset
 from tests.platforms.fabric.records import record_deployment
 
@@ -71,15 +72,15 @@ def test_binary_files_and_code_about_coverage_count(read, before, after):
 )
 def test_a_running_chaincode_keeps_its_version(read, deployed, checkout):
     recorded_state = record_released(read, deployed)
-    wanted = sources.keep_versions(read(RELEASED[checkout][0]), recorded_state)
+    wanted = keep_versions(recorded_state, read(RELEASED[checkout][0]))
     assert (get_version(wanted), list_effects(recorded_state, wanted)) == (RELEASED[deployed][1], ())
 
 
 @pytest.mark.parametrize("deployed", ["mixed", "report"])
 def test_a_recorded_summary_recognizes_any_checkout(read, deployed, tmp_path):
     released = record_released(read, deployed)
-    recorded_state = record(sources.keep_versions(read(RELEASED[deployed][0]), released), released)
-    wanted = sources.keep_versions(read(CRLF), recorded_state)
+    recorded_state = record(keep_versions(released, read(RELEASED[deployed][0])), released)
+    wanted = keep_versions(recorded_state, read(CRLF))
     assert get_version(wanted) == RELEASED[deployed][1]
     sources.list_builds(wanted)[0].write_context(tmp_path, "amd64")
     assert (tmp_path / "main.go").read_bytes() == b"package main\n"
@@ -89,7 +90,7 @@ def test_changed_files_are_named_and_init_needs_consent(read):
     vendored = {f"vendor/{number}.go": "package a\n" for number in range(300)}
     recorded_state = record(read({**GO, **vendored, "old.go": ""}))
     files = {**CRLF, **vendored, "vendor/1.go": "", "main.go": "package main // new\n"}
-    effects = list_effects(recorded_state, sources.keep_versions(read(files), recorded_state))
+    effects = list_effects(recorded_state, keep_versions(recorded_state, read(files)))
     assert [effect.reason for effect in effects if effect.code == "source-changed"] == [
         "the code of assets has changes in main.go, old.go and vendor/"
     ]
