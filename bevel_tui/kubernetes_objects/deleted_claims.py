@@ -17,6 +17,7 @@ from functools import reduce
 
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.records.commands import ANY_PRESET, CommandAccess, ShellCommand, bevel_tui_command, kubectl
+from bevel_tui.records.labels import FINGERPRINT
 from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.remedy import Remedy, advise
 from bevel_tui.records.steps import ObjectRef
@@ -25,9 +26,9 @@ from bevel_tui.text.shell import quoted
 CLAIM = "PersistentVolumeClaim"
 #: annotation on a claim that has replaced a deleted one, with the creation time of the volume's first claim
 FIRST_CLAIMED = "bevel-tui.dev/first-claimed"
-#: merge patches for a PersistentVolume
-RETAIN = {"spec": {"persistentVolumeReclaimPolicy": "Retain"}}
-RESERVE = {"spec": {"persistentVolumeReclaimPolicy": "Retain", "claimRef": {"uid": None}}}
+#: annotation on a reserved volume whose claim had the mark of a complete deployment. Without it, a claim that Kubernetes
+#: creates for the volume would look like one with a new, empty volume.
+DEPLOYED = "bevel-tui.dev/deployed"
 #: the claim of Fabric's CLI pod, which is only a scratch folder [fabric-cli/templates/volume.yaml]
 _SCRATCH_SUFFIX = "-cli-pvc"
 
@@ -54,7 +55,7 @@ class DeletedClaim:
 
     @property
     def volume_ref(self) -> ObjectRef:
-        return _locate_volume(self.claim)
+        return locate_volume(self.claim)
 
     @property
     def consent(self) -> str:
@@ -80,6 +81,15 @@ class DeletedClaim:
         return self.can_be_rebound and (self._is_retained or self.is_reserved)
 
     @property
+    def rescue_patch(self) -> dict[str, object]:
+        """The merge patch that reserves the volume, or only retains it if it cannot get a new claim."""
+        retained = {"persistentVolumeReclaimPolicy": "Retain"}
+        if not self.can_be_rebound:
+            return {"spec": retained}
+        marks = {"metadata": {"annotations": {DEPLOYED: "true"}}} if FINGERPRINT in self.claim.annotations else {}
+        return {"spec": {**retained, "claimRef": {"uid": None}}, **marks}
+
+    @property
     def _is_retained(self) -> bool:
         return self.volume.spec.text("persistentVolumeReclaimPolicy") == "Retain"
 
@@ -103,7 +113,7 @@ def find_deleted_claim(
     """
     if not claim.is_being_deleted or not claim.spec.text("volumeName"):
         return None
-    volume = look_up(_locate_volume(claim))
+    volume = look_up(locate_volume(claim))
     if volume is None:
         return None
     namespace = look_up(ObjectRef("v1", "Namespace", str(claim.namespace))) or KubeObject()
@@ -115,7 +125,8 @@ def read_creation_time(claim: KubeObject) -> str:
     return claim.annotations.get(FIRST_CLAIMED) or claim.meta.text("creationTimestamp")
 
 
-def _locate_volume(claim: KubeObject) -> ObjectRef:
+def locate_volume(claim: KubeObject) -> ObjectRef:
+    """Return the PersistentVolume of a bound claim."""
     return ObjectRef("v1", "PersistentVolume", claim.spec.text("volumeName"))
 
 
@@ -125,7 +136,7 @@ def advise_on_rescue(
     """Return the advice and the one command line that save the claims' data. `network` may be empty if it is unknown."""
     doomed = [one for one in claims if not one.can_be_rebound]
     unreserved = [one for one in claims if one.can_be_rebound and not one.is_reserved]
-    commands = [*_build_patches(doomed, RETAIN, find_access), *_build_patches(unreserved, RESERVE, find_access)]
+    commands = _build_patches([*doomed, *unreserved], find_access)
     if doomed:
         return Remedy(_LAST_RESORT, reduce(ShellCommand.and_then, commands))
     commands.append(bevel_tui_command(network or ANY_PRESET))
@@ -141,24 +152,27 @@ def postpone_stop(network: str, context: str) -> Remedy:
     )
 
 
-def _build_patches(
-    claims: Iterable[DeletedClaim], patch: object, find_access: Callable[[str], CommandAccess]
-) -> list[ShellCommand]:
-    """Return one command for each cluster."""
-    volumes: dict[str, set[str]] = {}
+def _build_patches(claims: Iterable[DeletedClaim], find_access: Callable[[str], CommandAccess]) -> list[ShellCommand]:
+    """Return one command for each cluster and patch."""
+    volumes: dict[tuple[str, str], set[str]] = {}
     for one in claims:
-        volumes.setdefault(one.cluster, set()).add(one.volume_ref.name)
-    body = json.dumps(patch, separators=(",", ":"))
+        body = json.dumps(one.rescue_patch, separators=(",", ":"))
+        volumes.setdefault((one.cluster, body), set()).add(one.volume_ref.name)
     return [
         kubectl(None, f"patch pv {' '.join(sorted(names))} -p '{body}'").bind(find_access(cluster))
-        for cluster, names in volumes.items()
+        for (cluster, body), names in volumes.items()
     ]
 
 
 def select_endangered(advice: Remedy, claims: Iterable[DeletedClaim]) -> list[DeletedClaim]:
     """Return the claims whose pods one of the commands in `advice` may stop."""
-    commands = [part for part in (*advice.parts, advice.command) if isinstance(part, ShellCommand)]
+    commands = list_commands(advice)
     return [one for one in claims if any(_may_stop_holder(command, one) for command in commands)]
+
+
+def list_commands(advice: Remedy) -> list[ShellCommand]:
+    """Return the command of `advice`, and those in its text."""
+    return [part for part in (*advice.parts, advice.command) if isinstance(part, ShellCommand)]
 
 
 def _may_stop_holder(command: ShellCommand, deleted: DeletedClaim) -> bool:

@@ -61,6 +61,7 @@ class Code(StrEnum):
     STEP_FAILED = "step-failed"
     DATA_DAMAGED = "data-damaged"
     EVIDENCE_AT_RISK = "evidence-at-risk"
+    VOLUME_AT_RISK = "volume-at-risk"
     BUILD_FAILED = "build-failed"
     CONTRACT_REFUSED = "contract-refused"
     LEDGER_UNREACHABLE = "ledger-unreachable"
@@ -103,6 +104,7 @@ EXIT: dict[Code, ExitCode] = {
     Code.STEP_FAILED: ExitCode.FAILED,
     Code.DATA_DAMAGED: ExitCode.FAILED,
     Code.EVIDENCE_AT_RISK: ExitCode.FAILED,
+    Code.VOLUME_AT_RISK: ExitCode.FAILED,
     Code.BUILD_FAILED: ExitCode.FAILED,
     Code.CONTRACT_REFUSED: ExitCode.FAILED,
     Code.LEDGER_UNREACHABLE: ExitCode.UNREACHABLE,
@@ -155,6 +157,7 @@ ADVICE: dict[Code, str | Remedy] = {
     Code.STEP_FAILED: "Fix the problem shown, then run the same command again. Completed steps are skipped.",
     Code.DATA_DAMAGED: advise("To see the damage and its repair, run `", DIAGNOSE, "`."),
     Code.EVIDENCE_AT_RISK: "Make sure that you can read the peer's log and patch its claims, then run the same command again.",
+    Code.VOLUME_AT_RISK: advise("To see the command that keeps the data, run `", DIAGNOSE, "`."),
     Code.BUILD_FAILED: "The clusters are unchanged. Fix the error in the build output, then run the same command again.",
     Code.CONTRACT_REFUSED: "The ledger's data is unchanged. Check the arguments, and whether the sender may call the function.",
     Code.LEDGER_UNREACHABLE: advise("To find out why the node is not responding, run `", CHECK, "`."),

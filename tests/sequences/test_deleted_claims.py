@@ -3,16 +3,24 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import copy
 import json
+from collections.abc import Iterator
 from types import SimpleNamespace
 from typing import Any
+from unittest import mock
 
 import pytest
 
 from bevel_tui import api
-from bevel_tui.kubernetes_objects.deleted_claims import FIRST_CLAIMED
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.kubernetes_objects.deleted_claims import FIRST_CLAIMED, postpone_stop
+from bevel_tui.operations.deploy.probe.hold_back_stops import hold_back_stops
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.apiserver.rbac import AccessControl
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.scenario_steps import assert_succeeds, deploy_first_preset, scenario_starting_from
 
@@ -51,6 +59,19 @@ async def retain_volume(operator: Operator) -> None:
     await assert_succeeds(operator, f"kubectl --context east patch pv {volume} -p '{patch}'")
 
 
+@contextlib.contextmanager
+def forbid_volumes() -> Iterator[None]:
+    """Deny the operator all access to PersistentVolumes. The cluster's controllers keep theirs."""
+    allowed = AccessControl.allowed
+
+    def allow_others(self: AccessControl, user: Any, wanted: Any) -> bool:
+        is_forbidden = (user.name, wanted.resource) == ("kubernetes-admin", "persistentvolumes")
+        return not is_forbidden and allowed(self, user, wanted)
+
+    with mock.patch.object(AccessControl, "allowed", allow_others):
+        yield
+
+
 def label_pods(operator: Operator) -> None:
     operator.write_preset({**copy.deepcopy(operator.preset), "pods": {"labels": {"team": "ledger"}}}, "a label")
 
@@ -82,6 +103,8 @@ async def test_commands_refuse_and_the_advice_keeps_the_only_validators_chain(op
     ):
         assert result.code == 2 and 0 < result.output.index("patch pv") < result.output.index(CONSENT), result
     operator.write_preset(original, "the edit is taken back")
+    unchanged = await operator.deploy()
+    assert unchanged.code == 1 and "The network is deployed, but" in unchanged.output, unchanged
     backup = await operator.back_up("--volumes copy --yes")
     assert backup.code == 1 and "patch pv" in backup.output, backup
     snapshot = await api.snapshot([operator.network])
@@ -165,3 +188,60 @@ async def test_advice_keeps_all_volumes_of_a_fabric_organization(operator: Opera
     await follow_advice(operator)
     assert read_claims(operator) == before
     await assert_succeeds(operator, f"bevel-tui plan --preset {PRESET} --diff --exit-code")  # no Job has to run again
+
+
+async def replace_pods_after_the_patch(operator: Operator, namespace: str) -> None:
+    """Run the first half of the advice, let Kubernetes replace the pods, and then expect an ordinary deployment."""
+    before = read_claims(operator)
+    await delete_claims(operator, namespace)
+    findings = api.diagnose(await api.snapshot([operator.network])).findings
+    (finding,) = (one for one in findings if one.code == "PVC-DELETED")
+    for command in str(finding.command).split(" && ")[:-1]:
+        await assert_succeeds(operator, command)
+    selector = "-l statefulset.kubernetes.io/pod-name"
+    await assert_succeeds(operator, f"kubectl --context east -n {namespace} delete pod {selector} --wait=false")
+    await operator.wait(180)
+    assert list_deleted(operator) == []
+    await assert_succeeds(operator)
+    after = read_claims(operator)
+    assert all(after[name]["volume"] == claim["volume"] for name, claim in before.items())
+    await assert_succeeds(operator, STATUS)
+    await assert_succeeds(operator, f"bevel-tui plan --preset {PRESET} --diff --exit-code")
+
+
+@scenario_starting_from(deploy_first_preset, "besu", 1)
+async def test_only_validator_that_is_evicted_after_the_patch_has_lost_nothing(operator: Operator) -> None:
+    await replace_pods_after_the_patch(operator, "alpha-bes")
+
+
+@scenario_starting_from(deploy_first_preset, "fabric", 1)
+async def test_organization_that_is_evicted_after_the_patch_has_lost_nothing(operator: Operator) -> None:
+    await replace_pods_after_the_patch(operator, "alpha-net")
+
+
+@scenario_starting_from(deploy_first_preset, "besu", 1)
+async def test_user_without_access_to_volumes_completes_the_rescue_of_an_administrator(operator: Operator) -> None:
+    before = read_claims(operator)
+    await delete_claims(operator)
+    label_pods(operator)
+    with forbid_volumes():
+        refused = await operator.deploy()
+        findings = api.diagnose(await api.snapshot([operator.network])).findings
+    assert refused.code == 2 and "may permanently delete" in " ".join(refused.output.split()), refused
+    (finding,) = (one for one in findings if one.code == "PVC-DELETED")
+    await assert_succeeds(operator, str(finding.command).split(" && ")[0])
+    await operator.wait(30)
+    with forbid_volumes():
+        await assert_succeeds(operator)
+    assert (read_claims(operator), list_deleted(operator)) == (before, [])
+
+
+@scenario_starting_from(deploy_first_preset, "besu", 1)
+async def test_check_does_not_suggest_a_restart_that_deletes_a_volume(operator: Operator) -> None:
+    access = ConnectedCluster("east", "east", None, operator.world.sites["east"].client)
+    result = CheckResult(id="peers", cluster="east", target="node", status="warning", summary="too few peers")
+    result = result.with_advice("Restart the node.", kubectl("alpha-bes", f"delete pod {POD}"))
+    assert await hold_back_stops(access, "trade", result) == result
+    await delete_claims(operator)
+    held_back = await hold_back_stops(access, "trade", result)
+    assert held_back.command is None and held_back.remedy == postpone_stop("trade", "east").render()[0]

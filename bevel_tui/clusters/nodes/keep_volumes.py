@@ -16,7 +16,7 @@ from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.clusters.wait_until_gone import wait_until_deleted
-from bevel_tui.kubernetes_objects.deleted_claims import CLAIM, FIRST_CLAIMED, RESERVE, DeletedClaim, read_creation_time
+from bevel_tui.kubernetes_objects.deleted_claims import CLAIM, FIRST_CLAIMED, DeletedClaim, read_creation_time
 from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.decide.volumes.volume_losses import advise_on_claims, describe_volume_losses
 from bevel_tui.plan.observed.held_claims import read_claims_of_pods, select_pods_of
@@ -77,7 +77,7 @@ async def _reserve_volume(access: ConnectedCluster, deleted: DeletedClaim) -> No
     if deleted.is_reserved:
         return
     try:
-        await access.client.patch(deleted.volume_ref, RESERVE)
+        await access.client.patch(deleted.volume_ref, deleted.rescue_patch)
     except ApiError as error:
         if error.status != 403:
             raise

@@ -44,6 +44,7 @@ from bevel_tui.plan.decide.effects.step_effects import list_changed_releases
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.recovery.empty_starts import list_emptied_clusters
 from bevel_tui.plan.removal_order import cluster_of
+from bevel_tui.records.effects import CLAIM_DELETED
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.objects import MutableObject
@@ -93,6 +94,19 @@ async def execute(run: Run, proposal: Proposal) -> None:
         await update_expiry_alerts(proposal.reachable_network, run.clusters)
     if run.progress.losses and _has_succeeded(run):
         raise mark_damage.build_loss_error(run)
+    if _is_complete(run) and _has_succeeded(run):
+        _fail_for_deleted_claims(proposal)
+
+
+def _fail_for_deleted_claims(proposal: Proposal) -> None:
+    """Raise BevelError if the deployment has left a volume to be deleted with its pod.
+
+    A refusal would hold back every other change until someone who may patch PersistentVolumes has acted.
+    """
+    for effect in proposal.effects:
+        if effect.code == CLAIM_DELETED:
+            message = f"The network is deployed, but {effect.reason}."
+            raise BevelError(Code.VOLUME_AT_RISK, message, remedy=effect.postscript)
 
 
 async def _change_clusters(

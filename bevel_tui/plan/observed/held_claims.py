@@ -4,8 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable
 
-from bevel_tui.kubernetes_objects.deleted_claims import DeletedClaim, find_deleted_claim, list_held_claims
+from bevel_tui.kubernetes_objects.deleted_claims import (
+    DEPLOYED,
+    DeletedClaim,
+    find_deleted_claim,
+    list_held_claims,
+    locate_volume,
+)
 from bevel_tui.kubernetes_objects.workload_pods import is_pod_of
+from bevel_tui.plan.observed import fingerprints
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, apply_to_each
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.objects import KubeObject, Pod
@@ -52,6 +59,19 @@ def has_lost_volume(running: ObservedState, step: ReleaseStep, claim: KubeObject
     if claim.phase != "Lost":
         return False
     return not any(one.claim.name == claim.name and one.is_reserved for one in read_claims_of_release(running, step))
+
+
+def has_marked_volume(running: ObservedState, step: ReleaseStep, claim: KubeObject) -> bool:
+    """Return whether a complete deployment has marked one of a release's claims, or an earlier claim for its volume."""
+    if fingerprints.is_marked(claim):
+        return True
+    volume = locate_volume(claim)
+    if volume.name in ("", f"pvc-{claim.uid}"):  # a volume that was provisioned for this claim has had no other
+        return False
+    try:
+        return DEPLOYED in running.view(step.cluster, volume).annotations
+    except Forbidden:
+        return False
 
 
 def list_workloads_with_claims(step: ReleaseStep) -> list[ObjectRef]:

@@ -20,6 +20,7 @@ from bevel_tui.clusters.route_objects import Routes
 from bevel_tui.kubernetes_objects.readiness import balancer_addresses
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.probe import exposure
+from bevel_tui.operations.deploy.probe.hold_back_stops import hold_back_stops
 from bevel_tui.operations.deploy.run.check_results import NOTHING_TO_PROBE, CheckResults
 from bevel_tui.platforms.common.checks import BetweenNodes, ReachedNode
 from bevel_tui.platforms.common.pod_commands import FailedNodes, PodRunner, nothing_sent
@@ -360,7 +361,7 @@ class LiveReachability:
         try:
             async for result in results:
                 self._remember_address(result)
-                yield result
+                yield await hold_back_stops(access, self._network.name, result)
         finally:
             if pods is not None:
                 await pods.close()

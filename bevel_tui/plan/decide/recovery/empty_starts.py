@@ -18,7 +18,7 @@ from bevel_tui.plan.decide.recovery.irreplaceable_data import IrreplaceableData,
 from bevel_tui.plan.decide.recovery.second_ledger import advise_replacement
 from bevel_tui.plan.observed import fingerprints
 from bevel_tui.plan.observed.data_origins import find_backup_time
-from bevel_tui.plan.observed.held_claims import has_lost_volume
+from bevel_tui.plan.observed.held_claims import has_lost_volume, has_marked_volume
 from bevel_tui.plan.observed.node_roles import list_ledger_sets
 from bevel_tui.plan.observed.observed_state import apply_to_each, select_each
 from bevel_tui.plan.step_queries import list_rendered, select_releases
@@ -129,9 +129,9 @@ def _list_data_claims(proposal: PlannedProposal, step: ReleaseStep, workload: Wo
 def _classify_claim(proposal: PlannedProposal, step: ReleaseStep, claim: KubeObject | None) -> _VolumeState:
     if claim is None or has_lost_volume(proposal.running, step, claim):
         return "empty"
-    if fingerprints.is_marked(claim) or find_backup_time(claim) or {"dataSource", "dataSourceRef"} & claim.spec.keys():
+    if find_backup_time(claim) or {"dataSource", "dataSourceRef"} & claim.spec.keys():
         return "kept"
-    if is_loss_acknowledged(claim):
+    if is_loss_acknowledged(claim) or has_marked_volume(proposal.running, step, claim):
         return "kept"
     # A complete deployment marks keys and claims together. If only the keys are marked, the claim was created later.
     if not any(map(fingerprints.is_marked, proposal.running.namespace(step.cluster, step.namespace).secrets)):

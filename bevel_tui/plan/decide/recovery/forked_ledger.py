@@ -22,6 +22,7 @@ from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.recovery.ledger_copies import list_ledger_claims
 from bevel_tui.plan.decide.recovery.node_participation import is_taking_part
 from bevel_tui.plan.observed import fingerprints
+from bevel_tui.plan.observed.held_claims import has_marked_volume
 from bevel_tui.plan.observed.node_roles import list_ledger_sets
 from bevel_tui.plan.observed.observed_state import ObservedState, select_each
 from bevel_tui.plan.observed.questions import ComparedBlocks, NewestBlocks
@@ -163,7 +164,8 @@ def _needs_blocks(running: ObservedState, step: ReleaseStep, *, has_channels: bo
     if not has_channels:  # a node on a replaced volume has already downloaded blocks by itself
         return False
     # a complete deployment marks keys and claims together, so unmarked claims are newer
-    return not any(map(fingerprints.is_marked, claims)) and any(map(fingerprints.is_marked, namespace.secrets))
+    is_marked = any(has_marked_volume(running, step, claim) for claim in claims)
+    return not is_marked and any(map(fingerprints.is_marked, namespace.secrets))
 
 
 def _describe_addition(proposal: PlannedProposal, nodes: list[LedgerNode], fork: str) -> Effect:

@@ -32,7 +32,7 @@ from bevel_tui.plan.decide.start_rules.known_ledger import KnownLedger
 from bevel_tui.plan.decide.start_rules.raft_rule import check_raft_start, follows_former_consenters
 from bevel_tui.plan.decide.start_rules.start_verdict import LedgerCopy, StartVerdict
 from bevel_tui.plan.observed import fingerprints
-from bevel_tui.plan.observed.held_claims import has_lost_volume
+from bevel_tui.plan.observed.held_claims import has_lost_volume, has_marked_volume
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists
 from bevel_tui.plan.observed.node_roles import (
     find_consensus_container,
@@ -183,7 +183,7 @@ class _ObservedNode:
     def list_claims(self) -> list[ClaimEvidence]:
         running = self._proposal.running
         claims = list_ledger_claims(running, self.step)
-        return [_describe_claim(claim, is_lost=has_lost_volume(running, self.step, claim)) for claim in claims]
+        return [_describe_claim(running, self.step, claim) for claim in claims]
 
     def has_marked_keys(self) -> bool:
         secrets = self._proposal.running.namespace(self.step.cluster, self.step.namespace).secrets
@@ -216,15 +216,15 @@ def _read_former_names(facts: PermanentFacts, membership: Membership) -> tuple[f
     return membership.former
 
 
-def _describe_claim(claim: KubeObject, *, is_lost: bool) -> ClaimEvidence:
+def _describe_claim(running: ObservedState, step: ReleaseStep, claim: KubeObject) -> ClaimEvidence:
     mark = volume_marks.read_mark(claim, None)
     has_source = bool({"dataSource", "dataSourceRef", "volumeName"} & claim.spec.keys())
     return ClaimEvidence(
-        is_lost=is_lost,
+        is_lost=has_lost_volume(running, step, claim),
         is_blank=claim.phase == "Pending" and not has_source,
         backup=read_backup_time(claim),
         is_catching_up=CATCHING_UP in claim.annotations,
-        is_marked=fingerprints.is_marked(claim),
+        is_marked=has_marked_volume(running, step, claim),
         is_opened=mark is not None and bool(mark.opened),
     )
 

@@ -20,6 +20,7 @@ from bevel_tui.plan.decide.recovery.node_participation import is_stopped, is_tak
 from bevel_tui.plan.observed import fingerprints
 from bevel_tui.plan.observed.catch_up_records import CatchUp, CatchUpRecord, read_record
 from bevel_tui.plan.observed.data_origins import find_backup_time
+from bevel_tui.plan.observed.held_claims import has_marked_volume
 from bevel_tui.plan.observed.node_roles import list_ledger_sets
 from bevel_tui.plan.observed.observed_state import apply_to_each
 from bevel_tui.plan.observed.questions import NewestBlocks
@@ -102,7 +103,8 @@ def _describe_peer(proposal: DecidedProposal, node: LedgerNode, step: ReleaseSte
     backup = max(map(read_backup_time, claims))
     # A complete deployment marks keys and claims together, so these claims are newer than the last one.
     secrets = running.namespace(step.cluster, step.namespace).secrets
-    if not backup and not all(map(fingerprints.is_marked, claims)) and any(map(fingerprints.is_marked, secrets)):
+    is_marked = all(has_marked_volume(running, step, claim) for claim in claims)
+    if not backup and not is_marked and any(map(fingerprints.is_marked, secrets)):
         backup = max(map(find_backup_time, claims))
         if not backup:
             return _Peer(node, step, "new")
