@@ -33,4 +33,4 @@ def is_meant_for_recovery(needed: NeededVolumes, volumes: Volumes | None, releas
 
 def describe_missing_volumes(missing: Sequence[NeededCopy], command: Remedy) -> list[Effect]:
     """Return an effect for the gate for each piece of data that is not saved. `command` would save it."""
-    return [Effect(action="back-up", code="volumes-missing", subject=str(copy), remedy=command) for copy in missing]
+    return [Effect(action="back-up", subject=str(copy), remedy=command) for copy in missing]
