@@ -16,6 +16,7 @@ from collections.abc import Callable, Iterable, Sequence
 from functools import reduce
 
 from bevel_tui.deferred_dataclass import dataclass
+from bevel_tui.kubernetes_objects.volume_marks import is_scratch_claim
 from bevel_tui.records.commands import ANY_PRESET, CommandAccess, ShellCommand, bevel_tui_command, kubectl
 from bevel_tui.records.labels import FINGERPRINT
 from bevel_tui.records.objects import KubeObject, Pod
@@ -29,8 +30,6 @@ FIRST_CLAIMED = "bevel-tui.dev/first-claimed"
 #: annotation on a reserved volume whose claim had the mark of a complete deployment. Without it, a claim that Kubernetes
 #: creates for the volume would look like one with a new, empty volume.
 DEPLOYED = "bevel-tui.dev/deployed"
-#: the claim of Fabric's CLI pod, which is only a scratch folder [fabric-cli/templates/volume.yaml]
-_SCRATCH_SUFFIX = "-cli-pvc"
 
 _RESCUE = "To keep the data, reserve the volumes for their claims and deploy, which restarts each pod with a new claim."
 _LAST_RESORT = (
@@ -59,8 +58,7 @@ class DeletedClaim:
 
     @property
     def consent(self) -> str:
-        """The ``--allow-destructive`` value that gives up the volume."""
-        return f"volume/{self.claim.namespace}/{self.claim.name}"
+        return name_volume_consent(str(self.claim.namespace), self.claim.name)
 
     @property
     def can_be_rebound(self) -> bool:
@@ -94,14 +92,17 @@ class DeletedClaim:
         return self.volume.spec.text("persistentVolumeReclaimPolicy") == "Retain"
 
 
+def name_volume_consent(namespace: str, claim: str) -> str:
+    """Return the ``--allow-destructive`` value that gives up a claim's volume."""
+    return f"volume/{namespace}/{claim}"
+
+
 def list_held_claims(pod: Pod) -> list[ObjectRef]:
     """Return the claims with data that cannot disappear while the pod exists. Only a scheduled pod holds its claims."""
     if not pod.pod_spec.node_name or pod.workload.kind == "Job":
         return []
     names = (volume.text("persistentVolumeClaim", "claimName") for volume in pod.pod_spec.volumes)
-    return [
-        ObjectRef("v1", CLAIM, name, pod.namespace) for name in names if name and not name.endswith(_SCRATCH_SUFFIX)
-    ]
+    return [ObjectRef("v1", CLAIM, name, pod.namespace) for name in names if name and not is_scratch_claim(name)]
 
 
 def find_deleted_claim(

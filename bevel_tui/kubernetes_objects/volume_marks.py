@@ -95,6 +95,11 @@ def _parse(text: str | None) -> VolumeMark | None:
     return VolumeMark(opened, possible)
 
 
+def is_scratch_claim(claim: str) -> bool:
+    """Return whether a claim is the scratch folder of Fabric's CLI pod [fabric-cli/templates/volume.yaml]."""
+    return claim.endswith("-cli-pvc")
+
+
 def is_claim_of(claim: str, stateful_set: str) -> bool:
     """Return whether `claim` is a name that Kubernetes would give to one of the StatefulSet's claims."""
     return re.fullmatch(rf".+-{re.escape(stateful_set)}-\d+", claim) is not None

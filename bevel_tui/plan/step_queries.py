@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
+from bevel_tui.kubernetes_objects.volume_marks import is_scratch_claim
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.step_ids import release_id
@@ -28,6 +29,11 @@ def list_rendered(step: ReleaseStep, *kinds: str, with_hooks: bool = True) -> li
     """Return the objects that a release's chart renders, optionally limited to the given kinds."""
     items = step.expects if with_hooks else [item for item in step.expects if not item.hook]
     return [item.ref for item in items if not kinds or item.ref.kind in kinds]
+
+
+def list_rendered_claims(step: ReleaseStep) -> list[ObjectRef]:
+    """Return the claims with data that a release's chart creates itself, rather than through a StatefulSet."""
+    return [ref for ref in list_rendered(step, "PersistentVolumeClaim") if not is_scratch_claim(ref.name)]
 
 
 def find_gateway(steps: Iterable[Step], cluster: str) -> AddressStep | None:

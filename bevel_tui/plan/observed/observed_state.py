@@ -23,7 +23,7 @@ from bevel_tui.kubernetes_objects.workload_pods import is_pod_of, list_deleted_s
 from bevel_tui.plan.observed import cluster_identities, stored_records
 from bevel_tui.plan.observed.placement import NetworkPlacement, NetworkSite, Standing, resolve_placement
 from bevel_tui.plan.observed.stored_records import StoredHistory
-from bevel_tui.plan.step_queries import list_rendered
+from bevel_tui.plan.step_queries import list_rendered, list_rendered_claims
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, KubeObject, Object, Pod, Workload
@@ -223,13 +223,14 @@ class ObservedState:
         return self.namespace(step.cluster, step.namespace).releases.get(step.release, ())
 
     def claims_of(self, step: ReleaseStep) -> tuple[ObjectRef, ...]:
-        """Return the PersistentVolumeClaims of a release's StatefulSets."""
+        """Return the PersistentVolumeClaims in which a release's StatefulSets keep their data."""
         sets = list_rendered(step, "StatefulSet")
+        rendered = {ref.name for ref in list_rendered_claims(step)}
         claims = self.namespace(step.cluster, step.namespace).claims if sets else ()
         return tuple(
             ObjectRef("v1", "PersistentVolumeClaim", claim.name, step.namespace)
             for claim in map(KubeObject, claims)
-            if any(is_claim_of(claim.name, stateful_set.name) for stateful_set in sets)
+            if claim.name in rendered or any(is_claim_of(claim.name, stateful_set.name) for stateful_set in sets)
         )
 
     def list_orphans(self, cluster: str, workloads: Iterable[ObjectRef]) -> Sequence[Pod]:

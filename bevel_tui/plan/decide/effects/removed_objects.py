@@ -94,7 +94,8 @@ def _list_release_changes(proposal: ReviewedProposal, step: ReleaseStep, *, purg
     existing = map(KubeObject, running.namespace(step.cluster, step.namespace).secrets)
     secrets = {secret.name for secret in existing if not is_supplied(secret)}
     data = [*running.claims_of(step), *(ref for ref in products if ref.kind == "Secret" and ref.name in secrets)]
-    changes += [_describe_deletion(step, ref, is_data=True) for ref in data]
+    listed = {change.ref for change in changes}
+    changes += [_describe_deletion(step, ref, is_data=True) for ref in data if ref not in listed]
     for name in sorted((_list_hook_arguments(running, step) & secrets) - {ref.name for ref in data}):
         deletion = _describe_deletion(step, ObjectRef("v1", "Secret", name, step.namespace), is_data=True)
         changes.append(replace(deletion, is_certain=False))

@@ -197,6 +197,6 @@ def _has_started(observed: ObservedState, step: ReleaseStep) -> bool:
         return True
     own_claims = observed.claims_of(step)
     claims = [claim for claim in map(KubeObject, namespace.claims) if claim.ref in own_claims]
-    if list_rendered(step, "PersistentVolumeClaim"):  # `destroy` deletes these, so the organization's others count
+    if list_rendered(step, "PersistentVolumeClaim"):  # `destroy` may delete these, so the organization's others count
         claims = list(map(KubeObject, namespace.claims))
     return any(RESTORED not in claim.annotations for claim in claims)

@@ -1,4 +1,4 @@
-"""Decide what `deploy` and `destroy` do about claims that are being deleted.
+"""Decide what `deploy` and `destroy` do about claims that are being deleted, or that Helm would delete.
 
 A volume that is retained gets a new claim. Any other one is lost if the run stops its pod, which the gate must allow.
 """
@@ -7,17 +7,25 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 
-from bevel_tui.kubernetes_objects.deleted_claims import DeletedClaim
+from bevel_tui.kubernetes_objects.deleted_claims import CLAIM, DeletedClaim, name_volume_consent
 from bevel_tui.network.ledger.stop_rule import list_pauses
+from bevel_tui.plan.corrections import takes_corrections
+from bevel_tui.plan.decide.effects.applied_objects import is_uninstalled
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Additions, NodeWork, PlannedProposal, Proposal
+from bevel_tui.plan.decide.steps.manual_changes import read_manifest
 from bevel_tui.plan.decide.volumes.volume_losses import advise_on_claims, describe_volume_losses
+from bevel_tui.plan.observed.cluster_view import ObservedClusterView
 from bevel_tui.plan.observed.held_claims import read_claims_of_release
 from bevel_tui.plan.observed.node_roles import list_ledger_sets
-from bevel_tui.plan.observed.observed_state import Forbidden, collect_each, pair_each
-from bevel_tui.plan.step_queries import list_rendered, select_releases
-from bevel_tui.records.effects import CLAIM_DELETED, Effect, locate_in_cluster, make_effect
+from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, collect_each, pair_each
+from bevel_tui.plan.step_queries import list_rendered, list_rendered_claims, select_releases
+from bevel_tui.records.commands import next_command
+from bevel_tui.records.effects import CLAIM_DELETED, VOLUME_LOST, Effect, locate_in_cluster, make_effect
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 from bevel_tui.text.enumerations import join_names
 
@@ -105,22 +113,53 @@ def _warn_about_claims(proposal: Proposal, claims: Sequence[DeletedClaim]) -> li
 
 
 def list_losses_of_stop(proposal: PlannedProposal, present: Iterable[Step], kept_ids: Collection[str]) -> list[Effect]:
-    """Return the volumes that `destroy` would delete although it is no purge.
-
-    A claim that belongs to the release is left out, because the uninstallation deletes it anyway, and says so.
-    """
+    """Return the volumes that `destroy` would delete although it is no purge."""
     if proposal.command.purge:
         return []
-
-    def read(step: ReleaseStep) -> list[DeletedClaim]:
-        return [one for one in read_claims_of_release(proposal.running, step) if one.ref not in list_rendered(step)]
-
+    running = proposal.running
     present_ids = {step.id for step in present}
     steps = [
         step
         for step in select_releases(proposal.all_steps)
         # pods that have outlived their release are stopped too
-        if proposal.running.is_own(step) and step.id not in kept_ids
-        if step.id in present_ids or (step.origin == "ledger" and not proposal.running.revisions(step))
+        if running.is_own(step) and step.id not in kept_ids
+        if step.id in present_ids or (step.origin == "ledger" and not running.revisions(step))
     ]
-    return describe_volume_losses(proposal.running, collect_each(read, steps))
+    return [
+        *describe_volume_losses(running, collect_each(partial(read_claims_of_release, running), steps)),
+        *collect_each(partial(_list_uninstalled_volumes, running), (step for step in steps if step.id in present_ids)),
+    ]
+
+
+def _list_uninstalled_volumes(running: ObservedState, step: ReleaseStep) -> list[Effect]:
+    """Return an effect for each claim that Helm deletes with the release. Helm goes by its last manifest alone."""
+    claims = [running.view(step.cluster, ref) for ref in list_rendered_claims(step)]
+    names = [claim.name for claim in claims if claim and not claim.is_being_deleted]
+    if not names:
+        return []
+    manifest = read_manifest(ObservedClusterView(running, step.cluster), running.revisions(step)[-1])
+    kept = {KubeObject(obj).name for obj in manifest if obj["kind"] == CLAIM and not is_uninstalled(obj)}
+    return [_describe_uninstalled_volume(step, name) for name in names if name not in kept]
+
+
+def _describe_uninstalled_volume(step: ReleaseStep, claim: str) -> Effect:
+    release = f"{step.organization}/{step.release}"
+    consent = name_volume_consent(str(step.namespace), claim)
+    remedy = advise(
+        "To keep the data, run this command before you stop the network: ", next_command("deploy --corrections")
+    )
+    if not takes_corrections(step):
+        remedy = advise("To save the data first, run: ", next_command("backup --volumes copy"))
+    return Effect(
+        action="delete-data",
+        code=VOLUME_LOST,
+        subject=f"{step.namespace}/{claim}",
+        reason=f"stopping {release} permanently deletes the data in its volume, because Helm deletes claim {claim}",
+        result=f"gave up the volume of claim {step.namespace}/{claim} in {step.cluster}",
+        name=consent,
+        consents=frozenset({consent}),
+        objects=(locate_in_cluster(step.cluster, ObjectRef("v1", CLAIM, claim, step.namespace)),),
+        is_loss=True,
+        cluster=step.cluster,
+        remedy=remedy,
+    )

@@ -254,12 +254,7 @@ def console(chart: FabricChart) -> list[MutableObject]:
     objects = [
         chart.build_config_map(config, {"config.yaml": f"host_url: https://{host}\n"}),
         manifest_builders.stateful_set(name, namespace, template, service=name, claims=()),
-        manifest_builders.claim(
-            f"{name}-db-volume",
-            storage_class=chart.text("storage.couchdb.storageclassname", "gp2"),
-            size=chart.text("storage.couchdb.storagesize", "512Mi"),
-            namespace=namespace,
-        ),
+        _build_console_claim(chart, name),
         manifest_builders.service(name, namespace, selector={"app": name}, ports=ports, headless=True),
     ]
     if chart.text("proxy.provider", "haproxy") == "haproxy":
@@ -269,3 +264,16 @@ def console(chart: FabricChart) -> list[MutableObject]:
         ingress["spec"]["tls"] = [{"hosts": [host]}]
         objects.append(ingress)
     return objects
+
+
+def _build_console_claim(chart: FabricChart, name: str) -> MutableObject:
+    claim = manifest_builders.claim(
+        f"{name}-db-volume",
+        storage_class=chart.text("storage.couchdb.storageclassname", "gp2"),
+        size=chart.text("storage.couchdb.storagesize", "512Mi"),
+        namespace=chart.namespace,
+    )
+    groups = chart.value("annotations.pvc", {})
+    for group in groups.values() if isinstance(groups, dict) else groups:
+        claim["metadata"].setdefault("annotations", {}).update(group)
+    return claim

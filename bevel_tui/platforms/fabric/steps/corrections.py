@@ -69,6 +69,9 @@ LARGE_VALUES = Correction(
 SERVER_START = Correction(
     "chaincode-start-timeout", "Upgrading a chaincode while clients call it stops the peers for five minutes."
 )
+KEPT_CONSOLE = Correction(
+    "fabric-kept-console", "Stopping the network deletes the console's users and the components that they imported."
+)
 
 _CA = "fabric-ca-server"
 _ORDERER = "fabric-orderernode"
@@ -121,6 +124,8 @@ _COUCHDB_SETTINGS = ContainerChange(folders=("/opt/couchdb/etc/local.d",))
 def correct_release(network: Network, step: ReleaseStep) -> ReleaseStep:
     """Apply the chart's corrections to a release. Only use this for organizations that bevel-tui deployed."""
     step = _correct_containers(network, step)
+    if step.chart == _CONSOLE:
+        step = mark_correction(KEPT_CONSOLE, step, _keep_claim(step))
     if step.chart not in (_ORDERER, _PEER):
         # no liveness probe: the kubelet cannot reach CouchDB, and a chaincode server's port stays open even if it hangs
         return step
@@ -137,6 +142,11 @@ def correct_release(network: Network, step: ReleaseStep) -> ReleaseStep:
     if step.chart == _PEER:
         step = mark_correction(SERVER_START, step, _shorten_chaincode_start(network, step))
     return step
+
+
+def _keep_claim(step: ReleaseStep) -> ReleaseStep:
+    """Make Helm leave the console's claim behind. The chart expects groups of annotations, and ignores their names."""
+    return replace(step, values={**step.values, "annotations": {"pvc": {"kept": {"helm.sh/resource-policy": "keep"}}}})
 
 
 def _shorten_chaincode_start(network: Network, step: ReleaseStep) -> ReleaseStep:
