@@ -3,9 +3,13 @@
 from __future__ import annotations
 
 import copy
+from unittest import mock
 
 import pytest
 
+from bevel_tui.platforms.fabric.steps import corrections
+from bevel_tui.sandbox.apiserver.store import StoreEvent
+from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.sequences import ground_truth
 from tests.sequences.operator import PRESET, Operator
@@ -98,3 +102,60 @@ async def test_a_validator_that_is_not_resumed_is_voted_out_and_deleted(operator
     assert result.code == 0, result.output
     assert count_voters(operator) == 4
     assert not [name for name in list_names(operator, "east", "PersistentVolumeClaim") if "validator-4" in name]
+
+
+@operator_scenario("quorum", 1)
+async def test_a_validator_keeps_its_key_while_the_ledger_lists_it(operator: Operator) -> None:
+    first = operator.preset
+    more = copy.deepcopy(first)
+    more["organizations"][0]["quorum"]["validators"] = 5
+    operator.write_preset(more, "five validators")
+    await assert_succeeds(operator)
+    data = read_data(operator, "east", "alpha-quo")
+    (voters,) = ground_truth.read_voters(operator.world).values()
+    ledger = operator.world.ledger(Ledger)
+
+    def vote_back(resource: str, event: StoreEvent) -> None:
+        if resource == "jobs.batch" and event.obj.get("status", {}).get("succeeded"):
+            for address in voters.keys - ledger.current(next(iter(ledger.nodes())).genesis):
+                for node in ledger.nodes():
+                    ledger.vote(node, f"0x{address.removeprefix('0x')}", join=True)
+
+    listeners = operator.servers["east"].store.listeners
+    listeners.append(vote_back)
+    operator.write_preset(first, "four validators")
+    failed = await operator.deploy("--allow-destructive validator-4")
+    listeners.remove(vote_back)
+    assert (failed.code, count_voters(operator)) == (1, 5), failed.output
+    message = "The ledger has not confirmed the removal of alpha/validator-4, so no keys or volumes were deleted."
+    assert message in " ".join(failed.output.split()), failed.output
+    assert data.items() <= read_data(operator, "east", "alpha-quo").items()
+
+    repeated = await operator.deploy("--allow-destructive validator-4")
+    assert (repeated.code, count_voters(operator)) == (0, 4), repeated.output
+
+
+@operator_scenario("fabric", 1)
+async def test_a_console_keeps_its_volume_until_it_is_removed(operator: Operator) -> None:
+    def list_console_claims() -> list[str]:
+        claims = (claim["metadata"] for claim in operator.objects("east", "PersistentVolumeClaim"))
+        return [claim["uid"] for claim in claims if claim["name"] == "alphaconsole-db-volume"]
+
+    plain = operator.preset
+    document = copy.deepcopy(plain)
+    document["organizations"][0]["fabric"]["console"] = True
+    operator.write_preset(document, "a console")
+    with mock.patch.object(corrections, "_keep_claim", lambda step: step):  # as installed without the correction
+        await assert_succeeds(operator)
+    (claim,) = list_console_claims()
+    refused = await operator.run(STOP)
+    assert (refused.code, "volume/alpha-net/alphaconsole-db-volume" in refused.output) == (2, True), refused
+
+    assert (await operator.deploy("--corrections")).code == 0
+    await assert_succeeds(operator, STOP)
+    assert list_console_claims() == [claim]
+
+    operator.write_preset(plain, "no console")
+    assert (await operator.deploy()).code == 2
+    assert (await operator.deploy("--allow-destructive alphaconsole")).code == 0
+    assert list_console_claims() == []

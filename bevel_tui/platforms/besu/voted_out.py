@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping
 from bevel_tui.platforms.common.membership import list_nodes, list_nodes_with_keys
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.ethereum.consensus_limits import can_vote_back
+from bevel_tui.platforms.ethereum.history import explain_repeated_vote
 from bevel_tui.platforms.ethereum.members import VALIDATORS
 from bevel_tui.records.effects import SETTING_DIFFERS, SETTING_REVERTED, Effect, make_effect
 from bevel_tui.records.network import Network
@@ -56,7 +57,7 @@ def explain_rerun(recorded_state: PermanentFacts, wanted: Network, step: Release
     """Return why an unchanged release's Job must vote again, or "" if it need not."""
     if step.release == "admit-validators" and can_vote_back(wanted) and list_missing_validators(recorded_state, wanted):
         return "the ledger no longer has all the validators that its Job voted for"
-    return ""
+    return explain_repeated_vote(recorded_state, wanted, step)
 
 
 def describe_voted_out(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:

@@ -17,8 +17,9 @@ from bevel_tui.platforms.common.membership import Member, list_nodes
 from bevel_tui.platforms.common.organizations import founder, identify_release
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.ethereum.consensus_limits import BFT_VALIDATORS, count_validators
-from bevel_tui.platforms.ethereum.names import ethereum_roles, list_validators
+from bevel_tui.platforms.ethereum.names import ethereum_roles, list_validators, name_vote
 from bevel_tui.records.network import Network
+from bevel_tui.records.steps import ReleaseStep
 
 _VOTERS_KEY = "voters.json"
 _VOTING_KEY = "voting.json"
@@ -230,4 +231,18 @@ def _read_counts(text: str) -> dict[str, int]:
     return {str(name): int(count) for name, count in dict(json.loads(text)).items()}
 
 
-HOOKS = HistoryHooks()
+def explain_repeated_vote(recorded_state: PermanentFacts, wanted: Network, step: ReleaseStep) -> str:
+    """Return why a vote to remove a validator must be cast again, or "" if it need not.
+
+    The Job of Bevel's voting chart does not wait for the result, and a node forgets its votes when it restarts.
+    """
+    listed = recorded_state.listed
+    for node, address in listed.node_keys.items():
+        owner, release = node
+        is_vote = (step.organization, step.release) == (owner, name_vote(release))
+        if is_vote and node not in _list_wanted(wanted) and address in listed.members.get(LIST_NAME, ()):
+            return f"the ledger still lists {release}, which its Job voted out"
+    return ""
+
+
+HOOKS = HistoryHooks(explain_rerun=explain_repeated_vote)

@@ -120,3 +120,8 @@ def object_names(network: Network, release: NamedRelease) -> Iterator[tuple[str,
     for full_object_name in full_names:
         yield "StatefulSet", full_object_name, STATEFUL_SET
         yield "Job", f"{full_object_name}-pre-install-hook", LABEL
+
+
+def name_vote(node: str) -> str:
+    """Return the name of the release of Bevel's voting chart that votes on a node."""
+    return f"propose-{node}"

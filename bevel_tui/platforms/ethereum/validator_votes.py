@@ -26,7 +26,7 @@ from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum.expected.expected_pods import VERSION
 from bevel_tui.platforms.ethereum.history import count_peak_validators, list_voters, validators_of
-from bevel_tui.platforms.ethereum.names import list_validators, with_validators
+from bevel_tui.platforms.ethereum.names import list_validators, name_vote, with_validators
 from bevel_tui.platforms.ethereum.patches import table
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
@@ -107,7 +107,7 @@ def plan_vote(
     kind = network.platform.type
     namespace = namespace_of(network, organization)
     chart = BESU_CHART if kind == "besu" else QUORUM_CHART
-    name = f"propose-{candidate.node}"
+    name = name_vote(candidate.node)
     ref, key = candidate.address
     node = f"{kind}-node"
     placement = shared_chart_values.placement_values(network)
