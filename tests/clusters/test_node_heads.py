@@ -57,6 +57,13 @@ async def test_a_head_costs_one_port_that_is_closed_afterwards(preset, body, por
     assert (client.ports, client.open_count) == ([port], 0)
 
 
+async def test_a_node_that_does_not_count_its_peers_still_has_a_head():
+    client = FakeClient({"number": "0x7", "timestamp": "0x1"})
+    async with open_node(api.load("besu-two-clusters"), NODE, "node-1-0", client) as session:
+        (head,) = await read_head(session, with_peers=True)
+    assert (head.height, head.peers) == (7, None)
+
+
 @pytest.mark.parametrize("units_per_second", [1, 10**9])
 async def test_a_blocks_age_is_in_seconds_also_with_raft(units_per_second):
     timestamp = hex(int(time.time() - 1000) * units_per_second)

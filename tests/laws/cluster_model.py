@@ -89,6 +89,8 @@ class ClusterModel:
         self.height = 0
         #: exceptions by step ID; None if the node does not respond
         self.heights = {}
+        #: what the nodes report besides their heights
+        self.figures = {}
         #: the ledger's own lists of members; None if no node answers
         self.ledger_lists = None
 
@@ -290,7 +292,10 @@ class _Answers(dict):
             channels = {service.channel for service in list_services(question.network)}
             heights = {node: self.model.heights.get(node, self.model.height) for node in question.nodes}
             return {
-                node: {channel: replace(UNNAMED, channel=channel, height=height) for channel in channels}
+                node: {
+                    channel: replace(UNNAMED, channel=channel, height=height, **self.model.figures)
+                    for channel in channels
+                }
                 for node, height in heights.items()
                 if height is not None
             }

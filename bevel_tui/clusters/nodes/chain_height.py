@@ -10,15 +10,10 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.node_sessions import open_release, read_head
 from bevel_tui.network.model import Network
 from bevel_tui.plan.observed.node_roles import list_consensus_sets
-from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.chain_head import ChainHead
-from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 from bevel_tui.tasks import gather_all
-
-#: how many seconds older a block may appear than it is, because the clocks of this machine and the node differ
-BLOCK_AGE_TOLERANCE = 30.0
 
 
 async def read_chain_height(
@@ -40,7 +35,7 @@ async def read_chain_height(
         async with open_release(network, step, client) as session:
             readings = await read_head(session)
         for reading in readings or ():
-            if is_joined or _is_recent(reading, metrics):
+            if is_joined or metrics.has_recent_block(reading):
                 return ChainHead(reading.height or 0, round(reading.asked - (reading.block_age or 0)))
         claim = ObjectRef("v1", "PersistentVolumeClaim", f"data-{session.pod}", step.namespace)
         with suppress(ApiError):
@@ -51,7 +46,3 @@ async def read_chain_height(
     releases = [step for step in steps if isinstance(step, ReleaseStep) and step.cluster in clusters]
     heads = await gather_all(read_voter(step) for step in releases if list_consensus_sets(step))
     return None if is_joined and None in heads else max(filter(None, heads), default=None)
-
-
-def _is_recent(figures: LedgerMetrics, metrics: NodeMetrics) -> bool:
-    return figures.block_age is not None and figures.block_age <= metrics.longest_pause + BLOCK_AGE_TOLERANCE

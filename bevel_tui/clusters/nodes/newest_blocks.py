@@ -40,7 +40,7 @@ async def read_newest_blocks(clusters: Mapping[str, ConnectedCluster], question:
         for endpoint in (one for one in step.endpoints if one.probe == recovery.probe):
             if step.managed and step.cluster in clusters:
                 async with open_release(question.network, step, clusters[step.cluster].client) as session:
-                    channels = await read_head(session)
+                    channels = await read_head(session, with_peers=question.with_peers)
                 if channels is not None:
                     return await _add_hashes(session, question, step, channels)
             with suppress(*_FAILURES):
@@ -79,7 +79,8 @@ async def _read_public(
     node = await find_public_access(clusters, question.network, question.plan, endpoint)
     if node is None or node.target is None:
         return None
-    return await reader.read(node.target, node.trust, over_tls=node.endpoint.over_tls)
+    read = reader.choose_request(with_peers=question.with_peers)
+    return await read(node.target, node.trust, over_tls=node.endpoint.over_tls)
 
 
 async def find_public_access(

@@ -197,11 +197,13 @@ def open_release(
     return open_node(network, node, name_ledger_pod(step), client)
 
 
-async def read_head(session: QuestionSession) -> Sequence[LedgerMetrics] | None:
+async def read_head(session: QuestionSession, *, with_peers: bool = False) -> Sequence[LedgerMetrics] | None:
     """Return a node's newest block on each of its channels, or None if it does not report them."""
     reader = platform(session.network.platform.type).checks().head_reader
+    if reader is None:
+        return None
     try:
-        return await reader.read(await session.forward_port(reader.port)) if reader else None
+        return await reader.choose_request(with_peers=with_peers)(await session.forward_port(reader.port))
     except (NotAskedError, ProbeError, OSError):
         return None
 

@@ -69,6 +69,8 @@ class NewestBlocks(Question[NodeReadings]):
     plan: Plan = field(compare=False, repr=False)
     #: the (channel, number) of blocks whose full hashes this operator's voters also report
     hashed: tuple[tuple[str, int], ...] = ()
+    #: whether the nodes also report how many peers they have, if their ledger can
+    with_peers: bool = False
 
 
 @dataclass(frozen=True, slots=True)

@@ -50,6 +50,11 @@ class HeadReader(NamedTuple):
     roles: Collection[str]
     port: int
     read: HeadRequest
+    #: like `read`, but also counts the node's peers
+    read_with_peers: HeadRequest | None = None
+
+    def choose_request(self, *, with_peers: bool) -> HeadRequest:
+        return self.read_with_peers if with_peers and self.read_with_peers else self.read
 
 
 @dataclass(frozen=True, slots=True)

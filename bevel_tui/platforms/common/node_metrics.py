@@ -11,6 +11,9 @@ from bevel_tui.platforms.common.node_questions import NodeQuestion, QuestionSess
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.snapshot import LedgerMetrics, ProcessState, RequestCounts, RequestStep
 
+#: how many seconds older a block may appear than it is, because the clocks of this machine and the node differ
+BLOCK_AGE_TOLERANCE = 30.0
+
 _LABEL = re.compile(r'(\w{1,100})="([^"]*)"')
 
 
@@ -151,6 +154,10 @@ class NodeMetrics:
     def choose_request_timeout(self, timeout: float) -> float:
         """Return how many seconds client requests may stay pending, given that a node must respond within `timeout`."""
         return max(timeout, self.longest_wait or 0.0)
+
+    def has_recent_block(self, figures: LedgerMetrics) -> bool:
+        """Return whether a node's newest block is as recent as that of a working chain."""
+        return figures.block_age is not None and figures.block_age <= self.longest_pause + BLOCK_AGE_TOLERANCE
 
     def list_programs(self, role: str, containers: Container[str]) -> tuple[Program, ...]:
         """Return the processes in a node's pod. The process that serves the metrics is named after the role."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import time
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
@@ -207,6 +208,16 @@ async def _read_head(target: Target, trust: Trust | None = None, *, over_tls: bo
         raise ProbeError("answer", "eth_getBlockByNumber did not return the latest block") from None
 
 
+async def _read_head_with_peers(
+    target: Target, trust: Trust | None = None, *, over_tls: bool = False
+) -> list[LedgerMetrics]:
+    (head,) = await _read_head(target, trust, over_tls=over_tls)
+    with suppress(ProbeError, TypeError, ValueError):
+        count = await RpcClient(target, trust, over_tls=over_tls).call("net_peerCount")
+        head = replace(head, peers=parse_quantity(count))
+    return [head]
+
+
 def _list_partners(network: Network, channel: str) -> list[str]:
     return [name for name, _, _ in network.platform.list_external_nodes()]
 
@@ -239,7 +250,7 @@ CHECKS = Checks(
     link_needs=_list_link_needs,
     peer_protocol="rlpx",
     start=START,
-    head_reader=HeadReader(("validator", "member"), HTTP_PORT, _read_head),
+    head_reader=HeadReader(("validator", "member"), HTTP_PORT, _read_head, _read_head_with_peers),
     recovery=LedgerRecovery(RPC, _list_partners),
     round_timers=_describe_round_timers,
     validator_rules=ValidatorRules(

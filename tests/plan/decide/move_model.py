@@ -30,6 +30,7 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import RESTORED, RESTORED_FROM
 from bevel_tui.records.objects import KubeObject, Workload
 from tests.laws.cluster_model import ClusterModel, plan_network
+from tests.platforms.besu.partners import make_settings
 
 CLAIM = "PersistentVolumeClaim"
 _SERIALS = itertools.count(1)
@@ -53,12 +54,13 @@ LAYOUTS = {
     "all-orderers": (_FABRIC, ("west", {"orderers": 1, "peers": 0}), ("east", {"peers": 1})),
     "peer": (_FABRIC, ("east", {"orderers": 1, "peers": 0}), ("west", {"peers": 1})),
 }
+_JOINED = {"joined": (make_settings(), ("east", {"members": 1}), ("west", {"members": 1}))}
 _CORDA = {"corda": ({"type": "corda"}, ("east", {"notaries": 1, "nodes": 0}), ("west", {"nodes": 1}))}
 
 
 @functools.cache
 def _deploy(layout):
-    platform, *members = (LAYOUTS | _CORDA)[layout]
+    platform, *members = (LAYOUTS | _JOINED | _CORDA)[layout]
     contexts = {cluster: "old" if cluster == "west" else cluster for cluster, _ in members}
     document = {
         "apiVersion": "bevel-tui/v1",

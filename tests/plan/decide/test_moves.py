@@ -348,6 +348,16 @@ def test_cleanup_is_refused_while_a_node_of_unknown_ownership_runs():
     assert find_refusal(model.clean_up, "new").code is Code.DESTRUCTIVE
 
 
+def test_cleanup_does_not_assume_that_the_partners_have_a_joined_chain():
+    model = deploy_and_stop(layout="joined")
+    model.restore_backups(model.back_up(volumes=False))
+    model.deploy_to()
+    assert find_refusal(model.clean_up) is None
+    for context in ("east", "new"):
+        model.delete_objects(context, lambda ref: ref.kind == CLAIM)
+    assert list_required_consents(model.clean_up) == DELETE_MOVED_ORGANIZATION
+
+
 def test_cleanup_needs_consent_if_the_new_cluster_is_not_responding():
     model = deploy_layout(layout="member")
     model.move()

@@ -13,6 +13,7 @@ from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer
 from bevel_tui.records.errors import Code
 from tests.laws import sample_networks
 from tests.laws.cluster_model import ClusterModel
+from tests.platforms.besu.partners import make_settings
 from tests.sequences import networks
 
 CLAIM = "PersistentVolumeClaim"
@@ -104,6 +105,58 @@ def test_volumes_that_cannot_be_listed_are_no_copy(error):
         error if getattr(read, "kind", "") == CLAIM and read.namespace != "gamma-bes" else None
     )
     assert list_last_copies(model.propose_stop(network, "gamma", purge=True)) == ["the ledger"]
+
+
+#: what a node reports, and whether that shows a copy on a node that cannot be seen
+RECEPTION = [
+    ({"peers": 1, "block_age": 1.0}, True),
+    ({"peers": 0, "block_age": 1.0}, False),
+    ({"peers": 1, "block_age": 3600.0}, False),
+    ({"block_age": 1.0}, False),
+]
+
+
+@pytest.mark.parametrize(("figures", "has_copy"), RECEPTION)
+def test_nodes_behind_a_token_count_while_they_send_blocks(figures, has_copy):
+    model, network = sample_networks.deploy_in_turn(("besu",)), sample_networks.make_network("besu")
+    set_heights(model, network, gamma=9)
+    model.figures = figures
+    assert list_last_copies(model.propose_stop(network, "gamma", purge=True)) == ([] if has_copy else ["the ledger"])
+
+
+@pytest.mark.parametrize(("figures", "has_copy"), RECEPTION)
+def test_a_joined_chain_counts_while_it_sends_blocks(figures, has_copy):
+    network = make_network("besu", {"alpha": {"members": 1}, "beta": {"members": 1}}, **make_settings())
+    model = deploy(network)
+    assert list_last_copies(model.propose_stop(network, "beta", purge=True)) == []
+    model.delete_objects("east", lambda ref: ref.kind == CLAIM and ref.namespace == "alpha-bes")
+    set_heights(model, network, beta=9)
+    model.figures = figures
+    assert list_last_copies(model.propose_stop(network, "beta", purge=True)) == ([] if has_copy else ["the ledger"])
+
+
+@pytest.mark.parametrize(
+    ("nodes", "peers", "has_copy"),
+    [({"members": 2}, 1, False), ({"members": 2}, 2, True), ({"validators": 2, "members": 0}, 2, False)],
+    ids=["only-each-other", "a-third-peer", "their-own-blocks"],
+)
+def test_the_deleted_nodes_do_not_vouch_for_each_other(nodes, peers, has_copy):
+    network = make_network("besu", {"alpha": {"validators": 1, "members": 0}, "beta": nodes})
+    model = deploy(network)
+    model.delete_objects("east", lambda ref: ref.kind == CLAIM and ref.namespace == "alpha-bes")
+    set_heights(model, network, beta=9)
+    model.figures = {"peers": peers, "block_age": 1.0}
+    assert list_last_copies(model.propose_stop(network, "beta", purge=True)) == ([] if has_copy else ["the ledger"])
+
+
+def test_a_stopped_copy_is_not_current_beside_a_running_node_that_cannot_be_asked():
+    network = make_network("besu", {"alpha": {"validators": 1, "members": 0}, "beta": {"members": 1}})
+    model = deploy(network)
+    assert list_last_copies(model.propose_stop(network, "alpha", purge=True)) == []
+    objects = model.objects_in("east")
+    (validator,) = (ref for ref in objects if (ref.kind, ref.namespace) == ("StatefulSet", "alpha-bes"))
+    objects[validator] = {**objects[validator], "status": {"readyReplicas": 1}}
+    assert list_last_copies(model.propose_stop(network, "alpha", purge=True)) == ["the ledger"]
 
 
 def test_a_purge_does_not_count_on_voters_that_were_not_seen():

@@ -11,7 +11,6 @@ import asyncio
 import math
 from dataclasses import replace
 
-from bevel_tui.clusters.nodes.chain_height import BLOCK_AGE_TOLERANCE
 from bevel_tui.clusters.nodes.newest_blocks import read_newest_blocks
 from bevel_tui.operations.deploy.probe.check_step import choose_retry_time
 from bevel_tui.operations.deploy.run.run_context import RunContext
@@ -19,6 +18,7 @@ from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.decision import LedgerWait
 from bevel_tui.plan.decide.recovery.second_ledger import OLDER_VOLUME
 from bevel_tui.plan.observed.questions import NewestBlocks
+from bevel_tui.platforms.common.node_metrics import BLOCK_AGE_TOLERANCE
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.commands import CHECK
 from bevel_tui.records.errors import Code

@@ -18,6 +18,7 @@ from bevel_tui.plan.decide.moves import unique_data
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed import data_origins, fingerprints
 from bevel_tui.plan.observed.irreplaceable_objects import select_irreplaceable
+from bevel_tui.plan.observed.node_roles import list_ledger_sets
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedNamespace, ObservedState, find_named, select_each
 from bevel_tui.plan.observed.placement import NetworkSite, Standing, find_standing
 from bevel_tui.plan.observed.questions import NewestBlocks, NodeReadings
@@ -188,9 +189,18 @@ class CleanupData:
         if step is None:
             return "data that bevel-tui does not manage"
         contents = unique_data.describe_contents(self.network, step, claim.name)
-        if contents == unique_data.BLOCKS and unique_data.has_all_blocks(self.network, self.steps, self._has_ledger):
-            return ""
-        return contents
+        return "" if contents == unique_data.BLOCKS and self._has_live_blocks() else contents
+
+    def _has_live_blocks(self) -> bool:
+        """Return whether the live network has every block. A joined chain's voters cannot be seen, but our nodes can."""
+        if not self.network.platform.joins_chain:
+            return unique_data.has_all_blocks(self.network, self.steps, self._has_ledger)
+        return any(self._has_live_volumes(step) for step in select_releases(self.steps) if list_ledger_sets(step))
+
+    def _has_live_volumes(self, step: ReleaseStep) -> bool:
+        claims = self._list_live_claims(step.cluster, str(step.namespace))
+        own = [claim for claim in claims if unique_data.is_release_claim(step, claim.name)]
+        return (bool(own) and all(map(data_origins.is_usable, own))) or step.id in self._foreign_readings
 
     def _has_live_copy(self, view: ObservedNamespace, claim: KubeObject) -> bool:
         copy = KubeObject(find_named(self._list_live_claims(view.cluster, view.name), claim.name))

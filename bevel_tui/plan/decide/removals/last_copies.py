@@ -3,6 +3,7 @@
 This applies to every run that deletes volumes of a ledger that is meant to go on, and separately to each channel and
 each shared collection of private data. A node that responds is judged by its height. Any other node is judged by its
 volume, which is current if the node runs, if the deleted nodes do not, or if no quorum can have committed without it.
+Nodes that cannot be seen at all, such as a partner's, only count through the blocks that they still send.
 """
 
 from __future__ import annotations
@@ -77,8 +78,6 @@ def _list_last_copies(
     staying: Collection[tuple[str, str]],
 ) -> list[Effect]:
     network = facts.applied
-    if network.platform.joins_chain:  # the chain is the partners', and our nodes have only downloaded it
-        return []
     all_replicas = [one for one in _list_replicas(proposal, facts, deleted, staying) if one.deleted]
     steps = {step.id: step for one in all_replicas for step in (*one.deleted, *one.others)}
     volumes = dict(pair_each(lambda step_id: find_volume(proposal, network, steps[step_id]), steps))
@@ -94,7 +93,7 @@ def _list_last_copies(
             if _may_have_blocks(volumes[step.id], _read_height(step, replicas.channel, readings), has_run=has_run)
         ]
         if holders and not _has_other_copy(network, replicas, volumes, readings):
-            effects.append(_describe_loss(replicas, holders))
+            effects.append(_describe_loss(replicas, holders, is_joined=network.platform.joins_chain))
     return effects
 
 
@@ -149,6 +148,11 @@ def _has_other_copy(
     quorums = [service.quorum for service in list_services(network) if service.kind == "consensus"]
     voters = {node for quorum in quorums for node in quorum.list_nodes()}
     voter_ids = {node.id for node in voters}
+    deleted_voters = {node for node in voters if any(step.id == node.id for step in replicas.deleted)}
+    if not any(quorum.is_met(deleted_voters) for quorum in quorums) and _is_receiving(network, replicas, readings):
+        return True
+    deleted_volumes = (volumes[step.id] for step in replicas.deleted)
+    may_be_ahead = newest is not None or any(volume is None or volume.is_running for volume in deleted_volumes)
     stopped_ids = set()
     for step in replicas.others:
         height = _read_height(step, replicas.channel, readings)
@@ -158,20 +162,31 @@ def _has_other_copy(
             if newest == 0 or (height > 0 and height + lag >= (newest or 0)):
                 return True
         elif volume is not None and volume.has_data:
-            if volume.is_running or newest is None:
+            if volume.is_running or not may_be_ahead:
                 return True
             stopped_ids.add(step.id)
     other_voters = {node for node in voters if node.id not in stopped_ids}
     return bool(quorums) and not any(quorum.is_met(other_voters) for quorum in quorums)
 
 
-def _describe_loss(replicas: _Replicas, holders: Sequence[ReleaseStep]) -> Effect:
+def _is_receiving(network: Network, replicas: _Replicas, readings: NodeReadings) -> bool:
+    """Return whether a deleted node has a recent block, and more peers than the other deleted nodes can account for."""
+    metrics = platform(network.platform.type).checks().node_metrics(network)
+    heads = (readings.get(step.id, {}).get(replicas.channel) for step in replicas.deleted)
+    return metrics is not None and any(
+        head is not None and (head.peers or 0) >= len(replicas.deleted) and metrics.has_recent_block(head)
+        for head in heads
+    )
+
+
+def _describe_loss(replicas: _Replicas, holders: Sequence[ReleaseStep], *, is_joined: bool) -> Effect:
     deleted = _name_nodes(holders)
     sentence = f"deleting {deleted} would delete the last copy of {replicas.title}, because no other node stores it"
-    if replicas.others:
+    if replicas.others or is_joined:
+        others = _name_nodes(replicas.others) if replicas.others else "the partners' nodes"
         sentence = (
             f"deleting {deleted} may delete the last copy of {replicas.title}, because no current copy was seen on "
-            f"{_name_nodes(replicas.others)}"
+            f"{others}"
         )
     result = f"{deleted} may have had the last copy of {replicas.title}"
     return describe_last_copy(replicas.title, sentence, result)

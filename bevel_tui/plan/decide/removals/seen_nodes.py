@@ -72,4 +72,4 @@ def ask_nodes(proposal: PlannedProposal, network: Network, steps: Iterable[Relea
     if not step_ids:
         return {}
     plan = replace(proposal.plan, steps=proposal.former_steps or proposal.plan.steps)
-    return proposal.running.answer(NewestBlocks(step_ids, network, plan))
+    return proposal.running.answer(NewestBlocks(step_ids, network, plan, with_peers=True))
