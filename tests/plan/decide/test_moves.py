@@ -14,6 +14,7 @@ import pytest
 
 from bevel_tui.network.context_option import use_contexts
 from bevel_tui.plan.decide.network_state import describe_as_checks
+from bevel_tui.plan.observed import cluster_identities
 from bevel_tui.plan.observed.cluster_identities import SYSTEM
 from bevel_tui.plan.observed.observed_state import Forbidden
 from bevel_tui.plan.observed.stored_records import founding_ref
@@ -346,6 +347,22 @@ def test_cleanup_ignores_a_node_that_belongs_to_a_release_of_another_network():
 def test_cleanup_is_refused_while_a_node_of_unknown_ownership_runs():
     model = restore_drill_next_to_another_network({})
     assert find_refusal(model.clean_up, "new").code is Code.DESTRUCTIVE
+
+
+@pytest.mark.parametrize(("height", "has_copy"), [(9, True), (0, False), (None, False)])
+def test_cleanup_asks_the_validator_of_another_operator(height, has_copy):
+    model = deploy_and_stop(layout="member")
+    model.restore_backups(model.back_up(volumes=False))
+    model.deploy_to()
+    model.responding, model.height = ("old", "new"), height
+    for record in model.list_objects("old", "ConfigMap"):  # as if this operator had never deployed to east
+        homes = cluster_identities.read_homes(record.data)
+        if homes.pop("east", None):
+            model.put("old", {**record, "data": record.data | cluster_identities.format_homes(homes)})
+    if has_copy:
+        assert find_refusal(model.clean_up) is None
+    else:
+        assert list_required_consents(model.clean_up) == DELETE_MOVED_ORGANIZATION
 
 
 def test_cleanup_does_not_assume_that_the_partners_have_a_joined_chain():
