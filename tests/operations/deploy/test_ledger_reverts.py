@@ -8,8 +8,12 @@ from pathlib import Path
 import pytest
 
 from bevel_tui import api
+from bevel_tui.network import load
+from bevel_tui.network.save import dump
+from bevel_tui.platforms.fabric.settings import Chaincode
+from bevel_tui.records.errors import Code
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
-from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedDefinition
 from bevel_tui.sandbox.ledgers.fabric.outside_changes import commit_definition, update_channel
 from tests.deployed import with_deployed_copy
 
@@ -51,6 +55,22 @@ async def test_deploy_reverts_batch_anchor_and_policy(deployed):
     ]
     assert (channel.batch["timeout"], channel.addresses[key]) == ("500ms", [anchor])
     assert channel.committed[name] == replace(definition, sequence=3)
+
+
+@with_deployed_copy("fabric-one-cluster")
+async def test_a_first_entry_does_not_initialize_a_chaincode_that_the_channel_has(deployed):
+    _, channel = find_channel(deployed)
+    channel.committed["assets"] = SimulatedDefinition("7", 3, init_required=True, policy="")
+    network = deployed.network
+    chaincode = Chaincode.model_validate(
+        {"name": "assets", "init": ("Seed",), "external": {"image": "example.test/a:1"}}
+    )
+    platform = network.platform.model_copy(update={"chaincodes": (chaincode,)})
+    wanted = load.parse(dump(network.model_copy(update={"platform": platform})))
+
+    preview = await api.preview(wanted, deployed.options)
+    assert preview.error.code == Code.DESTRUCTIVE
+    assert (await api.preview(wanted, replace(deployed.options, allow_destructive=("init/assets",)))).error is None
 
 
 @pytest.mark.repeated
