@@ -11,9 +11,8 @@ from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.recovery.ledger_copies import PARTNER, VoterStarts, check_voter_starts
 from bevel_tui.plan.decide.start_rules.start_verdict import Danger, LedgerCopy, StartVerdict
 from bevel_tui.plan.observed.held_claims import read_claims_of_release
-from bevel_tui.plan.observed.node_roles import list_ledger_sets
 from bevel_tui.plan.observed.stored_records import find_applied_network
-from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.commands import STATUS, bevel_tui_command, kubectl
 from bevel_tui.records.effects import GENESIS, Effect, make_effect
@@ -286,7 +285,8 @@ def _advise_saving(proposal: PlannedProposal, step: ReleaseStep) -> Remedy:
     if read_claims_of_release(running, step):
         return "\n  " + postpone_stop(proposal.network.name, cluster.context)
     workloads = running.namespace(step.cluster, step.namespace).stateful_sets
-    stops = build_stop_commands(step.namespace, [one for one in workloads if one.ref in list_ledger_sets(step)])
+    own_refs = list_rendered(step, "StatefulSet")  # a running Tessera would keep its claim from being deleted
+    stops = build_stop_commands(step.namespace, [one for one in workloads if one.ref in own_refs])
     kubeconfig = f" --kubeconfig {quoted(cluster.kubeconfig)}" if cluster.kubeconfig else ""
     commands = [stop.for_context(cluster.context, cluster.kubeconfig) for stop in stops]
     backup = (
