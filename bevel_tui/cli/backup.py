@@ -49,7 +49,7 @@ if TYPE_CHECKING:
     "--volumes",
     type=click.Choice(["needed", "copy", "snapshot", "none"]),
     help="Which volumes to save: encrypted copies of those that a recovery needs, copies of all, VolumeSnapshots of all (if the "
-    "storage driver supports them), or none. Each node stops while it is saved. Default: needed, but without a terminal no node is stopped.",
+    "storage driver supports them), or none. Each node stops while it is saved. Default: needed, but with --yes or without a terminal, no node is stopped.",
 )
 @click.option(
     "--release",
@@ -117,7 +117,7 @@ def command(
     )
 
     async def ask_to_pause(notes: Sequence[str]) -> bool:
-        return yes or ask(f"Save these volumes of network {network.name} now?", notes)
+        return ask(f"Save these volumes of network {network.name} now?", notes)
 
     async def back_up() -> None:
         with cancel_on_signals() as cancel:
@@ -127,7 +127,7 @@ def command(
                 cancel,
                 tell=results(colour=color).line,
                 warn=partial(print_text, err=True),
-                ask=ask_to_pause if can_prompt() else None,
+                ask=ask_to_pause if can_prompt() and not yes else None,  # a scheduled job may have a terminal
             )
 
     asyncio.run(back_up())
