@@ -107,7 +107,9 @@ async def write_backups(
 
     taking = take_backups(network, options.kubeconfig, options.vault, record_failure, options.retired_contexts)
     backups = await cancel.unless_stopped(taking)
-    needed = await cancel.unless_stopped(read_needed_volumes(network, backups or (), options.kubeconfig))
+    is_selective = options.volumes in {None, "needed"} or bool(options.releases)
+    reading = read_needed_volumes(network, backups or (), options.kubeconfig, reads_blocks=is_selective)
+    needed = await cancel.unless_stopped(reading)
     if backups is None or needed is None:
         raise BevelError(Code.INTERRUPTED, "Stopped. Nothing was saved.", remedy="")
     if options.volumes != "none":
@@ -249,7 +251,7 @@ def _report_missing_volumes(
     from bevel_tui.plan.decide.gate import loss_gate
 
     if not is_meant_for_recovery(needed, options.volumes, options.releases):
-        for copy in missing if options.volumes == "none" else ():
+        for copy in missing:
             warn(f"{copy} They are not in this backup.")
         return []
     words = [f"--to {quoted(recipient)}" for recipient in options.recipients]

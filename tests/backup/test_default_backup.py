@@ -2,22 +2,29 @@
 
 from __future__ import annotations
 
+import asyncio
+import os
+import pty
+import sys
+from functools import partial
 from pathlib import Path
 
 import pytest
 
 from bevel_tui import api
 from bevel_tui.backup.backup_folder import BackupOptions, write_backups
+from bevel_tui.backup.read_needs import read_needed_volumes
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.ledgers.fabric.blocks import PEER_PORT, running_nodes
 from bevel_tui.views.dashboard.recorded_backups import list_backed_up
 from tests.deployed import with_deployed_copy
 from tests.faults.besu_scenarios import delete_namespaces
 from tests.faults.disaster import KEY, DisasterTestbed
-from tests.sandbox.older_volumes import write_blocks
+from tests.sandbox.older_volumes import find_nodes, scale, write_blocks
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -45,7 +52,7 @@ class BackupTestbed(DisasterTestbed):
         except BevelError as failure:
             error = failure
         self.newest = folder
-        return error, [api.unseal_backup(file.read_bytes(), [str(KEY).encode()]) for file in folder.glob("*Z.age")]
+        return error, open_backups(folder)
 
     async def list_objects(self, cluster, kind):
         async with await self.client(cluster) as client:
@@ -61,6 +68,10 @@ class BackupTestbed(DisasterTestbed):
     async def read_backed_up(self):
         snapshot = await api.snapshot(kubeconfig=self.kubeconfig)
         return list_backed_up(snapshot, snapshot.networks[0])
+
+
+def open_backups(folder):
+    return [api.unseal_backup(file.read_bytes(), [str(KEY).encode()]) for file in folder.glob("*Z.age")]
 
 
 def list_saved(backups):
@@ -97,8 +108,14 @@ async def test_one_validator_brings_back_a_chain_that_has_one_cluster(deployed, 
     testbed = BackupTestbed(deployed, tmp_path)
     cluster = testbed.network.clusters[0].name
     await testbed.world.clock.sleep(120)
-    error, backups = await testbed.run_backup(volumes="needed")
-    assert (error, list_saved(backups)) == (None, {"supplychain/validator-1"})
+    write_backup = partial(api.write_backup, testbed.network, [str(KEY.to_public())], kubeconfig=testbed.kubeconfig)
+    with pytest.raises(BevelError) as failure:
+        await write_backup(tmp_path / "keys")
+    assert (failure.value.exit_code, list_saved(open_backups(tmp_path / "keys"))) == (1, set())
+    testbed.newest = tmp_path / "needed"
+    await write_backup(testbed.newest, volumes="needed")
+    backups = open_backups(testbed.newest)
+    assert list_saved(backups) == {"supplychain/validator-1"}
 
     await testbed.lose_and_restore(cluster, backups, volumes=False)
     *_, end = await testbed.deploy()
@@ -172,6 +189,28 @@ async def test_a_database_that_kubernetes_has_replaced_is_neither_accepted_nor_c
 
 
 @pytest.mark.repeated
+@with_deployed_copy(str(Path(__file__).parents[1] / "faults/private_data.yaml"))
+async def test_a_peer_is_needed_once_a_contract_has_written_to_its_implicit_collection(deployed, tmp_path: Path):
+    testbed = BackupTestbed(deployed, tmp_path)
+    backups = await api.take_backup(testbed.network, kubeconfig=testbed.kubeconfig)
+
+    async def list_implicit():
+        await testbed.world.clock.sleep(30)
+        needed = await read_needed_volumes(testbed.network, backups, testbed.kubeconfig, reads_blocks=True)
+        return [(copy.title, *map(str, copy.chosen)) for copy in needed.copies if "implicit" in copy.title]
+
+    recipients = [peer.pod["metadata"]["uid"] for peer in running_nodes(testbed.world, PEER_PORT).values()]
+    write_blocks(testbed.world, 2, private=["bread/prices", "_lifecycle/_implicit_org_millMSP"], recipients=recipients)
+    assert await list_implicit() == []
+    write_blocks(testbed.world, 1, private=["bread/_implicit_org_millMSP"], recipients=recipients)
+    write_blocks(testbed.world, 3)
+    assert await list_implicit() == [("the implicit collection of mill on channel orders", "mill/peer0")]
+
+    await scale(testbed.world, find_nodes(testbed.world, "peernode"), 0)
+    assert [peer for _, peer in await list_implicit()] == ["bakery/peer0", "mill/peer0"]
+
+
+@pytest.mark.repeated
 @with_deployed_copy("indy-one-cluster")
 async def test_indys_stewards_are_all_stopped_before_any_is_copied(deployed, tmp_path: Path, capsys):
     testbed = BackupTestbed(deployed, tmp_path)
@@ -182,4 +221,45 @@ async def test_indys_stewards_are_all_stopped_before_any_is_copied(deployed, tmp
     assert turns == ["stopping the node to copy its volumes"] * 4 + ["running again"] * 4
 
     await testbed.lose_and_restore(testbed.network.clusters[0].name, backups)
+    await testbed.recover()
+
+
+@pytest.mark.repeated
+@with_deployed_copy("besu-one-cluster")
+async def test_a_scheduled_job_stops_nothing_even_if_it_has_a_terminal(deployed, tmp_path: Path):
+    testbed = BackupTestbed(deployed, tmp_path)
+    options = ("--to", str(KEY.to_public()), "--folder", str(tmp_path), "--kubeconfig", testbed.kubeconfig, "--yes")
+    command = (sys.executable, "-m", "bevel_tui", "backup", "--preset", "besu-one-cluster", *options)
+    master, terminal = pty.openpty()
+    with os.fdopen(master, "rb"), os.fdopen(terminal, "wb"):
+        process = await asyncio.create_subprocess_exec(*command, stdin=terminal, stderr=terminal)
+        assert await process.wait() == 1
+    backups = open_backups(tmp_path)
+    assert (len(backups), list_saved(backups)) == (len(testbed.network.organizations), set())
+
+
+@pytest.mark.repeated
+@with_deployed_copy(str(Path(__file__).with_name("tessera.yaml")))
+async def test_replaced_blocks_need_no_consent_and_replaced_payloads_need_it_once(deployed, tmp_path: Path):
+    testbed = BackupTestbed(deployed, tmp_path)
+    node = "besu-node-member-post-1"
+    tessera = "tessera-member-post-1"
+
+    async def replace_volume(template, stateful_set):
+        async with await testbed.client("east") as client:
+            claim = ObjectRef("v1", "PersistentVolumeClaim", f"{template}-{stateful_set}-0", "post-bes")
+            assert await client.get(claim)
+            await client.delete(claim)
+            await client.delete(ObjectRef("v1", "Pod", f"{stateful_set}-0", "post-bes"))
+        await testbed.world.clock.sleep(120)
+
+    await replace_volume("data", node)
+    await testbed.recover()
+
+    await replace_volume("data-mysql", tessera)
+    *_, end = await testbed.deploy()
+    (stop,) = (line for line in end.remedy.splitlines() if "--replicas=0" in line)
+    assert {node, tessera} <= set(stop.split())
+    *_, end = await testbed.deploy(allow_destructive=("lost-data/post",))
+    assert end.code == Code.DATA_DAMAGED
     await testbed.recover()

@@ -19,6 +19,7 @@ from bevel_tui.plan.decide.recovery.empty_starts import list_empty_starts
 from bevel_tui.plan.decide.recovery.irreplaceable_data import OnlyCopy, list_only_copies
 from bevel_tui.plan.observed.observed_state import Forbidden, collect_each
 from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.common.private_stores import PrivateStore
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError
@@ -75,9 +76,15 @@ class NeededVolumes:
 
 
 def choose_needed_volumes(
-    proposal: Proposal, organizations: Collection[str], states: Mapping[LedgerNode, State]
+    proposal: Proposal,
+    organizations: Collection[str],
+    states: Mapping[LedgerNode, State],
+    implicit: Sequence[PrivateStore] = (),
 ) -> NeededVolumes:
-    """Return the volumes that the backups of these organizations need. `states` has the nodes that were seen."""
+    """Return the volumes that the backups of these organizations need.
+
+    `states` has the nodes that were seen, and `implicit` the implicit collections that may hold data.
+    """
     nodes = {node.id: node for node in collect_each(partial(_find_visible_nodes, proposal), proposal.own_organizations)}
     deleted = set(collect_each(partial(_list_deleted_claims, proposal), proposal.own_organizations))
     doomed_ids = {
@@ -86,7 +93,7 @@ def choose_needed_volumes(
     sound_states = {node: state for node, state in states.items() if node.id not in doomed_ids}
     seen = {node for node, state in sound_states.items() if state in _CURRENT_STATES}
     copies: list[NeededCopy] = []
-    for copy in list_only_copies(proposal.network, proposal.plan.steps, seen):
+    for copy in list_only_copies(proposal.network, proposal.plan.steps, seen, implicit):
         own = [node for node in copy.nodes if node.organization in organizations]
         working = [node for node in own if sound_states.get(node) == "working"]
         if own:

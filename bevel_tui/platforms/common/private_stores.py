@@ -54,9 +54,11 @@ class PrivateBlock(NamedTuple):
     """A block's private data, as one node reports it.
 
     `absent` has the writes that the node did not deliver, including those of collections that it is no member of.
-    `members` has the organizations of each (contract, collection) that the block defines.
+    `members` has the organizations of each (contract, collection) that the block defines. `writes` has all of its
+    writes, whether or not the node has their data.
     """
 
     number: int
     absent: tuple[PrivateWrite, ...] = ()
     members: tuple[tuple[tuple[str, str], frozenset[str]], ...] = ()
+    writes: tuple[PrivateWrite, ...] = ()

@@ -12,6 +12,7 @@ from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.network.ledger.services import list_private_stores, list_releases, list_services
 from bevel_tui.network.model import Network
 from bevel_tui.plan.step_queries import list_rendered, select_releases
+from bevel_tui.platforms.common.private_stores import PrivateStore
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.steps import Step
@@ -47,8 +48,13 @@ class OnlyCopy(NamedTuple):
     nodes: tuple[LedgerNode, ...]
 
 
-def list_irreplaceable_data(network: Network, steps: Iterable[Step]) -> list[IrreplaceableData]:
-    """Return the data of a network that is planned as `steps`, with private data before the blocks that refer to it."""
+def list_irreplaceable_data(
+    network: Network, steps: Iterable[Step], implicit: Iterable[PrivateStore] = ()
+) -> list[IrreplaceableData]:
+    """Return the data of a network that is planned as `steps`, with private data before the blocks that refer to it.
+
+    The preset does not show whether Fabric's implicit collections are used, so only those in `implicit` count.
+    """
     nodes = list_releases(network)
     chains = [
         service
@@ -57,18 +63,20 @@ def list_irreplaceable_data(network: Network, steps: Iterable[Step]) -> list[Irr
     ]
     return [
         *_list_databases(network, nodes, steps),
-        *_list_collections(network, chains),
+        *_list_collections(network, chains, implicit),
         *_list_blocks(network, nodes, chains),
     ]
 
 
-def list_only_copies(network: Network, steps: Iterable[Step], seen: Collection[LedgerNode]) -> list[OnlyCopy]:
+def list_only_copies(
+    network: Network, steps: Iterable[Step], seen: Collection[LedgerNode], implicit: Iterable[PrivateStore] = ()
+) -> list[OnlyCopy]:
     """Return what would be lost with each of this operator's clusters.
 
     `seen` are the nodes that were just seen to have their data. No other node counts as a copy.
     """
     copies = []
-    for data in list_irreplaceable_data(network, steps):
+    for data in list_irreplaceable_data(network, steps, implicit):
         for cluster in dict.fromkeys(node.cluster for node in data.holders if node.managed):
             survivors = {node for node in data.holders if node in seen and node.cluster != cluster}
             if _can_recover(data, survivors):
@@ -100,13 +108,14 @@ def _list_databases(
                 yield IrreplaceableData("database", content, (node,), workload=workload)
 
 
-def _list_collections(network: Network, chains: Sequence[Service]) -> Iterator[IrreplaceableData]:
-    """Yield Fabric's collections. The preset does not show whether the implicit ones are used, so they are omitted."""
+def _list_collections(
+    network: Network, chains: Sequence[Service], implicit: Iterable[PrivateStore]
+) -> Iterator[IrreplaceableData]:
     rewound = {one.channel for one in chains if len({node.cluster for node in one.quorum.list_nodes()}) == 1}
-    for store in list_private_stores(network):
-        if not store.is_implicit and not store.is_divided:
-            is_rewound = store.channel in rewound
-            yield IrreplaceableData("collection", store.title, store.holders, store.partners, is_rewound=is_rewound)
+    defined = [store for store in list_private_stores(network) if not store.is_implicit and not store.is_divided]
+    for store in (*defined, *implicit):
+        is_rewound = store.channel in rewound
+        yield IrreplaceableData("collection", store.title, store.holders, store.partners, is_rewound=is_rewound)
 
 
 def _list_blocks(

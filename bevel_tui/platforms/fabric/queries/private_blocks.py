@@ -72,17 +72,17 @@ def parse_block(message: bytes, msp_ids: Mapping[str, str]) -> PrivateBlock:
     number = read_number(block, 1, 1)
     held = set(_list_held_writes(message, number))
     codes = b"".join(_read_all(block, 3, 1)[_CODES : _CODES + 1])
-    absent = []
+    writes: list[PrivateWrite] = []
     members: list[tuple[tuple[str, str], frozenset[str]]] = []
     for position, (envelope, code) in enumerate(zip(_read_all(block, 2, 1), codes, strict=True)):
         payload = read_bytes(envelope, 1)
         if code or read_number(payload, 1, 1, 1) != _ENDORSER_TRANSACTION:
             continue
         action = read_bytes(payload, 2, 1, 2)  # Payload.data, Transaction.actions, TransactionAction.payload
-        writes = (PrivateWrite(number, position, *names) for names in _list_written_collections(action))
-        absent += [write for write in writes if write not in held]
+        writes += (PrivateWrite(number, position, *names) for names in _list_written_collections(action))
         members += _list_defined_collections(action, msp_ids)
-    return PrivateBlock(number, tuple(absent), tuple(members))
+    absent = tuple(write for write in writes if write not in held)
+    return PrivateBlock(number, absent, tuple(members), tuple(writes))
 
 
 def _read_all(message: bytes, *path: int) -> list[bytes]:
