@@ -55,7 +55,7 @@ from bevel_tui.records.events import Notice
 from bevel_tui.records.remedy import advise
 
 _NEW_LEDGER = "the ledger starts over from its genesis"
-_ALLOWED_LEDGER = "you have allowed a new ledger. Without --allow-destructive genesis, bevel-tui would keep the ledger and apply this change to it"
+_NEW_RULE = "the new ledger starts with this value"
 
 
 def plan_command(preset: Network, running: ObservedState, command: Command) -> PlannedProposal:
@@ -242,13 +242,8 @@ def _list_effects(proposal: DraftProposal, last: LastDeployment, recorded_state:
     effects = list_effects(recorded_state, proposal.network)
     if not proposal.running.has_records and not any(effect.code.startswith("rpc-") for effect in effects):
         effects += tuple(list_rpc_effects(None, proposal.network))  # there is no record of who had access before
-    if GENESIS in proposal.command.allowed:  # in earlier versions, this was the only way to change a rule of the ledger
-        effects = tuple(
-            replace(each, kind="found", name=GENESIS, reason=_ALLOWED_LEDGER)
-            if is_rule_change(each) or (each.name == GENESIS and not each.is_guarded)
-            else allow_in_new_ledger(each)
-            for each in effects
-        )
+    if GENESIS in proposal.command.allowed:
+        effects = tuple(map(allow_in_new_ledger, effects))
     losses = [loss for loss in _list_replaced(proposal, last) if loss.name == GENESIS]
     if GENESIS in proposal.command.allowed and proposal.command.goal.runs_preset and not losses:
         # peers that kept their blocks would reject those of the new channels
@@ -259,6 +254,8 @@ def _list_effects(proposal: DraftProposal, last: LastDeployment, recorded_state:
         Effect(f"{loss.cluster}/{loss.namespace}", "deployed", "missing", "found", GENESIS, _NEW_LEDGER)
         for loss in losses
     )
+    if starts_new_ledger(effects) and GENESIS in proposal.command.allowed:
+        effects = tuple(map(_put_in_genesis, effects))
     if proposal.command.goal.runs_preset and keeps_ledger(effects):
         effects = check_rule_changes(effects, recorded_state)
     if starts_new_ledger(effects) and GENESIS in proposal.command.allowed:
@@ -268,6 +265,13 @@ def _list_effects(proposal: DraftProposal, last: LastDeployment, recorded_state:
     closed_state = recorded_state.with_exposure(_list_closing(proposal), "closed")
     read = proposal.running.get_if_connected
     return (*effects, *list_unapplied_changes(closed_state, proposal.network, effects, proposal.command.planner, read))
+
+
+def _put_in_genesis(effect: Effect) -> Effect:
+    """Return a change of the chain's rules as it applies to a ledger that is replaced for another reason."""
+    if is_rule_change(effect) or (effect.name == GENESIS and not effect.is_guarded):
+        return replace(effect, kind="found", name=GENESIS, reason=_NEW_RULE)
+    return effect
 
 
 def _list_closing(proposal: DraftProposal) -> set[str]:

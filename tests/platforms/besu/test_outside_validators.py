@@ -71,7 +71,21 @@ def test_another_operators_validator_does_not_lead_to_a_new_ledger():
     assert "--allow-destructive" not in proposal.error.remedy
 
 
-def test_a_user_can_still_ask_for_a_new_ledger():
+@pytest.mark.parametrize("rule", [{"block_period": 2}, {"gas_limit": 50_000_000}])
+def test_a_needless_consent_does_not_turn_a_rule_change_into_a_new_ledger(rule):
+    model = start_chain()
+    proposal = model.propose(chain(**rule), allowed=("genesis",))
+    assert proposal.error is None
+    assert proposal.removed == ()
+    assert proposal.new_record.founding == model.propose(chain(**rule)).new_record.founding
+
+
+def test_a_needless_consent_does_not_bypass_a_validator_outside_the_preset():
     proposal = start_chain("0xb7").propose(chain(block_period=2), allowed=("genesis",))
+    assert list_refused(proposal) == ["outside-validators"]
+
+
+def test_a_new_ledger_starts_with_the_changed_rules():
+    proposal = start_chain("0xb7").propose(chain(block_period=2, chain_id=41), allowed=("genesis",))
     assert proposal.error is None
     assert proposal.new_record.founding.platform.block_period == 2
