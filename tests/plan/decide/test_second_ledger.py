@@ -11,7 +11,7 @@ from bevel_tui.kubernetes_objects import volume_marks
 from bevel_tui.operations.deploy.recording import founding_record
 from bevel_tui.plan.decide.network_state import describe_as_checks
 from bevel_tui.plan.decide.recovery.ledger_copies import CATCHING_UP, check_voter_starts
-from bevel_tui.plan.decide.recovery.second_ledger import needs_deployment
+from bevel_tui.plan.decide.recovery.second_ledger import find_voter_starts, needs_deployment
 from bevel_tui.plan.observed import fingerprints, stored_positions
 from bevel_tui.plan.observed.stored_records import founding_ref
 from bevel_tui.platforms.common.chain_files import ChainPosition
@@ -392,6 +392,35 @@ def test_a_founder_needs_no_consent_once_it_gets_the_chain_of_a_stopped_member()
     proposal = model.propose(model.network)
     assert proposal.error is None
     assert [transfer.source.name for transfer in check_voter_starts(proposal).transfers] == ["bank/member-bank-1"]
+
+
+def test_a_chain_that_can_be_copied_is_kept_despite_the_consent_to_a_new_ledger():
+    model = deploy_layout("only-validator")
+    model.height = 9
+    model.delete_objects("old", lambda ref: ref.kind in {CLAIM, "StatefulSet"} and "validator-1" in ref.name)
+    stop_and_save_member(model)
+    starts = find_voter_starts(model.propose(model.network, allowed=("genesis",)))
+    assert [transfer.source.name for transfer in starts.transfers] == ["bank/member-bank-1"]
+
+
+def test_the_consent_to_a_new_ledger_does_not_start_a_validator_on_an_older_volume():
+    model = recover("only-validator")
+    assert list_dangers(model, "genesis") == ["holder-ahead"]
+    assert list_dangers(model, "genesis", "older-volume") == []
+
+
+@pytest.mark.parametrize(("layout", "node"), [("all-orderers", "peer0"), ("all-validators", "member-bank-1")])
+def test_no_consent_starts_a_restored_node_that_is_ahead_of_the_running_voters(layout, node):
+    model = deploy_layout(layout)
+    model.height = 5
+    model.delete_objects("east", lambda ref: ref.kind == "StatefulSet" and node in ref.name)
+    taken = "2027-03-01T18:00:00Z"
+    positions = stored_positions.format_positions(dict.fromkeys(("", "main"), ChainPosition(10)), taken)
+    for claim in model.list_objects("east", CLAIM):
+        if node in claim.name:
+            model.put("east", claim, annotations={RESTORED: taken, stored_positions.ANNOTATION: positions})
+    proposal = model.propose(model.network, allowed=("older-volume", "genesis"))
+    assert [refusal.effect.code for refusal in proposal.refusals] == ["other-branch"]
 
 
 def replace_volumes(model, *names):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 
 from bevel_tui.kubernetes_objects.deleted_claims import postpone_stop
 from bevel_tui.kubernetes_objects.workload_pods import build_stop_commands
@@ -39,8 +39,17 @@ def find_voter_starts(proposal: PlannedProposal) -> VoterStarts:
         return VoterStarts()
     # a user who has consented does not want the run to fail if no new block arrives
     starts = check_voter_starts(proposal, may_await_block=OLDER_VOLUME not in proposal.command.allowed)
-    has_channels = any(verdict.is_raft for verdict in starts.verdicts)
-    return VoterStarts() if GENESIS in proposal.command.allowed and not has_channels else starts
+    return VoterStarts() if _may_start_at_once(starts, proposal.command.allowed) else starts
+
+
+def _may_start_at_once(starts: VoterStarts, allowed: Collection[str]) -> bool:
+    """Return whether the user has given up a chain, so that its validators need not wait for its blocks.
+
+    That consent accepts no other danger, and a chain that the run can copy to the validators is kept.
+    """
+    if GENESIS not in allowed or starts.transfers or any(verdict.is_raft for verdict in starts.verdicts):
+        return False
+    return all(_CONSENTS.get(verdict.danger, "") in allowed for verdict in starts.verdicts if verdict.danger)
 
 
 def list_new_ledgers(proposal: PlannedProposal) -> list[Effect]:
