@@ -49,7 +49,7 @@ def _may_start_at_once(starts: VoterStarts, allowed: Collection[str]) -> bool:
     """
     if GENESIS not in allowed or starts.transfers or any(verdict.is_raft for verdict in starts.verdicts):
         return False
-    return all(_CONSENTS.get(verdict.danger, "") in allowed for verdict in starts.verdicts if verdict.danger)
+    return all(_CONSENTS.get(verdict.danger) in allowed for verdict in starts.verdicts if verdict.danger)
 
 
 def list_new_ledgers(proposal: PlannedProposal) -> list[Effect]:
