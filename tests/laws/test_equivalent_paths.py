@@ -422,6 +422,9 @@ def roll_back(edit, status, *, is_confirmed):
         Releases("east", "mint-bes"): {"validator-1": records},
         OneObject("east", ObjectRef("v1", "Secret", "v2", "mint-bes")): {},
         ObjectList("east", "v1", "Secret", "mint-bes", fields=WITHOUT_HELM_RECORDS): secrets,
+        ObjectList("east", "apps/v1", "StatefulSet", "mint-bes"): (),
+        ObjectList("east", "v1", "Pod", "mint-bes"): (),
+        ObjectList("east", "v1", "PersistentVolumeClaim", "mint-bes"): (),
         **{RevisionObjects("east", "mint-bes", f"v{i}"): manifests(step) for i, step in enumerate(steps, 1)},
     }
     place = {"cluster": "east", "context": "east", "namespace": "mint-bes", "name": "validator-1"}
