@@ -9,7 +9,7 @@ from typing import NamedTuple
 from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.object_fields import quote
-from bevel_tui.records.commands import CommandAccess, ShellCommand, build_rollback, kubectl
+from bevel_tui.records.commands import CommandAccess, ShellCommand, kubectl
 from bevel_tui.records.findings import Facts, FindingDraft, Severity
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.remedy import Remedy, make_remedy
@@ -128,9 +128,3 @@ def find_access(snapshot: Snapshot, cluster_name: str, kubeconfig: str | None) -
 def abbreviate(names: Sequence[str], most: int) -> str:
     """Join the first `most` names, adding an ellipsis if there are more."""
     return ", ".join(names[:most]) + (" ..." if len(names) > most else "")
-
-
-def advise_rollback(release: str, namespace: str, revision: int) -> Remedy:
-    """Return the remedy that undoes manual changes to a release's objects."""
-    text = f"To undo the change, roll back release {release} to revision {revision}."
-    return Remedy(text, build_rollback(release, namespace, revision))

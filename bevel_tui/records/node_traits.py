@@ -54,11 +54,23 @@ class Trait:
 
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
+class RevisionImage:
+    """The image that a revision of a Helm release gives to a container of a StatefulSet."""
+
+    stateful_set: str
+    container: str
+    image: str
+
+
+@with_config(_STRICT)
+@dataclass(frozen=True, slots=True)
 class PodReading:
     """The traits of a pod that a snapshot's objects do not show. Nothing is known about those outside `sources`."""
 
     sources: tuple[TraitSource, ...] = ()
     traits: tuple[Trait, ...] = ()
+    #: the images of the revision that the traits from the source ``revision`` were compared with
+    planned_images: tuple[RevisionImage, ...] = ()
 
 
 @with_config(_STRICT)

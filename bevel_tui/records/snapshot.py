@@ -20,7 +20,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.client_trials import ClientTrial
 from bevel_tui.records.ledger_configuration import LedgerConfiguration
 from bevel_tui.records.measurements import Measurements
-from bevel_tui.records.node_traits import PodReading
+from bevel_tui.records.node_traits import PodReading, RevisionImage
 from bevel_tui.records.objects import (
     KubeEvent,
     KubeObject,
@@ -192,6 +192,8 @@ class ClusterSnapshot:
     measurements: Measurements = field(default_factory=Measurements)
     #: what was read from the ledger nodes' pods in order to compare them, by the pod's UID
     readings: Mapping[str, PodReading] = field(default_factory=dict)
+    #: the images of the revisions that a failed or unfinished release may be rolled back to, by `revision_key`
+    revision_images: Mapping[str, tuple[RevisionImage, ...]] = field(default_factory=dict)
     #: a cache for values derived from this snapshot, such as indexes and findings
     memo: dict[Any, Any] = field(default_factory=dict, init=False, compare=False, repr=False)
 
@@ -567,6 +569,11 @@ class Snapshot:
             # snapshots from earlier versions may use the context as the cluster's name
             and not any(c.context == context and c.cluster not in network.clusters for c in self.clusters)
         }
+
+
+def revision_key(namespace: str, release: str, revision: int) -> str:
+    """Return the key of a release's revision in `ClusterSnapshot.revision_images`."""
+    return f"{namespace}/{release}/{revision}"
 
 
 def object_key(kind: str, namespace: str | None, name: str) -> str:

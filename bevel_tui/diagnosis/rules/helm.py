@@ -9,7 +9,6 @@ from bevel_tui.diagnosis.finding import (
     ClusterItem,
     Pending,
     abbreviate,
-    advise_rollback,
     cluster_rule,
     locate,
     snapshot_rule,
@@ -43,6 +42,7 @@ from bevel_tui.diagnosis.relations.network_presence import (
     shows_releases,
 )
 from bevel_tui.diagnosis.rules.dependencies import list_missing, locate_release
+from bevel_tui.diagnosis.rules.newer_images import advise_on_newer_image, advise_rollback
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, build_rollback, kubectl
 from bevel_tui.records.findings import Facts, FindingDraft
@@ -89,10 +89,10 @@ def report_failed_releases(snapshot: ClusterSnapshot, pending: Pending) -> Itera
                 evidence=(f"revision {release.revision}",),
             )
         elif release.status == "failed":
-            yield _report_failed_release(item, release)
+            yield _report_failed_release(snapshot, item, release)
 
 
-def _report_failed_release(item: ClusterItem, release: ReleaseState) -> FindingDraft:
+def _report_failed_release(snapshot: ClusterSnapshot, item: ClusterItem, release: ReleaseState) -> FindingDraft:
     """Report HELM-FAILED, using Helm's description of the release as the cause.
 
     Deploying again repairs the release. If there are no other findings, the failure was transient.
@@ -102,11 +102,14 @@ def _report_failed_release(item: ClusterItem, release: ReleaseState) -> FindingD
     description = release.description.removeprefix(f'Release "{release.name}" failed: ')
     explanation = explain("release", description, release_object, remedy=remedy)
     awaited = _AWAITED_OBJECT.finditer(release.description)
+    instead = None
+    if _CONFLICT.search(release.description):
+        instead = advise_on_newer_image(snapshot, release.namespace, release.name, release.revision)
     return item.report(
         explanation.code,
         f"Release {release.name} has failed" + (f": {explanation.cause}." if explanation.cause else "."),
-        explanation.remedy if release.network else explanation.remedy + f" {_REPAIR_WITH_HELM}",
-        command=_choose_repair(release, explanation.remedy.command),
+        instead or (explanation.remedy if release.network else explanation.remedy + f" {_REPAIR_WITH_HELM}"),
+        command=None if instead else _choose_repair(release, explanation.remedy.command),
         evidence=(f"revision {release.revision}", release.description),
         blames=(f"{m['kind'] or 'Job'}/{m['space'] or release.namespace}/{m['name'] or m['job']}" for m in awaited),
     )
@@ -320,7 +323,7 @@ def report_deleted_objects(snapshot: Snapshot) -> Iterator[FindingDraft]:
             continue
         release = find_deployed(cluster, step)
         if release:
-            yield _report_incomplete_release(network.name, release, *deleted)
+            yield _report_incomplete_release(cluster, network.name, release, *deleted)
         elif _was_secret_created(network, cluster, step):
             for item in deleted:
                 cause = f"{item.kind} {item.name} is missing, although releases in its namespace are installed."
@@ -351,11 +354,11 @@ def _list_deleted_objects(cluster: ClusterSnapshot, step: SnapshotStep) -> list[
 
 
 def _report_incomplete_release(
-    network: str, release: ReleaseState, first: ClusterItem, *others: ClusterItem
+    cluster: ClusterSnapshot, network: str, release: ReleaseState, first: ClusterItem, *others: ClusterItem
 ) -> FindingDraft:
     remedy = Remedy(_RECREATE, bevel_tui_command(network))
     if release.network is None:  # a deployment does not repair releases that another tool installed
-        remedy = advise_rollback(release.name, release.namespace, release.revision)
+        remedy = advise_rollback(cluster, release.namespace, release.name, release.revision)
     cause = f"{first.kind} {first.name} is missing, although its release {release.name} is installed."
     if len(others) == 1:
         cause += " 1 more object from this release is missing."

@@ -107,7 +107,7 @@ def advise_instead_of_repair(snapshot: ClusterSnapshot, change: ChangedObject) -
     """Return the remedy for a change whose `build_repair_command` would downgrade a node, or None if it would not."""
     if not change.release or not _needs_helm(change):
         return None
-    return advise_on_newer_image(snapshot, find_release_namespace(snapshot, change), change.release)
+    return advise_on_newer_image(snapshot, find_release_namespace(snapshot, change), change.release, change.revision)
 
 
 def build_repair_command(snapshot: ClusterSnapshot, change: ChangedObject) -> ShellCommand:

@@ -1,27 +1,50 @@
 """Keep a printed rollback from starting an older version on data that a newer one has opened.
 
-The answer is that of `decide`, applied to a snapshot: a rollback to the deployed revision restores the images that have
-been changed by hand.
+The answer is that of `decide`, applied to a snapshot.
 """
 
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 
 from bevel_tui.kubernetes_objects.volume_marks import read_workload_mark
 from bevel_tui.network.changes.node_effects import find_refused_downgrade
-from bevel_tui.platforms.common.versions.data_versions import ImageChange
+from bevel_tui.records.commands import build_rollback
+from bevel_tui.records.node_traits import RevisionImage
+from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.remedy import Remedy
-from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, revision_key
 
 _IMAGE_FIELD = re.compile(r"template\.spec\.containers\[([^]]+)\]\.image")
 
 
-def advise_on_newer_image(snapshot: ClusterSnapshot, namespace: str, release: str) -> Remedy | None:
-    """Return the remedy that replaces a release's rollback, or None if the rollback downgrades no node's data."""
-    for change in snapshot.changed:
-        is_own = (change.kind, change.namespace, change.release) == ("StatefulSet", namespace, release)
-        downgrade = _find_downgrade(snapshot, change) if is_own else None
+def advise_rollback(snapshot: ClusterSnapshot, namespace: str, release: str, revision: int) -> Remedy:
+    """Return the remedy that undoes manual changes to a release's objects."""
+    text = f"To undo the change, roll back release {release} to revision {revision}."
+    instead = advise_on_newer_image(snapshot, namespace, release, revision)
+    return instead or Remedy(text, build_rollback(release, namespace, revision))
+
+
+def advise_on_newer_image(snapshot: ClusterSnapshot, namespace: str, release: str, revision: int) -> Remedy | None:
+    """Return the remedy that replaces a rollback to `revision`, or None if the rollback downgrades no node's data."""
+    restored = snapshot.revision_images.get(revision_key(namespace, release, revision), ())
+    return advise_on_restored_images(
+        snapshot, namespace, release, (*restored, *_list_replaced_images(snapshot, namespace, release))
+    )
+
+
+def advise_on_restored_images(
+    snapshot: ClusterSnapshot, namespace: str, release: str, restored: tuple[RevisionImage, ...]
+) -> Remedy | None:
+    """Like `advise_on_newer_image`, for a rollback that is known to restore these images."""
+    claims, pods = (
+        [obj for obj in snapshot.of(kind) if obj.namespace == namespace] for kind in ("PersistentVolumeClaim", "Pod")
+    )
+    for each in restored:
+        template = KubeObject(snapshot.find("StatefulSet", namespace, each.stateful_set)).spec.part("images")
+        mark = read_workload_mark(each.stateful_set, frozenset(template.items()), claims, pods)
+        downgrade = find_refused_downgrade(frozenset({(each.container, each.image)}), mark.opened, mark.possible)
         if downgrade is not None:
             return Remedy(
                 f"Do not roll back release {release}: {downgrade.conversion}. Set {downgrade.program} {downgrade.old} "
@@ -30,15 +53,10 @@ def advise_on_newer_image(snapshot: ClusterSnapshot, namespace: str, release: st
     return None
 
 
-def _find_downgrade(snapshot: ClusterSnapshot, change: ChangedObject) -> ImageChange | None:
-    images = {match[1]: pair for field, pair in change.values.items() if (match := _IMAGE_FIELD.fullmatch(field))}
-    if not images:
-        return None
-    deployed = frozenset((container, old) for container, (old, _) in images.items())
-    live = frozenset((container, new) for container, (_, new) in images.items())
-    claims, pods = (
-        [obj for obj in snapshot.of(kind) if obj.namespace == change.namespace]
-        for kind in ("PersistentVolumeClaim", "Pod")
-    )
-    mark = read_workload_mark(change.name, live, claims, pods)
-    return find_refused_downgrade(deployed, mark.opened, mark.possible)
+def _list_replaced_images(snapshot: ClusterSnapshot, namespace: str, release: str) -> Iterator[RevisionImage]:
+    """Yield the images of the deployed revision that have been replaced by hand."""
+    for change in snapshot.changed:
+        if (change.kind, change.namespace, change.release) == ("StatefulSet", namespace, release):
+            for field, (deployed, _) in change.values.items():
+                if match := _IMAGE_FIELD.fullmatch(field):
+                    yield RevisionImage(change.name, match[1], deployed)

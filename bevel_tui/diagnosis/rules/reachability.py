@@ -8,7 +8,7 @@ from fnmatch import fnmatch
 from functools import partial
 
 from bevel_tui.diagnosis.catalogue import list_codes
-from bevel_tui.diagnosis.finding import ClusterItem, advise_rollback, snapshot_rule
+from bevel_tui.diagnosis.finding import ClusterItem, snapshot_rule
 from bevel_tui.diagnosis.health.evaluate import NETWORK_FACT, evaluate_health
 from bevel_tui.diagnosis.health.located_checks import locate_check
 from bevel_tui.diagnosis.knowledge.advice import KEEP_IDENTITY, NO_REMEDY, UNKNOWN
@@ -23,7 +23,7 @@ from bevel_tui.diagnosis.relations.network_presence import may_be_deployed
 from bevel_tui.diagnosis.relations.rollouts import has_newly_ready_pod, list_blamed_services
 from bevel_tui.diagnosis.rules.dependencies import is_address, list_node_services, locate_finding, locate_node
 from bevel_tui.diagnosis.rules.network_policies import report_blocked_gateway, report_closed_peer_port
-from bevel_tui.diagnosis.rules.newer_images import advise_on_newer_image
+from bevel_tui.diagnosis.rules.newer_images import advise_rollback
 from bevel_tui.diagnosis.rules.private_data_wait import find_wait_at_host
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.reachability.channel_health import ChannelHealth, evaluate_channels, select_majority_ledger
@@ -379,8 +379,7 @@ def _advise_on_changed_route(snapshot: Snapshot, result: CheckResult) -> Remedy 
     for endpoint in snapshot.list_endpoints(result.cluster):
         release = deployed.get((endpoint.service_namespace, endpoint.release))
         if release and host in {endpoint.host, ""} and port in {None, endpoint.port}:
-            instead = advise_on_newer_image(cluster, release.namespace, release.name)
-            return instead or advise_rollback(release.name, release.namespace, release.revision)
+            return advise_rollback(cluster, release.namespace, release.name, release.revision)
     return None
 
 

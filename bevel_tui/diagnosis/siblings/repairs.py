@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from bevel_tui.diagnosis.rules.manual_changes import advise_on_change
+from bevel_tui.diagnosis.rules.newer_images import advise_on_restored_images
 from bevel_tui.diagnosis.siblings.compare import Deviation
 from bevel_tui.diagnosis.siblings.process_traits import NAME_SERVER
 from bevel_tui.diagnosis.siblings.replicas import Replica
 from bevel_tui.reachability.trace.resolvers import advise_on_search_domain
-from bevel_tui.records.commands import ShellCommand, build_rollback, kubectl
+from bevel_tui.records.commands import build_rollback, kubectl
 from bevel_tui.records.objects import KubeObject, matches_selector
 from bevel_tui.records.remedy import Remedy
 from bevel_tui.records.snapshot import ChangedObject
@@ -55,11 +56,9 @@ def find_change(deviation: Deviation) -> ChangedObject | None:
 def _advise_on_revision(replica: Replica, planned: int) -> Remedy:
     release = replica.node.release
     text = f"Release {release} was changed with Helm after revision {planned}, although the preset is the same."
-    traits = replica.cluster.readings[replica.pod.uid].traits
-    has_new_image = any(trait.source == "revision" and trait.name.startswith("image ") for trait in traits)
-    if has_new_image and all(status.text("imageID") for status in replica.pod.statuses):
-        history = ShellCommand("helm", ("history", quoted(release)), replica.node.namespace)
-        return Remedy(f"{text} Its new image may have migrated the data, so back it up before you roll back.", history)
+    images = replica.cluster.readings[replica.pod.uid].planned_images
+    if instead := advise_on_restored_images(replica.cluster, replica.node.namespace, release, images):
+        return f"{text} " + instead
     rollback = build_rollback(release, replica.node.namespace, planned)
     restart = replica.item.kubectl("delete", "--ignore-not-found")
     return Remedy(f"{text} Roll it back, and restart the pod.", rollback.and_then(restart))

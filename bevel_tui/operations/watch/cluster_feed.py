@@ -40,14 +40,20 @@ from bevel_tui.operations.watch.watched_kinds import (
     reduce_object,
     reduce_to_identity,
 )
-from bevel_tui.plan.observed.release_records import SECRET_PREFIX
 from bevel_tui.plan.observed.stored_records import StoredHistory, group_records
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.measurements import Measurements
-from bevel_tui.records.node_traits import PodReading
+from bevel_tui.records.node_traits import PodReading, RevisionImage
 from bevel_tui.records.objects import KubeObject, MutableObject, Object, Pod, Workload
-from bevel_tui.records.snapshot import Access, CertificateFacts, ChangedObject, ClusterSnapshot, VaultHealth
+from bevel_tui.records.snapshot import (
+    Access,
+    CertificateFacts,
+    ChangedObject,
+    ClusterSnapshot,
+    VaultHealth,
+    revision_key,
+)
 from bevel_tui.tasks import gather_or_stop, run_tasks
 
 #: minimum and maximum delay in seconds between connection attempts
@@ -123,6 +129,7 @@ class ClusterFeed:
         self._logs = container_logs.ContainerLogs()
         self._running = container_logs.RunningLogs()
         self._helm_descriptions: dict[str, str] = {}
+        self._revision_images: dict[str, tuple[RevisionImage, ...]] = {}
         self._certificates: dict[str, tuple[CertificateFacts, ...]] = {}
         self._vaults: dict[str, VaultHealth] = {}
         self._changes: tuple[ChangedObject, ...] = ()
@@ -176,6 +183,7 @@ class ClusterFeed:
             self.own_kubeconfig,
             self._measurements,
             self._readings,
+            self._revision_images,
         )
         return replace(snapshot, logs=self._evidence.merge_logs(self._select_log_lines(snapshot)))
 
@@ -514,7 +522,7 @@ class ClusterFeed:
         return False
 
     async def _read_details(self, client: KubeClient) -> None:
-        """Read logs, Helm's failure descriptions, certificates and Vault's health whenever the snapshot needs them."""
+        """Read logs, Helm's failed revisions, certificates and Vault's health whenever the snapshot needs them."""
         await self.settled.wait()
         due = 0.0
         while True:
@@ -523,7 +531,7 @@ class ClusterFeed:
             pods = [pod for pod in snapshot.of("Pod") if not is_on_dead_machine(snapshot, pod)]
             updated = await self._logs.read(client, pods)
             updated |= await self._running.read(client, pods)
-            updated |= await self._read_helm_errors(client, snapshot)
+            updated |= await self._read_revisions(client, snapshot)
             updated |= await self._read_certificates(client, snapshot)
             if time.monotonic() >= due:
                 due = time.monotonic() + _RECHECK_INTERVAL
@@ -535,17 +543,18 @@ class ClusterFeed:
             async with limit_time(_RECHECK_INTERVAL):
                 await self._details.wait()
 
-    async def _read_helm_errors(self, client: KubeClient, snapshot: ClusterSnapshot) -> bool:
-        updated = False
-        for release in snapshot.releases:
-            record = f"{SECRET_PREFIX}{release.name}.v{release.revision}"
-            key = f"{release.namespace}/{record}"
-            if release.status == "failed" and key not in self._helm_descriptions:
-                self._helm_descriptions[key] = await release_and_vault_details.read_helm_description(
-                    client, release.namespace, record
-                )
-                updated = True
-        return updated
+    async def _read_revisions(self, client: KubeClient, snapshot: ClusterSnapshot) -> bool:
+        """Read the description and the images of each revision that an incomplete release refers to."""
+        targets = {revision_key(*each): each for each in release_and_vault_details.list_rollback_targets(snapshot)}
+        if targets.keys() == self._revision_images.keys():
+            return False
+        images = {key: known for key, known in self._revision_images.items() if key in targets}
+        for key in targets.keys() - images.keys():
+            record = await release_and_vault_details.read_revision(client, *targets[key])
+            images[key] = release_and_vault_details.list_revision_images(record.objects if record else ())
+            self._helm_descriptions[key] = record.description if record and record.status == "failed" else ""
+        self._revision_images = images
+        return True
 
     async def _read_certificates(self, client: KubeClient, snapshot: ClusterSnapshot) -> bool:
         certificate_secrets = release_and_vault_details.find_certificate_secrets(snapshot)

@@ -20,9 +20,10 @@ from bevel_tui.diagnosis.siblings.process_traits import READ_SURROUNDINGS, descr
 from bevel_tui.diagnosis.siblings.revision_traits import describe_upgrade, find_compared_records
 from bevel_tui.diagnosis.suspects import ComparedPod
 from bevel_tui.operations.watch.container_logs import LogRequest
+from bevel_tui.operations.watch.release_and_vault_details import list_revision_images
 from bevel_tui.operations.watch.suspect_logs import LogReader
 from bevel_tui.plan.observed.release_records import KEPT, decode
-from bevel_tui.records.node_traits import PodReading, Trait, TraitSource
+from bevel_tui.records.node_traits import PodReading, RevisionImage, Trait, TraitSource
 from bevel_tui.records.objects import KubeObject, Pod, Workload
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_or_stop
@@ -50,10 +51,12 @@ class _PodReader:
         self._replica = compared.replica
         self._namespace = compared.replica.node.namespace
         self._traits: dict[TraitSource, list[Trait]] = {}
+        self._planned_images: tuple[RevisionImage, ...] = ()
 
     def finish(self) -> PodReading:
         sources = sorted(self._traits)
-        return PodReading(tuple(sources), tuple(trait for source in sources for trait in self._traits[source]))
+        traits = tuple(trait for source in sources for trait in self._traits[source])
+        return PodReading(tuple(sources), traits, self._planned_images)
 
     async def read(self) -> None:
         reads = [self._read_genesis]
@@ -121,6 +124,7 @@ class _PodReader:
             secrets = await gather_or_stop(*(self._get("v1", "Secret", record.secret) for record in records))
             with suppress(ValueError):  # a record is damaged, or has just been deleted
                 manifests = [decode(secret).objects for secret in secrets]
+                self._planned_images = list_revision_images(manifests[0])
                 self._record(describe_upgrade(self._replica, *records, manifests), "revision")
 
     async def _read_logs(self) -> None:

@@ -1,4 +1,4 @@
-"""Read the details that watches do not provide: Helm's failure descriptions, certificates, and Vault's health.
+"""Read the details that watches do not provide: Helm's failed revisions, certificates, and Vault's health.
 
 Each is read only when the snapshot shows that it is relevant, and the result is cached by the caller.
 """
@@ -16,9 +16,10 @@ from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.tls import client_context
 from bevel_tui.clusters.secret_certificates import take_certificates
 from bevel_tui.operations.watch.container_logs import AT_ONCE
-from bevel_tui.plan.observed.release_records import SECRET_PREFIX, decode
+from bevel_tui.plan.observed.release_records import SECRET_PREFIX, ReleaseRecord, decode
 from bevel_tui.records.errors import describe_exception
 from bevel_tui.records.labels import NETWORK, read_stored_revisions
+from bevel_tui.records.node_traits import RevisionImage
 from bevel_tui.records.objects import (
     RELEASE_ANNOTATION,
     WITHOUT_HELM_RECORDS,
@@ -26,9 +27,17 @@ from bevel_tui.records.objects import (
     MutableObject,
     Object,
     Pod,
+    Workload,
 )
 from bevel_tui.records.release_revision import read_modified_time
-from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, ReleaseState, VaultHealth, VaultState
+from bevel_tui.records.snapshot import (
+    CertificateFacts,
+    ClusterSnapshot,
+    ReleaseState,
+    VaultHealth,
+    VaultState,
+    revision_key,
+)
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_or_stop
 
@@ -40,7 +49,7 @@ def read_releases(
 
     `objects` is keyed by kind. The records are Secrets, or ConfigMaps with HELM_DRIVER=configmap. Flux may store them
     in the HelmRelease's namespace instead; such a release is detected from its objects and gets revision 0.
-    `descriptions` holds Helm's descriptions, keyed by the record's ``namespace/name``.
+    `descriptions` holds Helm's descriptions, by `revision_key`.
     """
     newest: dict[tuple[str, str], ReleaseState] = {}
     for release in list_revisions((*objects.get("Secret", ()), *objects.get("ConfigMap", ())), descriptions):
@@ -62,26 +71,55 @@ def list_revisions(objects: Iterable[Object], descriptions: Mapping[str, str]) -
     for record in map(KubeObject, objects):
         labels = record.labels
         if record.name.startswith(SECRET_PREFIX) and labels.get("owner") == "helm" and "name" in labels:
+            revision = int(labels.get("version") or 0)
             yield ReleaseState(
                 str(record.namespace),
                 labels["name"],
-                revision=int(labels.get("version") or 0),
+                revision=revision,
                 status=labels.get("status") or "unknown",
                 modified=read_modified_time(labels),
                 network=labels.get(NETWORK),
-                description=descriptions.get(f"{record.namespace}/{record.name}", ""),
+                description=descriptions.get(revision_key(str(record.namespace), labels["name"], revision), ""),
                 revisions=read_stored_revisions(labels),
             )
 
 
-async def read_helm_description(client: KubeClient, namespace: str, record: str) -> str:
-    """Return Helm's description of a revision, such as 'Release "x" failed: ...'. The record's values are discarded."""
+def find_last_complete(cluster: ClusterSnapshot, release: ReleaseState) -> int:
+    """Return the latest earlier revision that was installed successfully, or 0 if there is none.
+
+    Helm marks a successful revision as superseded when the next one starts, while a failed revision stays failed.
+    """
+    revisions = list_revisions(cluster.of("Secret"), {})
+    own = (one for one in revisions if (one.namespace, one.name) == (release.namespace, release.name))
+    complete = (one.revision for one in own if one.status in {"superseded", "deployed"})
+    return max((revision for revision in complete if revision < release.revision), default=0)
+
+
+def list_rollback_targets(cluster: ClusterSnapshot) -> Iterator[tuple[str, str, int]]:
+    """Yield the (namespace, release, revision) of each rollback that may be suggested for an incomplete release."""
+    for release in cluster.releases:
+        if release.status == "failed":
+            yield release.namespace, release.name, release.revision
+        if release.status != "deployed" and (revision := find_last_complete(cluster, release)):
+            yield release.namespace, release.name, revision
+
+
+async def read_revision(client: KubeClient, namespace: str, release: str, revision: int) -> ReleaseRecord | None:
+    """Return a revision of a release, or None if it cannot be read."""
     with contextlib.suppress(ApiError, ValueError):
         for kind in ("Secret", "ConfigMap"):
-            stored = await client.get(ObjectRef("v1", kind, record, namespace))
+            stored = await client.get(ObjectRef("v1", kind, f"{SECRET_PREFIX}{release}.v{revision}", namespace))
             if stored:
-                return decode(stored).description
-    return ""
+                return decode(stored)
+    return None
+
+
+def list_revision_images(manifest: Iterable[Object]) -> tuple[RevisionImage, ...]:
+    """Return the images of the StatefulSets in a revision's manifest."""
+    stateful_sets = (obj for obj in map(Workload, manifest) if obj.kind == "StatefulSet")
+    return tuple(
+        RevisionImage(obj.name, one.name, one.image) for obj in stateful_sets for one in obj.pod_spec.containers
+    )
 
 
 def find_certificate_secrets(snapshot: ClusterSnapshot) -> dict[str, tuple[str, str]]:

@@ -24,7 +24,7 @@ from bevel_tui.diagnosis.rules.newer_images import advise_on_newer_image
 from bevel_tui.kubernetes_objects.argocd import get_argocd_application
 from bevel_tui.kubernetes_objects.changed_objects import DELETED, describe_edit, name_object
 from bevel_tui.kubernetes_objects.deleted_claims import select_endangered
-from bevel_tui.operations.watch.release_and_vault_details import list_revisions
+from bevel_tui.operations.watch.release_and_vault_details import find_last_complete
 from bevel_tui.plan.decide.effects.access_rules import ACCESS_KINDS
 from bevel_tui.plan.decide.steps.manual_changes import restarts_pods
 from bevel_tui.plan.observed.release_records import SECRET_PREFIX
@@ -159,11 +159,11 @@ class _SelectedObject:
                 name=release.name,
                 network=network,
             )
-        if advise_on_newer_image(self.cluster, release.namespace, release.name):
-            return
         # A deployed revision matches the preset, and only a deployment can validate a different one, so it is never
         # rolled back.
-        revision = 0 if release.status == "deployed" else _find_last_complete(self.cluster, release)
+        revision = 0 if release.status == "deployed" else find_last_complete(self.cluster, release)
+        if advise_on_newer_image(self.cluster, release.namespace, release.name, revision or release.revision):
+            return
         if revision:
             title = f"Roll release {subject} back to revision {revision}?"
             yield self._reapply(release, revision, _ROLLBACK_EFFECT, kind="rollback", title=title, network=network)
@@ -328,17 +328,6 @@ def _describe_overwritten(cluster_snapshot: ClusterSnapshot, release: ReleaseSta
     if any(map(_may_widen_access, own)):
         sentences.append("This may widen access.")
     return "".join(f" {sentence}" for sentence in sentences)
-
-
-def _find_last_complete(cluster: ClusterSnapshot, release: ReleaseState) -> int:
-    """Return the latest earlier revision that was installed successfully, or 0 if there is none.
-
-    Helm marks a successful revision as superseded when the next one starts, while a failed revision stays failed.
-    """
-    revisions = list_revisions(cluster.of("Secret"), {})
-    own = (one for one in revisions if (one.namespace, one.name) == (release.namespace, release.name))
-    complete = (one.revision for one in own if one.status in {"superseded", "deployed"})
-    return max((revision for revision in complete if revision < release.revision), default=0)
 
 
 def _find_owning_job(cluster: ClusterSnapshot, obj: KubeObject) -> KubeObject | None:

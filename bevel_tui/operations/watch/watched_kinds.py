@@ -314,7 +314,7 @@ def _reduce_event(obj: MutableObject) -> None:
 
 
 def _reduce_workload(obj: MutableObject) -> None:
-    """Keep only a workload's counts, selector, claim templates and ServiceAccount."""
+    """Keep only a workload's counts, selector, claim templates and ServiceAccount, and a StatefulSet's images."""
     spec = get_mutable(obj, "spec")
     pod = PodSpec(get_mutable(spec, "template", "spec"))
     _keep_fields(
@@ -335,6 +335,8 @@ def _reduce_workload(obj: MutableObject) -> None:
         ),
     )
     spec["serviceAccountName"] = pod.get("serviceAccountName")
+    if obj["kind"] == "StatefulSet":
+        spec["images"] = {container.name: container.image for container in pod.containers}
     scope = _read_scope_settings(pod)
     if scope:
         spec["told"] = scope
