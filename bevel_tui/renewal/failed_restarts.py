@@ -15,7 +15,7 @@ from bevel_tui.clusters.nodes.release_labels import label_release
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.deferred_dataclass import dataclass
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, select_each
-from bevel_tui.plan.observed.rollout_marks import list_node_workloads, read_pod_states
+from bevel_tui.plan.observed.rollout_marks import NodePodState, list_node_workloads, read_pod_states
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.commands import DIAGNOSE
 from bevel_tui.records.errors import BevelError, Code
@@ -48,14 +48,18 @@ class RenewalRestarts:
         if revision is not None:
             await self.require_none_broken()
             await label_release(access, step, RENEWING, str(revision))
-        yield
+        try:
+            yield
+        except BevelError:
+            with contextlib.suppress(BevelError):  # the node may be working again with its old certificates
+                await _update_labels(access, [step])
+            raise
         await label_release(access, step, RENEWING, None)
 
     async def require_none_broken(self) -> None:
         """Raise BevelError if a node has not worked since a renewal restarted it."""
         nodes = [step for step in select_releases(self.steps) if list_node_workloads(step)]
-        reads = (evaluate_in(access, partial(_list_broken, nodes)) for access in self.clusters.values())
-        for broken in await gather_all(reads):
+        for broken in await gather_all(_update_labels(access, nodes) for access in self.clusters.values()):
             if broken:
                 name = f"{broken[0].organization}/{broken[0].release}"
                 raise BevelError(
@@ -79,10 +83,17 @@ def _find_working_revision(step: ReleaseStep, running: ObservedState) -> int | N
     return record.revision if record else None
 
 
-def _list_broken(nodes: Sequence[ReleaseStep], running: ObservedState) -> list[ReleaseStep]:
-    def is_marked(step: ReleaseStep) -> bool:
+async def _update_labels(access: ConnectedCluster, nodes: Sequence[ReleaseStep]) -> list[ReleaseStep]:
+    """Return the labelled nodes that are failing. The working ones lose the label, which would blame a later fault."""
+    states = await evaluate_in(access, partial(_read_labelled_states, nodes))
+    await gather_all(label_release(access, each.step, RENEWING, None) for each in states if each.state == "ready")
+    return [each.step for each in states if each.state == "failing"]
+
+
+def _read_labelled_states(nodes: Sequence[ReleaseStep], running: ObservedState) -> list[NodePodState]:
+    def is_labelled(step: ReleaseStep) -> bool:
         record = _read_newest_record(running, step)
         return record is not None and record.is_renewing
 
-    marked = select_each(is_marked, (step for step in nodes if step.cluster in running.clusters))
-    return [pods.step for pods in read_pod_states(running, marked) if pods.state == "failing"]
+    own = (step for step in nodes if step.cluster in running.clusters)
+    return read_pod_states(running, select_each(is_labelled, own))

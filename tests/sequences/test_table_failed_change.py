@@ -14,7 +14,9 @@ def make_case(platform, command):
     # a second revert would bring the change back
     commands = (command,) if command == "revert-preset" else (command, command)
     steps = (*_FAILED, *commands, "count-broken-nodes")
-    marks = [mark_sequence(platform, 1, steps), pytest.mark.repeated]
+    marks = [mark_sequence(platform, 1, steps)]
+    if (platform, command) != ("besu", "deploy-file"):
+        marks.append(pytest.mark.repeated)
     return pytest.param(platform, steps, id=f"{platform}:{command}", marks=marks)
 
 

@@ -85,9 +85,9 @@ async def execute(run: Run, proposal: Proposal) -> None:
         await record_check_results(ctx, ctx.checks.pending_clusters)
         if _is_complete(run):
             await store_material.refresh_after_deployment(run, is_complete=True)
-    if _is_complete(run):
+    if not run.cancel.stopping.is_set():
         with contextlib.suppress(BevelError):  # the next deployment removes them
-            await remove_marks(ctx, is_checked=_has_succeeded(run))
+            await remove_marks(ctx, is_successful=_has_succeeded(run))
     if _is_complete(run) and run.network.monitoring is not None:
         from bevel_tui.operations.certificates.expiry_alert import update_expiry_alerts
 

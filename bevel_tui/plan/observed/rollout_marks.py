@@ -2,7 +2,7 @@
 
 Kubernetes does not remember whether a pod worked before it was replaced. So when a run changes a working node, it labels
 the new Helm revision with a digest of the pod templates that worked (the *mark*). The node is broken for as long as it
-has other templates and does not work, whichever edits follow. The marks are removed when the deployment has finished.
+has other templates and does not work, whichever edits follow. A run that ends without a broken node removes the marks.
 """
 
 from __future__ import annotations

@@ -201,14 +201,16 @@ def report_held_change(ctx: RunContext) -> None:
         ctx.emit(Notice(level="warning", text=text, code=CHANGE_HELD))
 
 
-async def remove_marks(ctx: RunContext, *, is_checked: bool) -> None:
-    """Remove the marks after a complete deployment, so that no later fault is blamed on it. Raises BevelError.
+async def remove_marks(ctx: RunContext, *, is_successful: bool) -> None:
+    """Remove the marks of the nodes on which the change has worked, so that no later fault is blamed on it.
 
-    Unless the network has passed its checks, the nodes that are not working keep theirs.
+    If the change has broken a node, all marks stay, because the others may yet fail too. Raises BevelError.
     """
-    marked_ids = {step_id for step_id, mark in ctx.rollout.marks.items() if mark}
+    rollout = ctx.rollout
+    marked_ids = {step_id for step_id, mark in rollout.marks.items() if mark}
+    if marked_ids and not is_successful:
+        if rollout.blocking_ids or await list_broken_ids(ctx):
+            return
+        marked_ids &= {step_id for step_id, result in ctx.progress.results.items() if result.outcome in DONE}
     steps = [step for step in _select_steps(ctx, marked_ids) if ctx.proposal.attendance.is_present(step.organization)]
-    kept_ids = set() if is_checked or not steps else await list_broken_ids(ctx)
-    await gather_all(
-        label_release(ctx.access(step), step, WORKED_WITH, None) for step in steps if step.id not in kept_ids
-    )
+    await gather_all(label_release(ctx.access(step), step, WORKED_WITH, None) for step in steps)

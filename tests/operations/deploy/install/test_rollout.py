@@ -8,7 +8,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import CHANGE_HELD, STEP_AWAITED
-from bevel_tui.records.labels import WORKED_WITH
+from bevel_tui.records.labels import RENEWING, WORKED_WITH
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.renewal import node_replacements
 from bevel_tui.renewal.decide.due_certificates import RenewalScope
@@ -54,6 +54,13 @@ def list_notice_codes(events):
     return [event.code for event in events if event.type == "notice"]
 
 
+async def list_labelled(deployed, label):
+    """Return the releases whose deployed revisions have the label."""
+    clients = [site.client for site in deployed.sandbox.runtime.world.sites.values()]
+    records = [one for client in clients for one in await client.list("v1", "Secret", None, labels="status=deployed")]
+    return [one["metadata"]["labels"]["name"] for one in records if one["metadata"]["labels"].get(label)]
+
+
 def get_client(deployed):
     return deployed.sandbox.runtime.world.sites["bevel-east"].client
 
@@ -72,6 +79,16 @@ async def test_a_mistyped_version_stops_no_node(deployed):
 
 
 @pytest.mark.repeated
+@with_deployed_copy("fabric-two-clusters")
+@pytest.mark.parametrize("image", ["*fabric-peer*", "*fabric-orderer*"])
+async def test_one_missing_image_of_a_fabric_version_stops_no_node(deployed, image):
+    await inject(deployed, f"image-missing:{image}:2.5.99")
+    pods = list_node_pods(deployed)
+    refusal = await expect_refusal(deployed, edit(deployed.network, ("platform.version", "2.5.99")))
+    assert (refusal.code, list_node_pods(deployed)) == ("not-admitted", pods)
+
+
+@pytest.mark.repeated
 @with_deployed_copy("besu-two-clusters")
 async def test_an_upgrade_goes_on_if_a_quota_rejects_the_test_pod(deployed):
     pods = [pod for pod in list_objects(deployed, "Pod") if pod["metadata"]["namespace"] == "supplychain-bes"]
@@ -83,6 +100,14 @@ async def test_an_upgrade_goes_on_if_a_quota_rejects_the_test_pod(deployed):
     newer = edit(deployed.network, ("platform.version", "26.11.3"), ("probe", {"admission": False}))
     events = await deploy(deployed, newer, check=False)
     assert (events[-1].exit_code, list_notice_codes(events).count("image-untested")) == (0, 1)
+
+
+@pytest.mark.repeated
+@with_deployed_copy("besu-two-clusters")
+async def test_an_image_without_a_shell_passes_the_test(deployed):
+    await inject(deployed, "start-error:bevel-tui-pull-*")
+    events = await deploy(deployed, edit(deployed.network, ("platform.version", "26.11.3")), check=False)
+    assert (events[-1].exit_code, "image-untested" in list_notice_codes(events)) == (0, False)
 
 
 @with_deployed_copy("besu-two-clusters")
@@ -100,18 +125,18 @@ async def test_a_failed_upgrade_stays_on_one_node_until_it_is_undone(deployed):
     assert [(step.command.split()[1], step.needs_purpose) for step in advice] == [("diagnose", False), ("deploy", True)]
 
     assert (await expect_refusal(deployed, mistyped, "carrier")).exit_code == 2
-    assert list_down(deployed) == [FIRST]
+    assert (list_down(deployed), await list_labelled(deployed, WORKED_WITH)) == ([FIRST], ["validator-1"])
 
     events = await deploy(deployed, edit(deployed.network, LABEL), check=False)
     assert (events[-1].exit_code, list_applied(events)[0], list_down(deployed)) == (0, "validator-1", [])
-    labels = [secret["metadata"].get("labels") or {} for secret in list_objects(deployed, "Secret")]
-    assert [each["name"] for each in labels if each.get("status") == "deployed" and each.get(WORKED_WITH)] == []
+    assert await list_labelled(deployed, WORKED_WITH) == []
 
 
 @pytest.mark.repeated
 @with_deployed_copy("fabric-two-clusters")
-async def test_a_setting_that_crashes_a_node_reaches_no_other_organization(deployed):
-    heal = await inject(deployed, "crash:fabric-peernode-*")
+@pytest.mark.parametrize("pods", ["fabric-peernode-*", "fabric-orderernode-*", "fabric-ca-server-*"])
+async def test_a_setting_that_crashes_a_node_reaches_no_other_organization(deployed, pods):
+    heal = await inject(deployed, f"crash:{pods}")
     for _ in range(2):
         events = await deploy(deployed, edit(deployed.network, LABEL), check=False, timeout=90)
         assert (events[-1].outcome, CHANGE_HELD in list_notice_codes(events)) == ("timed-out", True)
@@ -121,6 +146,17 @@ async def test_a_setting_that_crashes_a_node_reaches_no_other_organization(deplo
     assert (events[-1].exit_code, list_down(deployed)) == (0, [])
     nodes = [release for release in list_applied(events) if re.fullmatch(r"(peer|orderer)\d|.*-ca", release)]
     assert broken.endswith(nodes[0])
+
+
+@pytest.mark.repeated
+@with_deployed_copy("quorum-two-clusters")
+async def test_a_setting_that_crashes_a_goquorum_node_reaches_no_other(deployed):
+    heal = await inject(deployed, "crash:quorum-node-*")
+    for _ in range(2):
+        events = await deploy(deployed, edit(deployed.network, LABEL), check=False, timeout=90)
+        assert (CHANGE_HELD in list_notice_codes(events), len(list_down(deployed))) == (True, 1)
+    await heal()
+    await deploy_successfully(deployed, deployed.network, check=False)
 
 
 @pytest.mark.repeated
@@ -134,6 +170,8 @@ async def test_a_node_that_was_down_before_holds_back_no_other(deployed):
     events = await deploy(deployed, edit(deployed.network, LABEL), check=False)
     assert {f"validator-{number}" for number in range(1, 5)} <= set(list_applied(events))
     assert (CHANGE_HELD in list_notice_codes(events), list_down(deployed)) == (False, [member])
+    assert events[-1].exit_code != 0
+    assert await list_labelled(deployed, WORKED_WITH) == []  # or else their next fault would be blamed on this change
 
 
 @pytest.mark.repeated
@@ -167,7 +205,7 @@ async def test_a_version_that_never_started_needs_no_consent_after_a_stop(deploy
 async def test_a_repeated_renewal_breaks_no_further_node(deployed, monkeypatch):
     monkeypatch.setattr(node_replacements, "_READY_TIMEOUT", 30.0)
     monkeypatch.setattr(node_replacements, "_READY_TIMEOUT_IF_DOWN", 30.0)
-    await inject(deployed, "crash:fabric-orderernode-*")
+    heal = await inject(deployed, "crash:fabric-orderernode-*")
     scope = RenewalScope(2000 * 86400)
     errors = []
     for _ in range(2):
@@ -178,3 +216,10 @@ async def test_a_repeated_renewal_breaks_no_further_node(deployed, monkeypatch):
     (broken,) = list_down(deployed)
     name = f"supplychain/{broken.removeprefix('fabric-orderernode-')}"
     assert errors[1] == f"{name} has not worked since a renewal restarted it, so no other node is restarted."
+
+    await heal()
+    await asyncio.sleep(600)
+    assert (list_down(deployed), len(await list_labelled(deployed, RENEWING))) == ([], 1)
+    async for _ in renew(deployed.network, scope, kubeconfig=deployed.options.kubeconfig):
+        pass
+    assert await list_labelled(deployed, RENEWING) == []
