@@ -31,16 +31,16 @@ _STABLE_SECONDS = 60.0
 class NodePodState:
     """The state of a node's pods, and the digest of their `templates`.
 
-    ``excused``: the node was scaled to 0 or deleted, its Kubernetes node is gone, or it cannot be read.
+    ``stopped``: the node was scaled to 0 or deleted. ``excused``: its Kubernetes node is gone, or it cannot be read.
     """
 
     step: ReleaseStep
-    state: Literal["ready", "failing", "excused"]
+    state: Literal["ready", "failing", "stopped", "excused"]
     templates: str = ""
 
     def has_change(self, mark: str) -> bool:
         """Return whether the node should be running with other templates than the ones that it has worked with."""
-        return self.state != "excused" and mark not in ("", self.templates)
+        return self.state in {"ready", "failing"} and mark not in ("", self.templates)
 
 
 def list_node_workloads(step: ReleaseStep) -> Sequence[ObjectRef]:
@@ -61,11 +61,11 @@ def _read_pod_state(running: ObservedState, step: ReleaseStep) -> NodePodState:
     except (Forbidden, NoAnswer):
         return NodePodState(step, "excused")
     if not workloads or not all(workloads):
-        return NodePodState(step, "excused")
+        return NodePodState(step, "stopped")
     text = json.dumps([workload.template.json for workload in workloads], sort_keys=True)
     templates = hashlib.sha256(text.encode()).hexdigest()[:16]
     if any(workload.replicas == 0 for workload in workloads):
-        return NodePodState(step, "excused", templates)
+        return NodePodState(step, "stopped", templates)
     pods = [pod for pod in all_pods if any(is_pod_of(ref, pod) for ref in refs)]
     states = {evaluate_readiness(ref.kind, workload.json).state for ref, workload in zip(refs, workloads, strict=True)}
     if states == {"ready"} and not any(_is_crash_looping(pod, running.time) for pod in pods):

@@ -22,7 +22,7 @@ from bevel_tui.clusters.nodes.node_pods import NodePods, has_started
 from bevel_tui.clusters.nodes.release_labels import label_release
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, TaskHold
-from bevel_tui.plan.decide.steps.broken_nodes import name_nodes
+from bevel_tui.plan.decide.steps.broken_nodes import is_broken, name_nodes
 from bevel_tui.plan.observed.rollout_marks import NodePodState, list_node_workloads, read_pod_states
 from bevel_tui.plan.step_queries import add_dependent_ids, select_releases
 from bevel_tui.records.events import CHANGE_HELD, STEP_AWAITED, Notice
@@ -40,7 +40,7 @@ async def list_broken_ids(ctx: RunContext) -> set[str]:
     rollout = ctx.rollout
     states = await _read_states(ctx, rollout.marks.keys() - rollout.restarting_ids)
     changed = [each for each in states if each.has_change(rollout.marks[each.step.id])]
-    broken_ids = {each.step.id for each in changed if each.state == "failing"}
+    broken_ids = {each.step.id for each in states if is_broken(ctx.proposal, each, rollout.marks[each.step.id])}
     # A node that crashes is ready now and then, but its step has seen the crash.
     broken_ids |= {each.step.id for each in changed} & rollout.restarted_ids & _list_failed_ids(ctx)
     doubted = [each.step for each in changed if each.step.id not in broken_ids | rollout.confirmed_ids]

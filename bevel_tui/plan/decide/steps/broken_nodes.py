@@ -9,9 +9,10 @@ from __future__ import annotations
 import contextlib
 from functools import partial
 
+from bevel_tui.plan.decide.decision import will_change
 from bevel_tui.plan.decide.proposal import Additions, NodeWork, Proposal
 from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer, ObservedState, pair_each
-from bevel_tui.plan.observed.rollout_marks import read_pod_states
+from bevel_tui.plan.observed.rollout_marks import NodePodState, read_pod_states
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.records.effects import make_effect
@@ -35,7 +36,7 @@ def check_broken_nodes(proposal: Proposal) -> Additions:
         nodes = [step for step in nodes if proposal.attendance.is_present(step.organization)]
     marks = {step.id: mark for step, mark in pair_each(partial(_read_mark, running), nodes) if mark}
     states = read_pod_states(running, (step for step in nodes if step.id in marks and restarting_ids))
-    broken = [each.step for each in states if each.state == "failing" and each.has_change(marks[each.step.id])]
+    broken = [each.step for each in states if is_broken(proposal, each, marks[each.step.id])]
     if not restarting_ids - {step.id for step in broken}:
         return Additions(nodes=NodeWork(marks=marks))
     effects = []
@@ -49,6 +50,12 @@ def check_broken_nodes(proposal: Proposal) -> Additions:
             sentence = f"{name} has not worked since it was changed, and this run leaves it out"
             effects.append(make_effect(BROKEN_NODE_LEFT_OUT, name, sentence, "never"))
     return Additions(effects=effects, gated_effects=effects, notices=notices, nodes=NodeWork(marks=marks))
+
+
+def is_broken(proposal: Proposal, node: NodePodState, mark: str) -> bool:
+    """Return whether a node is down with a change. A stopped node only counts if the run starts it again."""
+    is_started = node.state == "stopped" and will_change(node.step, proposal.decisions)
+    return (node.state == "failing" or is_started) and mark not in ("", node.templates)
 
 
 def _read_mark(running: ObservedState, step: ReleaseStep) -> str:

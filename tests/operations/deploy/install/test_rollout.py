@@ -176,6 +176,23 @@ async def test_a_node_that_was_down_before_holds_back_no_other(deployed):
 
 @pytest.mark.repeated
 @with_deployed_copy("besu-two-clusters")
+@pytest.mark.parametrize("removal", ["scale", "delete"])
+async def test_stopping_the_broken_node_does_not_release_the_change(deployed, removal):
+    await inject(deployed, "image-missing:*:26.11.99")
+    mistyped = edit(deployed.network, MISTYPED, WITHOUT_PODS)
+    await deploy(deployed, mistyped, "carrier", check=False)
+    ref = ObjectRef("apps/v1", "StatefulSet", "besu-node-member-carrier-1", "carrier-bes")
+    assert list_down(deployed) == [ref.name]
+    west = deployed.sandbox.runtime.world.sites["bevel-west"].client
+    await (west.patch(ref, {"spec": {"replicas": 0}}) if removal == "scale" else west.delete(ref))
+    await asyncio.sleep(30)
+    events = await deploy(deployed, mistyped, check=False)
+    assert (events[-1].exit_code, list_down(deployed)) == (1, [ref.name])
+    assert "broken-node-first" in list_notice_codes(events)
+
+
+@pytest.mark.repeated
+@with_deployed_copy("besu-two-clusters")
 async def test_an_interrupted_change_goes_no_further(deployed):
     await inject(deployed, "crash:besu-node-*")
     edited = edit(deployed.network, LABEL)
