@@ -157,7 +157,7 @@ async def test_a_pod_is_started_anew(ground: Ground, tmp_path: Path, by: str) ->
         assert not again.ok and "no longer exists" in again.message  # never the pod that came after
 
 
-async def test_release_is_rolled_back_unless_its_data_may_be_newer(ground: Ground, tmp_path: Path) -> None:
+async def test_release_is_rolled_back_also_to_an_older_image_without_data(ground: Ground, tmp_path: Path) -> None:
     chart = tmp_path / "demo"
     (chart / "templates").mkdir(parents=True)
     (chart / "Chart.yaml").write_text("apiVersion: v2\nname: demo\nversion: 1.0.0\n")
@@ -208,8 +208,8 @@ async def test_release_is_rolled_back_unless_its_data_may_be_newer(ground: Groun
         "Pod", "ledger-", lambda pod: ready(pod) and pod["spec"]["containers"][0]["image"].endswith("2.0")
     )
     done = await api.act(await ground.offered("Release", "demo", "rollback"), kubeconfig=ground.kubeconfig)
-    assert not done.ok and "2.0" in done.message
-    assert await tag() == "three"
+    assert done.ok, done.message
+    assert await tag() == "one"
 
 
 @needs_tools
