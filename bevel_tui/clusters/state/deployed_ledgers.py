@@ -49,7 +49,7 @@ def remember_ledger(running: ObservedState, ledger_id: str) -> None:
 
 def _write_entry(path: Path, entry: DeployedLedger) -> None:
     if _read_entry(path) != entry:
-        path.parent.mkdir(parents=True, exist_ok=True)
+        path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         replace_file(path, json.dumps(asdict(entry), indent=1), is_private=True)
 
 
