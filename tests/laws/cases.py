@@ -327,7 +327,7 @@ FABRIC_CASES = [
     Case(f"{PRICES}.member_only_read", False, TakesEffect("ConfigMap", r'memberOnlyRead\": false'), given=COLLECTION),
     Case(f"{PRICES}.member_only_write", False, TakesEffect("ConfigMap", r'memberOnlyWrite\": false'), given=COLLECTION),
     Case(f"{PRICES}.endorsement", POLICY, TakesEffect("ConfigMap", "carrierMSP.peer"), given=COLLECTION),
-    Case(f"{CODE}.init", ["InitLedger"], TakesEffect("Release", "InitLedger"), apart=True),
+    Case(f"{CODE}.init", ["InitLedger"], REFUSED),
     Case(f"{CODE}.check", ["Ping"], RUN_ONLY),
     Case("gateway.edition", "edge-stack", RUN_ONLY),
     Case("gateway.p2p_ports", "16010-16050", RUN_ONLY),

@@ -8,6 +8,11 @@ import functools
 import itertools
 from collections import defaultdict
 from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+
+from cryptography import x509
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from cryptography.hazmat.primitives.serialization import Encoding
 
 from bevel_tui.clusters.state import inventory
 from bevel_tui.network.changes.permanent_facts import resolve_network
@@ -48,7 +53,16 @@ from bevel_tui.platforms.common.service_names import has_short_names
 from bevel_tui.reachability.ledger_facts import UNNAMED
 from bevel_tui.records.chain_head import ChainHead
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.labels import CLOSED, DEFAULTS, HOME, NETWORK, RESTORED, SHORT_NAMES, network_labels
+from bevel_tui.records.labels import (
+    CLOSED,
+    DEFAULTS,
+    GENERATED_NAME_PREFIX,
+    HOME,
+    NETWORK,
+    RESTORED,
+    SHORT_NAMES,
+    network_labels,
+)
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.release_revision import group_revisions
 from bevel_tui.records.steps import NamespaceStep, ObjectRef, ReleaseStep
@@ -64,6 +78,16 @@ def plan_network(network, recorded_state=None):
     unfinished = recorded_state and (recorded_state.uninstalled, recorded_state.unstarted)
     text = resolve_network(network, recorded_state).model_dump_json(warnings=False)
     return _PLANNERS[text, unfinished](network, recorded_state)
+
+
+def _make_generated_certificate():
+    """Return a certificate that `key_origins` does not take for the user's, whichever Secret it is in."""
+    key = Ed25519PrivateKey.generate()
+    name = x509.Name.from_rfc4514_string(f"CN={GENERATED_NAME_PREFIX}model")
+    start = datetime(2026, 1, 1, tzinfo=UTC)
+    builder = x509.CertificateBuilder(name, name, key.public_key(), next(_SERIALS) + 1, start, start + timedelta(1024))
+    certificate = builder.add_extension(x509.BasicConstraints(ca=True, path_length=None), True).sign(key, None)
+    return base64.b64encode(certificate.public_bytes(Encoding.PEM)).decode()
 
 
 def _make(ref, labels=None, **content):
@@ -238,6 +262,8 @@ class ClusterModel:
             data = [(step_object(step), ("key",))]
         for ref, keys in data:
             texts = {key: base64.b64encode(b'"%064d"' % next(_SERIALS)).decode() for key in keys}
+            if "tls.crt" in texts:
+                texts["tls.crt"] = _make_generated_certificate()
             owner = name if step.organization else None
             objects.setdefault(ref, _make(ref, network_labels(name), data=texts, data_of=owner))
 
