@@ -48,8 +48,9 @@ if TYPE_CHECKING:
 @click.option(
     "--volumes",
     type=click.Choice(["needed", "copy", "snapshot", "none"]),
-    help="Which volumes to save: encrypted copies of those that a recovery needs, copies of all, VolumeSnapshots of all (if the "
-    "storage driver supports them), or none. Each node stops while it is saved. Default: needed, but with --yes or without a terminal, no node is stopped.",
+    help="Which volumes to save: those that a recovery needs, copies or VolumeSnapshots of all, or none. Snapshots need a "
+    "storage driver that supports them. Each node stops while it is saved. Default: needed, but with --yes or without a "
+    "terminal, no node is stopped.",
 )
 @click.option(
     "--release",
