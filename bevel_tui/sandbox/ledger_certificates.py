@@ -134,7 +134,7 @@ def self_signed(common_name: str, hosts: Iterable[str] = (), days: int = 365, ag
     return _build_certificate(name, name, key.public_key(), key, hosts, days, age=age), key_pem(key)
 
 
-def create_corda_certificate(hosts: Sequence[str], days: int, age: float = 0.0) -> tuple[bytes, bytes]:
+def create_signing_certificate(hosts: Sequence[str], days: int, age: float = 0.0) -> tuple[bytes, bytes]:
     """Like `self_signed`, but with only the extensions that corda-certs-gen asks for."""
     key = new_key()
     name = make_subject("", hosts[0])

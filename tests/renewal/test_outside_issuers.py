@@ -22,7 +22,7 @@ from bevel_tui.renewal.decide.decide_renewal import list_due_renewals
 from bevel_tui.renewal.decide.due_certificates import RenewalScope
 from bevel_tui.sandbox.ledger_certificates import (
     create_authority,
-    create_corda_certificate,
+    create_signing_certificate,
     issue_certificate,
     key_pem,
     make_subject,
@@ -120,7 +120,7 @@ def issue_by(common_name, days):
     [
         ("besu-one-cluster", issue_by("DLT Root CA", 10), ("due", "")),
         ("besu-one-cluster", self_signed("gateway.202601311200", days=10), ("due", "")),
-        ("corda-one-cluster", create_corda_certificate(["gateway"], 10), ("due", "")),
+        ("corda-one-cluster", create_signing_certificate(["gateway"], 10), ("due", "")),
         ("besu-one-cluster", issue_by("Head office", 10), ("left", ASK_ISSUER)),
         ("besu-one-cluster", create_intermediate(10), ("left", ASK_ISSUER)),
         ("quorum-one-cluster", self_signed("gateway", days=10), ("left", SUPPLIED)),

@@ -70,3 +70,8 @@ def list_claims(obj: Object) -> list[Object]:
 def get_size(claim: Object) -> str:
     """Return the size that a claim or a template requests."""
     return KubeObject(claim).spec.text("resources", "requests", "storage") or "0"
+
+
+def is_rebuilt_volume(template: str) -> bool:
+    """Return whether a node rebuilds or does not need the contents of the volume claim template with this name."""
+    return template.endswith(("-logs", "-cordapps", "-nodeinfo", "-couchdb"))

@@ -22,6 +22,7 @@ from bevel_tui.plan.observed.held_claims import has_lost_volume, has_marked_volu
 from bevel_tui.plan.observed.node_roles import list_ledger_sets
 from bevel_tui.plan.observed.observed_state import apply_to_each, select_each
 from bevel_tui.plan.step_queries import list_rendered, select_releases
+from bevel_tui.platforms.common.volumes import is_rebuilt_volume
 from bevel_tui.records.effects import GENESIS, Effect, make_effect
 from bevel_tui.records.objects import KubeObject, Workload
 from bevel_tui.records.remedy import join_advice
@@ -33,8 +34,6 @@ from bevel_tui.text.shell import quoted
 LOST_DATA = "lost-data/"
 #: `Effect.code` of an accepted loss
 _STARTS_EMPTY = "starts-empty"
-#: endings of the volume claim templates whose contents a node rebuilds or does not need
-_REBUILT_TEMPLATES = ("-logs", "-cordapps", "-nodeinfo", "-couchdb")
 
 #: ``replaced`` means that Kubernetes has created a new volume, on which the node may have run since
 _VolumeState = Literal["kept", "replaced", "empty"]
@@ -123,7 +122,7 @@ def _list_data_claims(proposal: PlannedProposal, step: ReleaseStep, workload: Wo
     planned = {f"{template.name}-{workload.name}-0": template.name for template in workload.claim_templates}
     if not existing.keys() <= planned.keys():  # the installed chart names them differently
         return list(existing.values())
-    return [existing.get(name) for name, template in planned.items() if not template.endswith(_REBUILT_TEMPLATES)]
+    return [existing.get(name) for name, template in planned.items() if not is_rebuilt_volume(template)]
 
 
 def _classify_claim(proposal: PlannedProposal, step: ReleaseStep, claim: KubeObject | None) -> _VolumeState:

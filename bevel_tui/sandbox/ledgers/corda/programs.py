@@ -18,7 +18,7 @@ from cryptography import x509
 from bevel_tui.platforms.corda.rules import find_name_problem
 from bevel_tui.sandbox.ledger_certificates import (
     create_authority,
-    create_corda_certificate,
+    create_signing_certificate,
     issue_certificate,
     make_subject,
     signed_by,
@@ -80,7 +80,7 @@ async def tls_certs(context: PodContext) -> None:
                     f'string too long:maxsize=64\nerror: open {file}.crt: no such file or directory: "{name}"'
                 )
         if await context.read("Secret", secret) is None:
-            certificate, key = create_corda_certificate(names[file], days, context.world.certificate_age)
+            certificate, key = create_signing_certificate(names[file], days, context.world.certificate_age)
             await context.write_certificate(secret, certificate, key)
     context.log("Done creating certificates, now store as secrets in k8s")
 
