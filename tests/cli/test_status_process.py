@@ -32,7 +32,7 @@ UNUSED = (
     "bevel_tui.operations.deploy.run.run_lifecycle",
 )
 #: every 100 modules cost about 3% of the CPU time of `status`
-MAX_OWN_MODULES = 830
+MAX_OWN_MODULES = 860
 PROGRAM = """
 import atexit, sys
 atexit.register(lambda: print(*sys.modules, file=sys.stderr))

@@ -10,6 +10,7 @@ OWN = {
     *("delete pod", "delete job", "delete statefulset", "scale statefulset", "scale deployment", "set resources"),
     *(
         "patch job",
+        "annotate pvc",
         "patch pvc",
         "patch pv",
         "patch persistentvolume",

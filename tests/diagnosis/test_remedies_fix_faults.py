@@ -62,6 +62,8 @@ NOT_TYPED = {
     "CHANGES-PENDING",  # its command is a plain deployment: tests/operations/deploy/absence runs it
     "LEDGER-DIFFERS",  # tests/remedies/test_differing_nodes.py follows these two
     "LEDGER-DISAGREES",
+    "PVC-DELETED",  # tests/sequences/test_deleted_claims.py pastes its rescue
+    "LEDGER-DATA",  # tests/sequences/test_known_damage.py acknowledges the loss
     "JOB-RESULT-GONE",  # tests/remedies/test_lost_objects.py follows its remedy
 }
 #: two networks share the work, by their defaults

@@ -17,6 +17,7 @@ import pytest
 from bevel_tui.clusters.secret_references import read_secret
 from bevel_tui.network.load import load
 from bevel_tui.plan.build import build
+from bevel_tui.plan.decide.gate.loss_gate import enforce, evaluate
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.platforms.ethereum.explorer.contracts import commands
 from bevel_tui.reachability.protocols.dialer import Dialer
@@ -74,8 +75,11 @@ class Chain:
     async def apply_object(self, cluster: str, obj: Any) -> None:
         self.objects[KubeObject(obj).ref] = obj
 
-    async def deploy(self, name: str, *arguments: str, path: Path = COMPILED, **fields: Any) -> ContractResult:
-        return await commands.deploy(NETWORK, self, ContractSource(path=path, name=name, arguments=arguments, **fields))
+    async def deploy(
+        self, name: str, *arguments: str, path: Path = COMPILED, allowed: tuple[str, ...] = (), **fields: Any
+    ) -> ContractResult:
+        source = ContractSource(path=path, name=name, arguments=arguments, **fields)
+        return await commands.deploy(NETWORK, self, source, lambda effects: enforce(evaluate(effects, allowed)))
 
     async def invoke(self, contract: str, function: str, *arguments: str, **fields: Any) -> ContractResult:
         return await commands.invoke(

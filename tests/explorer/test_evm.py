@@ -55,9 +55,10 @@ async def test_only_changed_contract_is_deployed_again(chain):
     first = await chain.deploy("kinds", "1")
     same = await chain.deploy("kinds", "1")
     assert (same.changed, same.transaction, same.details["address"]) == (False, "", first.details["address"])
-    second = await chain.deploy("kinds", "2")
+    assert (await refuse(chain.deploy("kinds", "2"))).code is Code.DESTRUCTIVE
+    second = await chain.deploy("kinds", "2", allowed=("address/kinds",))
     assert second.block == 2
-    assert first.details["address"] in second.note
+    assert second.earlier_addresses == (first.details["address"],)
     assert await chain.query("kinds", "start") == 2
 
 
@@ -85,7 +86,7 @@ async def test_refusals_name_the_reason_and_send_nothing(chain):
         (chain.invoke("assets", "CreateAsset", "a1", "red", "6"), "the asset exists already"),
         (chain.invoke("assets", "TransferAsset", "a1", FUNDED, organization="carrier"), f", owner: {owner})"),
         (chain.query("kinds", "divide", "0"), "division by zero"),
-        (chain.deploy("kinds", "0"), "too small"),
+        (chain.deploy("kinds", "0", allowed=("address/kinds",)), "too small"),
     ):
         error = await refuse(request)
         assert error.code is Code.CONTRACT_REFUSED

@@ -21,30 +21,11 @@ from bevel_tui.platforms.common.private_stores import PrivateBlock, PrivateWrite
 from bevel_tui.records.events import Notice
 from bevel_tui.views.deployment.run_results import collect_results
 from bevel_tui.views.state import RunView
+from tests.network.collection_presets import CLUSTERS, write_preset
 
 EITHER = "OR('makerMSP.peer','carrierMSP.peer')"
-CLUSTERS = {"maker": "east", "carrier": "west", "bank": "north"}
 TITLE = "collection prices of chaincode assets on channel orders"
 WRITE = PrivateWrite(20, 0, "assets", "prices")
-
-
-def write_preset(members, *, maker_peers=1, **settings):
-    collection = {"name": "prices", "organizations": members, **settings}
-    chaincode = {"name": "assets", "external": {"image": "example.test/assets:1"}, "collections": [collection]}
-    organizations = []
-    for name, cluster in CLUSTERS.items():
-        roles = {"orderers": 1, "peers": maker_peers if name == "maker" else 1}
-        organizations.append({"name": name, "cluster": cluster, "fabric": roles})
-    document = {
-        "apiVersion": "bevel-tui/v1",
-        "kind": "Network",
-        "name": "trade",
-        "platform": {"type": "fabric", "channels": [{"name": "orders"}], "chaincodes": [chaincode]},
-        "gateway": {"type": "haproxy"},
-        "clusters": [{"name": name, "context": name, "domain": f"{name}.example.test"} for name in CLUSTERS.values()],
-        "organizations": organizations,
-    }
-    return yaml.safe_dump(document)
 
 
 def make_network(members, **settings):

@@ -2,11 +2,10 @@
 
 import json
 import shlex
-from pathlib import Path
 
 from bevel_tui.sandbox.faults.inject import activate_fault
 from tests.deployed import with_deployed_copy
-from tests.remedies.user import User
+from tests.remedies.user import User, upgrade_by_hand
 
 
 async def write_genesis(user, **rules):
@@ -37,15 +36,6 @@ async def test_the_founder_is_blamed_for_its_own_edit(deployed):
     await write_genesis(user, blockperiodseconds=17)
     finding = await user.look(5)
     assert (finding.code, finding.namespace) == ("LEDGER-DISAGREES", "supplychain-bes")
-
-
-async def upgrade_by_hand(user, release, old, new):
-    """Run `helm upgrade` with a chart that renders the release's manifest with one text replaced."""
-    chart = Path(user.options.kubeconfig).parent / "edited-chart"
-    (chart / "templates").mkdir(parents=True, exist_ok=True)
-    (chart / "Chart.yaml").write_text("apiVersion: v2\nname: edited\nversion: 1.0.0\n")
-    (chart / "templates" / "all.yaml").write_text('{{ .Files.Get "manifest" }}')
-    await user.run(f"h get manifest {release} | sed 's|{old}|{new}|' > {chart}/manifest; h upgrade {release} {chart}")
 
 
 @with_deployed_copy("fabric-two-clusters")

@@ -16,8 +16,7 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.faults.inject import activate_fault
 from tests.deployed import with_deployed_copy
 from tests.operations.deploy.absence.outages import deploy_successfully, edit, expect_refusal
-from tests.remedies.test_differing_nodes import upgrade_by_hand
-from tests.remedies.user import User
+from tests.remedies.user import User, upgrade_by_hand
 
 NODE = "statefulset/besu-node-validator-1"
 

@@ -126,3 +126,12 @@ class User:
     async def deploy(self) -> None:
         events = [event async for event in api.deploy(self.network, self.options)]
         assert events[-1].outcome == "ok", (events[-1].outcome, events[-1].error, events[-1].remedy)
+
+
+async def upgrade_by_hand(user, release, old, new):
+    """Run `helm upgrade` with a chart that renders the release's manifest with one text replaced."""
+    chart = Path(user.options.kubeconfig).parent / "edited-chart"
+    (chart / "templates").mkdir(parents=True, exist_ok=True)
+    (chart / "Chart.yaml").write_text("apiVersion: v2\nname: edited\nversion: 1.0.0\n")
+    (chart / "templates" / "all.yaml").write_text('{{ .Files.Get "manifest" }}')
+    await user.run(f"h get manifest {release} | sed 's|{old}|{new}|' > {chart}/manifest; h upgrade {release} {chart}")

@@ -37,8 +37,8 @@ def test_an_export_has_no_uninstall_hooks(tmp_path: Path, annotation: str) -> No
         "templates/keys.yaml": b"helm.sh/hook: pre-install\nhelm.sh/hook-delete-policy: hook-succeeded\n",
         "charts/tls/templates/cleanup.yaml": annotation.encode(),
     }
-    write_export(tmp_path, {}, {"node": chart})
-    assert {path.name: bool(path.read_text()) for path in tmp_path.rglob("*.yaml")} == {
+    write_export(tmp_path / "out", {}, {"node": chart})
+    assert {path.name: bool(path.read_text()) for path in (tmp_path / "out").rglob("*.yaml")} == {
         "keys.yaml": True,
         "cleanup.yaml": False,
     }

@@ -17,6 +17,7 @@ from bevel_tui.plan.decide.neighbour_networks import OtherNetworks
 from bevel_tui.plan.decide.removals.decide_removals import is_removable
 from bevel_tui.plan.decide.steps.gitops_releases import ManagingTool, describe_gitops_releases
 from bevel_tui.plan.observed.observed_state import ObservedState
+from bevel_tui.records.events import DATA_KEPT
 from bevel_tui.records.labels import NETWORK, TAKEN_OVER
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
@@ -199,7 +200,8 @@ async def test_an_adopted_release_is_not_installed_again_over_itself(harness: An
     assert ("install", "east/alpha/validator-1") not in harness.helm.verbs()
     events = await harness.run("destroy")
     assert ("uninstall", "east/alpha/validator-1") not in harness.helm.verbs()
-    (warning,) = [e.text for e in events if e.type == "notice" and e.level == "warning" and "east/alpha" in e.text]
+    warnings = [e.text for e in events if e.type == "notice" and e.level == "warning" and e.code != DATA_KEPT]
+    (warning,) = [text for text in warnings if "east/alpha" in text]
     assert ("HelmReleases" in warning and "founder" in warning) == flux
 
 

@@ -8,7 +8,7 @@ from bevel_tui.network.ledger.services import list_releases
 from bevel_tui.network.load import parse
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.recovery.irreplaceable_data import list_only_copies
-from tests.network.test_private_data import write_preset
+from tests.network.collection_presets import write_preset
 
 ORDERERS = {"orderer1", "orderer2", "orderer3"}
 VALIDATORS = {f"validator-{number}" for number in (1, 2, 3, 4)}

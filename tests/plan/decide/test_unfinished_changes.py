@@ -109,11 +109,19 @@ def test_a_rollback_offers_to_go_on_without_a_cluster_that_never_joined():
 def test_a_stop_needs_consent_if_its_resumption_cannot_be_decided():
     network = make_network("besu", 3, 1)
     model = deploy(network)
-    model.failures["east", "PersistentVolumeClaim"] = Forbidden(Code.ACCESS_DENIED, "You may not list claims.")
+    model.failures["east", "StatefulSet"] = Forbidden(Code.ACCESS_DENIED, "You may not list StatefulSets.")
     assert list_reasons(model.propose_stop(network, "alpha"), "no-resume") == [
-        "whether the stopped nodes can start again is unknown: You may not list claims"
+        "whether the stopped nodes can start again is unknown: You may not list StatefulSets"
     ]
     assert model.propose_stop(network, "alpha", allowed=("no-resume",)).error is None
+
+
+def test_a_stop_is_refused_if_it_cannot_see_whether_a_claim_is_being_deleted():
+    network = make_network("besu", 3, 1)
+    model = deploy(network)
+    model.failures["east", "PersistentVolumeClaim"] = Forbidden(Code.ACCESS_DENIED, "You may not list claims.")
+    with pytest.raises(Forbidden):
+        model.propose_stop(network, "alpha", allowed=("no-resume",))
 
 
 def test_leaving_and_absent_validators_are_both_missing_from_a_vote():

@@ -20,6 +20,7 @@ from bevel_tui.plan.decide.steps.permissions import needed_permissions
 from bevel_tui.plan.observed.gateway_service import find_missing_names
 from bevel_tui.plan.observed.rbac import Permission
 from bevel_tui.plan.removal_order import removal_needs
+from bevel_tui.records.events import DATA_KEPT
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS, NEW_ANNOTATION, OLD_ANNOTATION, announced
 from bevel_tui.records.steps import DnsStep, ObjectRef
 
@@ -78,7 +79,8 @@ def finished(events: list[Any]) -> dict[str, Any]:
 
 
 def notices(events: list[Any], level: str = "info") -> list[str]:
-    return [event.text for event in events if event.type == "notice" and event.level == level]
+    """Return the notices' texts, except those about volumes, which the harness does not simulate."""
+    return [one.text for one in events if one.type == "notice" and one.level == level and one.code != DATA_KEPT]
 
 
 def test_what_a_service_must_carry() -> None:
