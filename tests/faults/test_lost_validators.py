@@ -114,7 +114,8 @@ async def test_a_new_ledger_begins_if_the_user_allows_it(deployed: DeployedNetwo
     ((_, first),) = read_blocks(testbed, "west").values()
     await restore_east_without_volumes(testbed, new_address=True)
     await isolate_member(testbed)
-    events = await testbed.deploy(allow_destructive=("genesis",), check=False)
+    assert read_outcome(await testbed.deploy(allow_destructive=("genesis",), check=False))[0] == 2
+    events = await testbed.deploy(allow_destructive=("genesis", "older-volume"), check=False)
     assert (read_outcome(events)[0], list_awaited_validators(events)) == (0, set())
     await testbed.world.clock.sleep(30)
     assert all(height > 0 and block != first for height, block in read_blocks(testbed, "east").values())
@@ -134,14 +135,14 @@ async def test_a_single_validator_without_its_volume_is_refused(deployed: Deploy
     snapshot = await api.snapshot([testbed.network], kubeconfig=testbed.kubeconfig)
     (refusal,) = (result for result in snapshot.checks if result.id == "ledger-organizations")
     assert refusal.evidence[0] in reasons, "`status` and `diagnose` say the same"
-    # The member keeps the old chain until its volume is replaced, so the final checks would report a fork.
-    assert read_outcome(await testbed.deploy(allow_destructive=("genesis",), check=False))[0] == 0
+    code, reasons = read_outcome(await testbed.deploy(allow_destructive=("genesis",)))
+    assert code == 2 and "beta/member-beta-1 may keep the former chain." in reasons
 
     (member,) = find_nodes(testbed.world, "member")
     await scale(testbed.world, [member], 0)
     await member.site.client.delete(ObjectRef("v1", "PersistentVolumeClaim", f"data-{member.name}-0", member.namespace))
     await testbed.world.clock.sleep(30)
-    assert read_outcome(await testbed.deploy())[0] == 0
+    assert read_outcome(await testbed.deploy(allow_destructive=("genesis",)))[0] == 0
 
 
 @pytest.mark.repeated

@@ -139,7 +139,12 @@ async def repair_forked_member(operator):
     fork = await find_fork(operator)
     assert "is the first that differs" in fork["cause"]
     grown = await refuse_addition(operator, operator.platform, "members")
-    await paste(operator, list_commands(fork["remedy"]))
+    commands = list_commands(fork["remedy"])
+    first_deletion = next(index for index, command in enumerate(commands) if " delete pvc " in command)
+    await paste(operator, commands[:first_deletion])
+    refused = await operator.deploy()
+    assert refused.code == 2 and "A stopped node is on another branch" in refused.output, refused.output
+    await paste(operator, commands[first_deletion:])
     await assert_succeeds(operator.run(f"bevel-tui status {PRESET}"))
     operator.write_preset(grown, "the fork is repaired")
     await assert_succeeds(operator.deploy())

@@ -93,7 +93,7 @@ def test_a_new_ledger_has_another_identity_and_refuses_the_earlier_backups(lost_
     backups = model.back_up()
     earlier = read_identity(model, "old")
     model.delete_objects("old", lambda ref: ref.namespace == "mint-bes" and ref.kind in {lost_kind, CLAIM})
-    model.deploy(model.network, allowed=("genesis",)).enforce()
+    model.deploy(model.network, allowed=("genesis", "older-volume")).enforce()
     assert read_identity(model, "old") == read_identity(model, "east")
     assert read_identity(model, "old").is_other_than(earlier)
     model.delete_objects("old", lambda ref: ref.namespace == "mint-bes")

@@ -10,6 +10,7 @@ import pytest
 from bevel_tui.kubernetes_objects import volume_marks
 from bevel_tui.operations.deploy.recording import founding_record
 from bevel_tui.plan.decide.network_state import describe_as_checks
+from bevel_tui.plan.decide.recovery.forked_ledger import list_additions_to_forks
 from bevel_tui.plan.decide.recovery.ledger_copies import CATCHING_UP, check_voter_starts
 from bevel_tui.plan.decide.recovery.second_ledger import find_voter_starts, needs_deployment
 from bevel_tui.plan.observed import fingerprints, stored_positions
@@ -421,6 +422,59 @@ def test_no_consent_starts_a_restored_node_that_is_ahead_of_the_running_voters(l
             model.put("east", claim, annotations={RESTORED: taken, stored_positions.ANNOTATION: positions})
     proposal = model.propose(model.network, allowed=("older-volume", "genesis"))
     assert [refusal.effect.code for refusal in proposal.refusals] == ["other-branch"]
+
+
+@pytest.mark.parametrize("layout", ["only-validator", "all-validators"])
+def test_a_new_chain_does_not_begin_beside_a_node_that_keeps_the_former_one(layout):
+    model = recover(layout, volumes=False)
+    assert list_dangers(model, "genesis") == ["chain-survives"]
+    assert "-n bank-bes delete pvc data-besu-node-member-bank-1-0" in propose_recovery(model, "genesis").error.remedy
+    assert list_dangers(model, "genesis", "older-volume") == []
+    model.delete_objects("east", lambda ref: ref.kind == CLAIM)
+    assert list_dangers(model, "genesis") == []
+
+
+def stop_and_read(model, release, position, *, ready):
+    """Stop a node whose last block a backup then reads. The voters in context old report their `ready` replicas."""
+    for node in model.list_objects("old", "StatefulSet"):
+        model.put("old", {**node, "spec": {"replicas": ready}, "status": READY if ready else {}})
+    model.scale("east", 0)
+    for claim in model.list_objects("east", CLAIM):
+        if release in claim.name:
+            token = stored_positions.read_idle_token(claim, model.list_objects("east", "StatefulSet"))
+            positions = stored_positions.format_positions({"main" if release == "peer0" else "": position}, token)
+            model.put("east", claim, annotations={stored_positions.ANNOTATION: positions})
+
+
+@pytest.mark.parametrize(("layout", "release"), [("all-orderers", "peer0"), ("all-validators", "member-bank-1")])
+@pytest.mark.parametrize(
+    ("position", "ready", "dangers"),
+    [
+        (ChainPosition(6, "aa"), 1, []),
+        (ChainPosition(10, "cc"), 1, []),
+        (ChainPosition(6, "bb"), 1, ["stopped-on-fork"]),
+        (ChainPosition(11, "dd"), 1, ["stopped-on-fork"]),
+        (ChainPosition(11, "dd"), 0, []),
+    ],
+    ids=["behind", "level", "shorter-branch", "longer-branch", "all-stopped"],
+)
+def test_a_stopped_node_only_resumes_on_the_branch_of_the_running_voters(layout, release, position, ready, dangers):
+    model = deploy_layout(layout)
+    model.height = 9
+    model.figures = {"hashes": {5: "aa", 9: "cc"}}
+    stop_and_read(model, release, position, ready=ready)
+    proposal = model.propose(model.network)
+    effects = list_additions_to_forks(replace(proposal, command=replace(proposal.command, scope="execution")))
+    assert [effect.code for effect in effects if effect.action == "add-node"] == dangers
+
+
+@pytest.mark.parametrize(("last_hash", "is_refused"), [("aa", False), ("bb", True)])
+def test_one_running_voter_shows_that_a_restored_volume_is_from_another_branch(last_hash, is_refused):
+    model = grow("all-orderers", orderers=3)
+    model.figures = {"hashes": {5: "aa"}}
+    model.heights = {"west/mint-net/orderer3": None}
+    restore_first_orderer(model, ChainPosition(6, last_hash, consenters=name_consenters(3)))
+    assert ("other-branch" in list_refused(model)) == is_refused
 
 
 def replace_volumes(model, *names):

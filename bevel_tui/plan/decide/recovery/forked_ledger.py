@@ -1,8 +1,8 @@
-"""Refuse to start a node that has to download a ledger while the running nodes have different blocks.
+"""Refuse to start a node that is on another branch, or that has to download a ledger whose running nodes differ.
 
-Such a node takes its blocks from whichever node it reaches first, so it may follow the branch that has to be given up.
-All running nodes that this machine can reach are compared, whoever runs them. So are the stopped ones that the run would
-start, if a backup has read their last block.
+A node that downloads takes its blocks from whichever node it reaches first, so it may follow the branch that has to be
+given up. All running nodes that this machine can reach are compared, whoever runs them. A stopped node that the run
+would start is compared if a backup has read its last block.
 The repair therefore passes: once one branch's nodes are stopped and have no volumes, the rest agree.
 
 A node that is too slow to send its block does not count as agreeing, since another attempt can settle that. Any other
@@ -15,25 +15,28 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 
 from bevel_tui.network.ledger.ledger_forks import ChannelReadings, describe_timeouts, find_divergences, select_hashes
-from bevel_tui.network.ledger.services import list_ledger_nodes
+from bevel_tui.network.ledger.services import list_ledger_nodes, list_services
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.recovery.ledger_copies import list_ledger_claims
 from bevel_tui.plan.decide.recovery.node_participation import is_taking_part
-from bevel_tui.plan.observed import fingerprints
+from bevel_tui.plan.decide.recovery.second_ledger import advise_deletion
+from bevel_tui.plan.observed import fingerprints, stored_positions
 from bevel_tui.plan.observed.held_claims import has_marked_volume
 from bevel_tui.plan.observed.node_roles import list_ledger_sets
 from bevel_tui.plan.observed.observed_state import ObservedState, select_each
 from bevel_tui.plan.observed.questions import ComparedBlocks, NewestBlocks
-from bevel_tui.plan.observed.stored_positions import read_known_positions
+from bevel_tui.plan.observed.stored_positions import describe_positions, read_known_positions
 from bevel_tui.plan.observed.stored_records import read_backup_time
 from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.platforms.common.chain_files import ChainPosition
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.commands import CommandAccess, bevel_tui_command, kubectl
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.remedy import advise
+from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.text.enumerations import join_names
 
@@ -42,28 +45,39 @@ FOREIGN_FORK = "foreign-fork"
 
 
 def list_additions_to_forks(proposal: PlannedProposal) -> list[Effect]:
-    """Return an effect for each forked channel that a node would start to download. Nodes are only queried if one would."""
+    """Return an effect for each forked channel that a node would download, or else for each node that would resume a fork.
+
+    Nodes are only queried if one would download, or if the last block of a stopped one is known.
+    """
     facts = proposal.former_state
     if facts is None or proposal.command.scope == "plan" or starts_new_ledger(proposal.effects):
         return []
     reader = platform(facts.applied.platform.type).hash_reader()
     if reader is None:
         return []
+    steps = {step.id: step for step in select_releases(proposal.former_steps) if proposal.running.is_own(step)}
+    nodes = [node for node in list_ledger_nodes(facts.applied) if node.role in reader.PORTS and node.id in steps]
+    own = {node: steps[node.id] for node in nodes}
+    effects = _list_forked_downloads(proposal, facts.applied, own, reader.PORTS.keys())
+    if any(effect.action == "add-node" for effect in effects):
+        return effects
+    if reader.count_unconfirmed(facts.applied):  # a stopped node's last block may have been replaced without a fork
+        return effects
+    return [*effects, *_list_forked_resumptions(proposal, facts.applied, own)]
+
+
+def _list_forked_downloads(
+    proposal: PlannedProposal, applied: Network, own: Mapping[LedgerNode, ReleaseStep], roles: Collection[str]
+) -> list[Effect]:
     running = proposal.running
-    downloads = _list_downloads(proposal, facts.applied, reader.PORTS.keys())
+    downloads = _list_downloads(proposal, applied, roles)
     if not downloads:
         return []
-    steps = {step.id: step for step in select_releases(proposal.former_steps) if running.is_own(step)}
-    nodes = [node for node in list_ledger_nodes(facts.applied) if node.role in reader.PORTS and node.id in steps]
-    ready = select_each(lambda node: is_taking_part(running, steps[node.id]), nodes)
+    ready = select_each(lambda node: is_taking_part(running, own[node]), list(own))
     former_plan = replace(proposal.plan, steps=proposal.former_steps)
-    others = _list_other_nodes(proposal, facts.applied, reader.PORTS.keys())
-    comparison = ComparedBlocks(tuple(ready), facts.applied, former_plan, others)
+    others = _list_other_nodes(proposal, applied, roles)
+    comparison = ComparedBlocks(tuple(ready), applied, former_plan, others)
     hashes = running.answer(comparison) if len(ready) + len(others) > 1 else {}
-    planned_ids = {step.id for step in proposal.plan.steps}
-    stopped = [node for node in nodes if node not in ready and node.id in planned_ids]
-    stopped = [node for node in stopped if not proposal.attendance.is_absent(node.organization)]
-    question = NewestBlocks(tuple(node.id for node in ready), facts.applied, former_plan)
     effects = []
     for channel, candidates in downloads.items():
         holders = hashes.get(channel, {})
@@ -77,13 +91,8 @@ def list_additions_to_forks(proposal: PlannedProposal) -> list[Effect]:
         elif newcomers and (timeouts := describe_timeouts(holders)):
             effects.append(replace(_describe_addition(proposal, newcomers, timeouts), code="ledger-uncompared"))
         elif newcomers and ready:
-            members = [node for node in ready if channel in _list_channels(facts.applied, node)]
+            members = [node for node in ready if channel in _list_channels(applied, node)]
             effects += _warn_about_uncompared([node for node in members if node not in candidates], holders)
-            downloading_ids = {node.id for node in candidates}
-            resumed = {node: steps[node.id] for node in stopped if node.id not in downloading_ids}
-            diverged = _find_diverged_volume(running, question, channel, resumed)
-            if diverged is not None:
-                effects.append(_describe_resumption(proposal, newcomers, diverged, resumed[diverged]))
     return list(dict.fromkeys(effects))
 
 
@@ -110,20 +119,51 @@ def _warn_about_uncompared(members: list[LedgerNode], holders: ChannelReadings) 
     return [Effect(kind="warning", code="blocks-uncompared", reason=reason)]
 
 
-def _find_diverged_volume(
-    running: ObservedState, question: NewestBlocks, channel: str, stopped: Mapping[LedgerNode, ReleaseStep]
-) -> LedgerNode | None:
-    """Return a stopped node whose last block is known to differ from that of the running voters."""
-    for node, step in stopped.items():
-        position = read_known_positions(running, step).get(channel)
-        if position is None or not position.last_hash or position.height < 2:
-            continue
-        block = position.height - 1
-        readings = running.answer(replace(question, hashed=((channel, block),)))
-        hashes = {own[channel].hashes.get(block) for own in readings.values() if channel in own} - {None}
-        if hashes and position.last_hash not in hashes:
-            return node
-    return None
+def _list_forked_resumptions(
+    proposal: PlannedProposal, applied: Network, own: Mapping[LedgerNode, ReleaseStep]
+) -> list[Effect]:
+    """Return an effect for each stopped node that the run would start with a block that the running voters lack."""
+    running = proposal.running
+    planned_ids = {step.id for step in proposal.plan.steps}
+    planned = [node for node in own if node.id in planned_ids and not proposal.attendance.is_absent(node.organization)]
+    saved = select_each(lambda node: _has_read_own_volume(running, own[node]), planned)
+    if not saved:
+        return []
+    ends = [(node, *entry) for node in saved for entry in read_known_positions(running, own[node]).items()]
+    ends = [(node, channel, position) for node, channel, position in ends if position.height > 1]
+    ready = select_each(lambda node: is_taking_part(running, own[node]), list(own))
+    if not ends or not ready:
+        return []
+    former_plan = replace(proposal.plan, steps=proposal.former_steps)
+    hashed = tuple(sorted({(channel, position.height - 1) for _, channel, position in ends}))
+    readings = running.answer(NewestBlocks(tuple(node.id for node in ready), applied, former_plan, hashed))
+    effects = {}
+    for node, channel, position in ends:
+        figures = {one: readings[one.id][channel] for one in ready if channel in readings.get(one.id, {})}
+        if _has_other_block(position, figures) or _is_ahead_of_quorum(applied, channel, position, figures):
+            effects[node] = _describe_resumption(proposal, node, own[node], describe_positions({channel: position}))
+    return list(effects.values())
+
+
+def _has_read_own_volume(running: ObservedState, step: ReleaseStep) -> bool:
+    """Return whether a backup has read a node's volume. The `start_rules` compare the restored ones."""
+    claims = list_ledger_claims(running, step)
+    return any(stored_positions.ANNOTATION in claim.annotations and not read_backup_time(claim) for claim in claims)
+
+
+def _has_other_block(position: ChainPosition, figures: Mapping[LedgerNode, LedgerMetrics]) -> bool:
+    hashes = {reading.hashes.get(position.height - 1) for reading in figures.values()} - {None}
+    return bool(position.last_hash and hashes) and position.last_hash not in hashes
+
+
+def _is_ahead_of_quorum(
+    applied: Network, channel: str, position: ChainPosition, figures: Mapping[LedgerNode, LedgerMetrics]
+) -> bool:
+    """Return whether a quorum runs although no running node has reached a volume's last block."""
+    heights = {node: reading.height for node, reading in figures.items() if reading.height is not None}
+    services = [one for one in list_services(applied) if one.kind == "consensus" and one.channel == channel]
+    has_quorum = any(service.quorum.is_met(frozenset(heights)) for service in services)
+    return has_quorum and max(heights.values()) < position.height - 1
 
 
 def _list_downloads(proposal: PlannedProposal, applied: Network, roles: Collection[str]) -> dict[str, list[LedgerNode]]:
@@ -184,15 +224,22 @@ def _describe_addition(proposal: PlannedProposal, nodes: list[LedgerNode], fork:
     )
 
 
-def _describe_resumption(
-    proposal: PlannedProposal, nodes: list[LedgerNode], diverged: LedgerNode, step: ReleaseStep
-) -> Effect:
-    fork = (
-        f"this run would also start {diverged}, whose volume is on another branch than the running nodes. If you are "
-        "repairing that node, delete its claims first"
+def _describe_resumption(proposal: PlannedProposal, node: LedgerNode, step: ReleaseStep, end: str) -> Effect:
+    cluster = proposal.running.clusters[node.cluster]
+    name = list_ledger_sets(step)[0].name
+    start = kubectl(node.namespace, f"scale statefulset {name} --replicas=1")
+    wait = kubectl(node.namespace, f"rollout status statefulset {name}")
+    comparison = start.and_then(wait).for_context(cluster.context, cluster.kubeconfig)
+    return Effect(
+        action="add-node",
+        code="stopped-on-fork",
+        subject=f"This run would also start {node}, whose volume ends at {end}, which the running voters do not have.",
+        cluster=node.cluster,
+        namespace=node.namespace,
+        organization=node.organization,
+        remedy="To keep the running branch, keep the backup of that node, delete its claims, and deploy again:"
+        + advise_deletion(proposal, step)
+        + advise(
+            "\nTo compare the branches instead, start it (docs/recovery.md#the-ledger-has-forked):\n  ", comparison
+        ),
     )
-    effect = _describe_addition(proposal, nodes, fork)
-    start = kubectl(diverged.namespace, f"scale statefulset {list_ledger_sets(step)[0].name} --replicas=1")
-    wait = kubectl(diverged.namespace, f"rollout status statefulset {list_ledger_sets(step)[0].name}")
-    command = start.and_then(wait).for_context(proposal.running.clusters[diverged.cluster].context)
-    return replace(effect, remedy=advise(command, " && ") + effect.remedy)

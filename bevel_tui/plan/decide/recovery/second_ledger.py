@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from bevel_tui.kubernetes_objects.deleted_claims import postpone_stop
 from bevel_tui.kubernetes_objects.workload_pods import build_stop_commands
@@ -55,7 +55,49 @@ def _may_start_at_once(starts: VoterStarts, allowed: Collection[str]) -> bool:
 def list_new_ledgers(proposal: PlannedProposal) -> list[Effect]:
     """Return an effect for each channel on which the starting voters could begin a second ledger."""
     verdicts = find_voter_starts(proposal).verdicts
-    return [_describe_danger(proposal, verdict) for verdict in verdicts if verdict.danger]
+    dangers = [_describe_danger(proposal, verdict) for verdict in verdicts if verdict.danger]
+    return dangers if verdicts else _list_surviving_chains(proposal)
+
+
+def _list_surviving_chains(proposal: PlannedProposal) -> list[Effect]:
+    """Return an effect if the validators begin again at block 0 while other nodes keep the chain that is given up."""
+    if GENESIS not in proposal.command.allowed or starts_new_ledger(proposal.effects):
+        return []
+    effects = []
+    for verdict in check_voter_starts(proposal).verdicts:
+        survivors = [copy for copy in verdict.copies if copy.volume != "empty" and copy.block != 0]
+        empty = [voter for voter in verdict.returning if voter not in survivors]
+        if survivors and (verdict.danger == "empty-quorum" or len(empty) >= verdict.service.quorum.needed):
+            effects.append(_describe_survivors(proposal, verdict, survivors))
+    return effects
+
+
+def _describe_survivors(proposal: PlannedProposal, verdict: StartVerdict, survivors: Sequence[LedgerCopy]) -> Effect:
+    steps = {step.id: step for step in select_releases(proposal.former_steps)}
+    own = [copy for copy in survivors if copy.node.managed]
+    foreign = [copy for copy in survivors if not copy.node.managed]
+    advice: list[str | Remedy] = []
+    if own:
+        advice.append(
+            f"Otherwise, stop and save {_join_nodes(own)}:"
+            + join_advice("", (_advise_saving(proposal, steps[copy.node.id]) for copy in own))
+            + "\nOnly when you have verified that copy, delete the claims, and repeat this command:"
+            + join_advice("", (advise_deletion(proposal, steps[copy.node.id]) for copy in own))
+        )
+    if foreign:
+        advice.append(f"Ask the operators of {_join_nodes(foreign)} to stop and save those nodes, and to empty them.")
+    node = verdict.returning[0].node
+    return Effect(
+        action="begin-ledger",
+        code="chain-survives",
+        subject=f"The validators would begin again at block 0, but {_join_nodes(survivors)} may keep the former chain.",
+        cluster=node.cluster,
+        namespace=node.namespace,
+        organization=node.organization,
+        consents=frozenset({OLDER_VOLUME}),
+        name=OLDER_VOLUME,
+        remedy=join_advice("\n", advice),
+    )
 
 
 def list_lost_channels(proposal: PlannedProposal) -> list[Effect]:
@@ -187,7 +229,7 @@ def _advise_on_holders(proposal: PlannedProposal, verdict: StartVerdict) -> Reme
     own = [holder for holder in verdict.holders if holder.node.managed and not _is_unread_backup(holder)]
     foreign = [holder for holder in verdict.holders if not holder.node.managed]
     if verdict.danger in {"other-branch", "outdated-volume", "torn-log"}:
-        return join_advice("", (_advise_deletion(proposal, steps[holder.node.id]) for holder in own))
+        return join_advice("", (advise_deletion(proposal, steps[holder.node.id]) for holder in own))
     has_former_sole_voter = any(voter.was_only_voter for voter in verdict.returning)
     is_sole_validator = not verdict.is_raft and (len(verdict.voters) == 1 or has_former_sole_voter)
     if platform(proposal.network.platform.type).checks().recovery is None:
@@ -210,7 +252,7 @@ def _advise_on_holders(proposal: PlannedProposal, verdict: StartVerdict) -> Reme
             commands += f"\n  This run does not manage {_join_nodes(foreign)}. Ask their operators, or deploy without --as if they are yours."
         if not own:
             return commands
-        deletions = join_advice("", (_advise_deletion(proposal, steps[holder.node.id]) for holder in own))
+        deletions = join_advice("", (advise_deletion(proposal, steps[holder.node.id]) for holder in own))
         return commands + "\nOnly when you have verified that copy, delete all of their claims:" + deletions
     advice: list[str | Remedy] = []
     for voter in verdict.returning:
@@ -220,7 +262,7 @@ def _advise_on_holders(proposal: PlannedProposal, verdict: StartVerdict) -> Reme
             advice.append(
                 f"The new volume of {voter.node} is never overwritten. Unless you copied the chain into it, first save and delete it:"
                 + _advise_saving(proposal, step)
-                + _advise_deletion(proposal, step)
+                + advise_deletion(proposal, step)
             )
     silent = [holder for holder in own if holder.state == "running" and holder.block is None]
     if silent:
@@ -245,7 +287,7 @@ def _advise_on_holders(proposal: PlannedProposal, verdict: StartVerdict) -> Reme
             if voter.volume == "restored":
                 advice.append(
                     f"{voter.node} has to start first. With an empty volume, it can wait for the other orderers:"
-                    + _advise_deletion(proposal, steps[voter.node.id])
+                    + advise_deletion(proposal, steps[voter.node.id])
                 )
     if any(map(_is_unread_backup, verdict.copies)):
         advice.append("Run the restore again, which reads the heights of the restored volumes.")
@@ -273,14 +315,15 @@ def advise_replacement(proposal: PlannedProposal, step: ReleaseStep) -> Remedy:
     if read_claims_of_release(proposal.running, step):
         return _advise_saving(proposal, step)
     heading = f"\nA restore never overwrites a claim, so first save and delete those of {step.release}:"
-    return heading + _advise_saving(proposal, step) + _advise_deletion(proposal, step)
+    return heading + _advise_saving(proposal, step) + advise_deletion(proposal, step)
 
 
 def _is_unread_backup(copy: LedgerCopy) -> bool:
     return copy.is_returning and copy.volume == "restored" and copy.block is None
 
 
-def _advise_deletion(proposal: PlannedProposal, step: ReleaseStep) -> Remedy:
+def advise_deletion(proposal: PlannedProposal, step: ReleaseStep) -> Remedy:
+    """Return the command that deletes a node's claims, on a new line."""
     cluster = proposal.running.clusters[step.cluster]
     claims = " ".join(ref.name for ref in proposal.running.claims_of(step))
     command = kubectl(step.namespace, f"delete pvc {claims}").for_context(cluster.context, cluster.kubeconfig)

@@ -145,17 +145,16 @@ class KnownLedger:
         return all(len(working & electorate.members) >= electorate.needed for electorate in electorates)
 
     def check_branches(self) -> StartVerdict | None:
-        """Return a refusal if a quorum is already running without the last block of a restored volume."""
+        """Return a refusal if a restored volume's last block differs from the running voters', or a quorum lacks it."""
         running = [voter for voter in self.voters if voter.state == "running" and voter.block is not None]
-        if len(running) < self.current.needed:
-            return None
+        has_quorum = len(running) >= self.current.needed
         newest = find_highest(running)
         diverging = []
         for copy in self.copies:
             if not copy.is_returning or copy.volume != "restored" or copy.block is None:
                 continue
             hashes = {entry for voter in running for entry in voter.hashes if entry[0] == copy.block}
-            if copy.block > newest or (hashes and copy.hashes and hashes.isdisjoint(copy.hashes)):
+            if (has_quorum and copy.block > newest) or (hashes and copy.hashes and hashes.isdisjoint(copy.hashes)):
                 diverging.append(copy)
         if not diverging:
             return None
