@@ -21,6 +21,7 @@ from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, app
 from bevel_tui.plan.observed.questions import ImportedBundles, ReleaseValues
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.membership import list_nodes
+from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.common.service_names import is_naming_omitted, keep_full_names
@@ -34,6 +35,8 @@ from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
 #: roles whose nodes are in the genesis or known to all other nodes, so the first deployment cannot add them
 _KNOWN_BY_ALL = frozenset({"validator", "orderer", "steward", "notary"})
+#: roles whose releases are only installed once the genesis exists
+_AFTER_GENESIS = frozenset({"validator", "member", "steward", "identity", "channel", "join"})
 _UNKNOWN = Installed("begun")
 
 
@@ -187,16 +190,36 @@ def has_created_genesis(founding: Network, running: ObservedState) -> bool:
         return True
     namespace = running.namespace(first.cluster, namespace_of(founding, first))
     is_installed = _has_genesis_release(founding, running)
-    others = {each.name for each in releases(founding, first) if each.role != "genesis"}
+    # without records, the ledger may have been founded with other channels than the preset's
+    earlier = _list_independent_releases(founding) if running.has_records else []
+    others = {each.name for each in releases(founding, first) if each.role != "genesis" and each not in earlier}
     if is_installed and not others.isdisjoint(namespace.releases):
         return True
-    refs = [ObjectRef("v1", "ConfigMap", name, namespace.name) for name in list_genesis_names(founding)]
+    names = list_genesis_names(founding)
+    if is_installed:
+        names += tuple(platform(founding.platform.type).early_genesis_objects(founding))
+    refs = [ObjectRef("v1", "ConfigMap", name, namespace.name) for name in names]
     if any(apply_to_each(lambda ref: running.get(first.cluster, ref), refs)):
         return True
     if not is_installed:
         return False
+    if earlier:  # these releases create keys, and some of them claims, without a genesis
+        return bool(namespace.claims) and all(each.role == "keys" for each in earlier)
     keys = find_node_keys(running, founding, first)
     return bool(namespace.claims) or any(node in keys for node in list_nodes(founding, "validator"))
+
+
+def _list_independent_releases(founding: Network) -> list[NamedRelease]:
+    """Return the founder's releases that are installed without waiting for the genesis, and so don't prove it.
+
+    The list is empty if no other release could prove it, or if another tool has founded the ledger.
+    """
+    first = founder(founding)
+    planned = releases(founding, first)
+    roles = {each.role for each in planned}
+    if first.state != "new" or "genesis" not in roles or roles.isdisjoint(_AFTER_GENESIS):
+        return []
+    return [each for each in planned if each.role != "genesis" and each.role not in _AFTER_GENESIS]
 
 
 def _has_genesis_release(founding: Network, running: ObservedState) -> bool:

@@ -51,6 +51,12 @@ def _list_genesis_objects(network: Network) -> Sequence[str]:
     return [f"{channel.name}-genesis" for channel in channels(network)]
 
 
+def _list_early_genesis_objects(network: Network) -> Sequence[str]:
+    from bevel_tui.platforms.fabric.names import has_system_channel
+
+    return ["syschannel-genesis"] if has_system_channel(network) else []
+
+
 def _list_departure_risks(facts: PermanentFacts, departure: Departure) -> Iterable[Effect]:
     from bevel_tui.platforms.fabric.rules.departures import list_departure_risks
 
@@ -175,6 +181,7 @@ PLATFORM = Platform(
     members_in_genesis=True,
     derived_config_maps=DerivedConfigMaps(_find_orderer_ca_source, _derive_orderer_ca),
     genesis_objects=_list_genesis_objects,
+    early_genesis_objects=_list_early_genesis_objects,
     fixed_size_charts=("fabric-external-chaincode",),
     requests={
         "fabric-orderernode": {"": (250, 512 * 10**6)},

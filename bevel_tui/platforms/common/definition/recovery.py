@@ -43,6 +43,8 @@ class RecoveryMembers(PlatformNaming):
     """(a node's pod, its release's patches) -> the format that the node expects in its volume, or None if unknown."""
     genesis_objects: Callable[[Network], Sequence[str]] = lambda network: ()
     """The ConfigMaps that an existing ledger leaves in the founder's namespace, in addition to ``<name>-genesis``."""
+    early_genesis_objects: Callable[[Network], Sequence[str]] = lambda network: ()
+    """The ConfigMaps that show a successful genesis Job, if only later releases create the `genesis_objects`."""
     genesis_refusal: Callable[[Mapping[str, str]], str | None] | None = None
     """Given the data of the ``<name>-genesis`` ConfigMap, returns why no node can start with it, or None.
 
