@@ -33,6 +33,7 @@ from bevel_tui.platforms.fabric.channel_members import (
     owner_of,
     withdraw_update,
 )
+from bevel_tui.platforms.fabric.configuration.capabilities import list_unsupported_channels
 from bevel_tui.platforms.fabric.configuration.completed_jobs import group_updates, list_orderer_clients
 from bevel_tui.platforms.fabric.configuration.outside_changes import OutsideChanges, find_outside_changes
 from bevel_tui.platforms.fabric.configuration.stale_jobs import (
@@ -287,6 +288,8 @@ def name_compared_lists(recorded_state: PermanentFacts) -> dict[str, str]:
 
 def has_outside_changes(recorded_state: PermanentFacts, network: Network) -> bool:
     """Return whether the ledger's lists show a change that concerns a deployment of `network`."""
+    if recorded_state.listed.members and list_unsupported_channels(recorded_state, network):
+        return True
     is_unsettled = any(_is_out_of_reach(recorded_state, one) for one in get_channel_history(recorded_state).updates)
     return is_unsettled or compare_with_ledger(recorded_state, network) != OutsideChanges()
 

@@ -23,6 +23,7 @@ from bevel_tui.platforms.fabric.channel_members import (
     name_list,
     owner_of,
 )
+from bevel_tui.platforms.fabric.configuration.capabilities import V3_0, list_unsupported_channels
 from bevel_tui.platforms.fabric.endorsement.channel_policies import check_chaincodes
 from bevel_tui.platforms.fabric.history import (
     ChannelHistory,
@@ -61,6 +62,7 @@ def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Ef
     planned, planner = plan_changes(recorded_state, wanted)
     manual_changes = find_manual_changes(recorded_state, wanted)
     yield from check_version(recorded_state, wanted)
+    yield from _check_capabilities(recorded_state, wanted)
     yield from check_state_database(recorded_state, wanted)
     yield from _check_msp_ids(recorded_state, facts, wanted)
     if any(map(is_served_in_cluster, chaincodes(recorded_state.deployed))):
@@ -324,6 +326,13 @@ def check_version(recorded_state: PermanentFacts, wanted: Network) -> Iterator[E
         )
         reason = "Fabric 2.2 manages its channels with a system channel, which later versions do not have; Bevel has no chart that removes the system channel"
         yield Effect("platform.version", old_version, new_version, "never", GENESIS, reason)
+
+
+def _check_capabilities(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+    """Refuse a downgrade to a version whose orderers and peers stop when they open one of the channels."""
+    for channel in list_unsupported_channels(recorded_state, wanted):
+        sentence = f"channel {channel} has the capability {V3_0}, which Fabric {read_version(wanted)} cannot process"
+        yield make_effect("capability-too-new", channel, sentence, "risk", CHANNEL + channel)
 
 
 def check_state_database(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:

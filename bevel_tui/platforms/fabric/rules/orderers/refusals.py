@@ -6,8 +6,8 @@ from collections.abc import Iterator, Sequence
 
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
-from bevel_tui.platforms.fabric.channel_members import list_orderers, name_list, owner_of
-from bevel_tui.platforms.fabric.configuration.channel_settings import SEPARATOR
+from bevel_tui.platforms.fabric.channel_members import list_orderers, owner_of
+from bevel_tui.platforms.fabric.configuration.capabilities import V3_0, has_v3_capability
 from bevel_tui.platforms.fabric.history import ChannelHistory, list_organizations_with_keys, read_facts
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
 from bevel_tui.platforms.fabric.rules.orderers.orderer_change import ConsenterChange
@@ -19,8 +19,6 @@ _SYSTEM_CHANNEL = (
     "with Fabric 2.2, the system channel lists the orderers, and new orderers need that channel's latest "
     "block; Bevel has playbooks for this task, but no chart"
 )
-#: [fabric: common/channelconfig/orderer.go]
-_NEEDS_ENDPOINTS = "V3_0"
 
 
 def check_orderer_counts(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
@@ -75,7 +73,8 @@ def _check_admission(
     if not count or not entered:
         return
     adopted = [one.name for one in wanted.organizations if one.state == "existing"]
-    strict = [channel for channel in entered if _NEEDS_ENDPOINTS in _read_capabilities(recorded_state, channel)]
+    # [fabric: common/channelconfig/orderer.go]
+    strict = [channel for channel in entered if has_v3_capability(recorded_state, channel)]
     if adopted:
         reason = (
             f"a network with adopted organizations ({join_names(adopted)}) cannot get another ordering organization, "
@@ -83,18 +82,12 @@ def _check_admission(
         )
     elif strict:
         reason = (
-            f"{_NEEDS_ENDPOINTS} is a capability of {join_names(strict)}. It requires an endpoint for every ordering "
+            f"{V3_0} is a capability of {join_names(strict)}. It requires an endpoint for every ordering "
             "organization, so clients would be sent to the new orderer before it can serve them"
         )
     else:
         return
     yield Effect(f"{path}.orderers", "0", str(count), "found", GENESIS, reason)
-
-
-def _read_capabilities(recorded_state: PermanentFacts, channel: str) -> list[str]:
-    """Return the capabilities that the ledger reported. bevel-tui's own channels only get newer ones by hand."""
-    settings = recorded_state.listed.members.get(name_list(channel, "settings"), {})
-    return settings.get("Capabilities", "").split(SEPARATOR)
 
 
 def _check_old_consenters(
