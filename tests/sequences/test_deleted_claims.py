@@ -84,7 +84,7 @@ async def follow_advice(operator: Operator) -> None:
     assert finding.code == "PVC-DELETED"
     for command in str(finding.command).split(" && "):
         result = await operator.confirm(command)
-        assert result.code == 0, str(result)
+        assert result.code == 0 and "not needed" not in result.output, str(result)
     await operator.wait(60)
     await assert_succeeds(operator, STATUS)
     assert list_deleted(operator) == []

@@ -96,7 +96,7 @@ async def run_step(ctx: RunContext, step: Step, hold: TaskHold, budget: float | 
 
 async def _perform_release(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: float | None) -> Result:
     if ctx.decisions[step.id].action == "none" and ctx.decisions[step.id].ready:
-        return Result("unchanged")
+        return Result("ok" if step.id in ctx.proposal.nodes.reclaiming else "unchanged")
     from bevel_tui.operations.deploy.install import release_step  # imported lazily: no-op runs don't need it
 
     return await release_step.perform(ctx, step, hold, budget)
