@@ -119,6 +119,8 @@ def _report_stopped_workload(snapshot: ClusterSnapshot, kind: str, workload: Wor
 
 #: messages that other rules handle, or that are transient
 _IGNORED_MESSAGE = LazyRegex(r"error looking up service account|already exists|object is being deleted")
+#: Events outlive such a claim [kubernetes: pkg/controller/statefulset/stateful_pod_control.go]
+_DELETED_CLAIM = LazyRegex(r"pvc (\S+) is being deleted")
 _UNKNOWN_REJECTION = AdmissionRefusal(re.compile(""), "WL-CREATE", "the API server rejects them: {core}", "get events")
 _HOOK = LazyRegex(r'failed calling webhook "(?P<webhook>[^"]+)"')
 #: the part of a message that precedes the reason for a failed call
@@ -135,11 +137,22 @@ def report_rejected_pod_creations(snapshot: ClusterSnapshot, pending: Pending) -
     for kind, workload, events in list_failed_creations(snapshot):
         for event in events if _is_missing_pods(snapshot, kind, workload) else ():
             message = " ".join(event.message.split())
+            if _is_about_former_claims(snapshot, workload, message):
+                continue
             refusal = find_refusal(message)
             grace_period = _RETRY_GRACE_SECONDS if "try again" in message else _REJECTION_GRACE_SECONDS
             if refusal or (not _IGNORED_MESSAGE.search(message) and age(snapshot, workload.created_at) >= grace_period):
                 yield _report_rejection(snapshot, kind, workload, refusal or _UNKNOWN_REJECTION, message)
                 break
+
+
+def _is_about_former_claims(snapshot: ClusterSnapshot, workload: Workload, message: str) -> bool:
+    """Return whether a pod was rejected because of deleted claims, and those have gone since."""
+    names = _DELETED_CLAIM.findall(message)
+    if not names or "PersistentVolumeClaim" not in snapshot.objects:
+        return False
+    claims = (snapshot.find("PersistentVolumeClaim", workload.namespace, name) for name in names)
+    return not any(claim and claim.is_being_deleted for claim in claims)
 
 
 @cluster_rule
