@@ -117,12 +117,13 @@ def report_deleted_claims(snapshot: Snapshot) -> Iterator[FindingDraft]:
 
 def _describe_deletion(claims: Sequence[DeletedClaim]) -> str:
     names = join_names([one.claim.name for one in claims], most=3)
-    subject = f"The claim {names} is" if len(claims) == 1 else f"The claims {names} are"
+    # The names come last, because the board cuts off a long sentence.
+    subject = "A claim is" if len(claims) == 1 else f"{len(claims)} claims are"
     if all(one.can_be_rebound and one.is_reserved for one in claims):
-        return f"{subject} being deleted. The data is safe, but each volume still needs a new claim."
+        return f"{subject} being deleted. The data is safe, but each volume still needs a new claim: {names}."
     if all(one.is_kept for one in claims):
-        return f"{subject} being deleted, so each pod's next restart gives it an empty volume."
-    return f"{subject} being deleted, so each volume is lost as soon as its pod stops."
+        return f"{subject} being deleted, so each pod's next restart gives it an empty volume: {names}."
+    return f"{subject} being deleted, so each volume is lost as soon as its pod stops: {names}."
 
 
 #: how long provisioner errors are considered transient
