@@ -134,12 +134,13 @@ async def write_backups(
         warn(f"This backup does not include {', '.join(others)}. To back up an organization you operate, add: --as ORG")
     restore = next_command(f"restore {quoted(options.folder / 'FILE')} --key KEY-FILE")
     tell(f"To restore a backup: {restore.spell()}")
-    if failures:
-        raise _combine_failures(*failures)
-    tell(_describe_success(backups))
+    if not failures:
+        tell(_describe_success(backups))
     state_error = find_state_error(backups)
     if state_error:
-        raise state_error
+        failures.append(state_error)
+    if failures:
+        raise _combine_failures(*failures)
     return recorded
 
 

@@ -127,6 +127,10 @@ async def test_mark_travels_with_a_backup_and_goes_with_the_claims(operator):
     saved = await operator.run(f"bevel-tui backup {PRESET} --to {operator.public_key} --volumes copy --yes")
     assert saved.code == 1 and "Backed up the keys and" in saved.output, saved.output
     assert read_marks(operator) == MARKED
+    options = f"--to {operator.public_key} --volumes copy --release peer0 --folder peers --yes"
+    without_orderer = " ".join((await operator.run(f"bevel-tui backup {PRESET} {options}")).output.split())
+    assert "The keys are saved, but this backup is not enough to recover from the loss of a cluster." in without_orderer
+    assert "The volumes were saved, but the state of a peer in them cannot be trusted." in without_orderer
 
     kubectl = "kubectl --context east -n beta-net"
     await assert_succeeds(operator, f"{kubectl} scale statefulset {PEER} --replicas=0")
