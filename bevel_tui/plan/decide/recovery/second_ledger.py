@@ -275,8 +275,8 @@ def _advise_on_holders(proposal: PlannedProposal, verdict: StartVerdict) -> Reme
         )
     if own and is_sole_validator:
         advice.append(
-            f"To keep the blocks of {_join_nodes(own)}, stop and save it. The next deployment copies them to the validator:"
-            + commands
+            f"To keep the blocks of {_join_nodes(own)}, stop and save it. If the ledger cannot spare that node, writes "
+            "pause until the next deployment has copied its blocks to the validator:" + commands
         )
     elif own and verdict.danger == "empty-quorum":
         advice.append(f"Orderers cannot fetch blocks from peers. Save the blocks of {_join_nodes(own)}:" + commands)
