@@ -223,6 +223,15 @@ def test_recovery_from_a_silent_cluster_needs_consent_once():
     assert find_refusal(model.deploy_to) is None
 
 
+def test_records_without_keys_do_not_ask_about_the_old_nodes():
+    model = deploy_layout(layout="whole-besu")
+    backups = model.back_up()
+    model.responding = ("new",)
+    model.restore_backups(backups)
+    model.delete_objects("new", lambda ref: ref.namespace not in (None, "bevel-tui"))
+    assert list_required_consents(model.deploy_to) == {"bank", "genesis"}  # only the keys are missing
+
+
 def test_a_retired_cluster_does_not_vouch_for_the_silent_one_that_followed_it():
     model = deploy_layout(layout="member")
     model.move()

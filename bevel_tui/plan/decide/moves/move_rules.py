@@ -27,7 +27,7 @@ from bevel_tui.plan.decide.moves.replaced_clusters import Move, find_moves
 from bevel_tui.plan.decide.proposal import PlannedProposal
 from bevel_tui.plan.decide.recovery.second_ledger import OLDER_VOLUME
 from bevel_tui.plan.observed import data_origins
-from bevel_tui.plan.observed.observed_state import ObservedState, collect_each, find_named
+from bevel_tui.plan.observed.observed_state import ObservedState, collect_each, find_named, select_each
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.errors import BevelError
@@ -66,7 +66,7 @@ def check_moves(proposal: PlannedProposal) -> PlannedProposal:
 
 
 def _check_old_nodes(proposal: PlannedProposal, move: Move) -> Iterator[Effect]:
-    if move.is_adoption and move.has_silent_source:
+    if move.is_adoption and move.has_silent_source and _has_keys(proposal, move):
         yield describe_unchecked_nodes(move.cluster)
     for old in move.old_clusters:
         if move.is_in_progress and not old.site.history.is_cleaned_up:
@@ -74,6 +74,12 @@ def _check_old_nodes(proposal: PlannedProposal, move: Move) -> Iterator[Effect]:
         elif old.site.history.founding or old.site.history.inventory:
             with contextlib.suppress(BevelError):  # no restored node starts, so only known duplicates count
                 yield from _list_known_duplicates(proposal, old)
+
+
+def _has_keys(proposal: PlannedProposal, move: Move) -> bool:
+    """Return whether the arriving nodes could start with existing keys. Records alone cannot duplicate a node."""
+    steps = [step for step in select_releases(proposal.plan.steps) if step.cluster == move.cluster and step.managed]
+    return proposal.network.vault is not None or bool(select_each(proposal.running.has_data, steps))
 
 
 def _list_known_duplicates(proposal: PlannedProposal, old: OldCluster) -> list[Effect]:
