@@ -250,8 +250,9 @@ def names_object(line: str, place: Place) -> bool:
     nodes = "|".join(re.escape(part) for part in parts if re.search(r"[a-z]-?\d+$|-ca$", part)) or "(?!)"
     roles = "|".join(["nodes", *(noun for word, noun in _ROLES.items() if word in place.name)])
     owners = "|".join(map(re.escape, (organization, place.namespace, place.context)))
+    pod_suffix = "(-0)?" if place.kind == "StatefulSet" else ""
     patterns = [
-        rf"(?<![\w-]){re.escape(place.name)}(?![\w-])",
+        rf"(?<![\w-]){re.escape(place.name)}{pod_suffix}(?![\w-])",
         rf"(?<![\w/-])(({owners})/)*({nodes})(?![\w-])(?! of (?!{organization}))",
         rf"\d+ ({roles}) of (\w+, |\w+ and )*{organization}\b",
         rf"{place.kind} .* and \d+ more",

@@ -133,12 +133,18 @@ def read_guards(world: World) -> dict[str, frozenset[str]]:
 
 
 def read_versions(world: World) -> dict[str, tuple[int, ...]]:
-    """The version of each container of a node."""
+    """The version of each container of a node. An image that cannot be pulled has never run, and so has none."""
+    unpulled = {
+        status["image"]
+        for _, pod in list_objects(world, "Pod")
+        for status in pod.get("status", {}).get("containerStatuses", ())
+        if status.get("state", {}).get("waiting", {}).get("reason") in {"ErrImagePull", "ImagePullBackOff"}
+    }
     return {
         f"{name} {container['name']}": tuple(map(int, version[1].split(".")))
         for name, nodes in list_objects(world, "StatefulSet")
         for container in nodes["spec"]["template"]["spec"]["containers"]
-        if (version := _VERSION.search(container["image"]))
+        if container["image"] not in unpulled and (version := _VERSION.search(container["image"]))
     }
 
 
