@@ -30,6 +30,7 @@ if TYPE_CHECKING:
 @options.kubeconfig
 @options.charts
 @options.timeout
+@options.wait
 @options.yes
 @options.output("text", "plain", "jsonl")
 @options.color

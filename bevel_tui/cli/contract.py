@@ -124,6 +124,7 @@ _call = options.options(
 @options.allow
 @options.charts
 @options.timeout
+@options.wait
 @options.yes
 def contract_deploy(**given: Any) -> None:
     """Deploy chaincode from a source folder, or a contract compiled with solc, Foundry or Hardhat.

@@ -33,6 +33,7 @@ if TYPE_CHECKING:
 @options.allow
 @options.forget
 @options.ignore_links
+@options.wait
 @options.yes
 @options.run_output
 @options.color

@@ -63,6 +63,8 @@ class RunOptions:
     - `left_alone` (deploy): managed organizations that this run must not change
     - `set_owner` (deploy): store that this operator runs exactly the managed organizations, regardless of the records
     - `ignore_links` (deploy): install new nodes even if a link that they need is blocked
+    - `waits_for_others` (deploy): wait for other operators. Otherwise, the run ends with the outcome ``waiting`` when
+      its own part is done
     - `fail_on_exposure`: also fail the checks for exposure that the preset has chosen
     """
 
@@ -91,6 +93,7 @@ class RunOptions:
     budgets: Mapping[StepKind, float | None] = field(default_factory=dict)
     ignore_links: bool = False
     repair: bool = False
+    waits_for_others: bool = True
 
     def budget(self, kind: StepKind) -> float | None:
         """Return the timeout in seconds for a step of this kind."""

@@ -19,6 +19,7 @@ from dataclasses import replace
 from typing import Literal
 
 from bevel_tui.network.model import Network
+from bevel_tui.platforms.common.step_ids import describe_material
 from bevel_tui.records.commands import next_command
 from bevel_tui.records.remedy import Remedy, advise
 from bevel_tui.records.steps import ClusterFact, HandoffStep, ReleaseStep, Step, find_placeholders
@@ -170,6 +171,13 @@ def senders(network: Network, step: Step) -> tuple[str, ...]:
     """Return the other operators' organizations whose bundle is needed for an import or an awaited step."""
     ours = {organization.name for organization in network.organizations if organization.managed}
     return tuple(sorted(owners_of(network, step) - ours))
+
+
+def describe_awaited(step: Step) -> str:
+    """Return what an import or an awaited step stands for, as a noun phrase."""
+    if isinstance(step, HandoffStep):
+        return describe_material(_read_content_name(step))
+    return f"release {step.release}" if isinstance(step, ReleaseStep) else f"the {step.kind} step of {step.cluster}"
 
 
 def facts_of(steps: Iterable[Step], clusters: Iterable[str]) -> dict[ClusterFact, list[Step]]:

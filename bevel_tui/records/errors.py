@@ -24,6 +24,7 @@ class ExitCode(IntEnum):
     UNREACHABLE = 5  #: deployed, but a reachability check failed
     CHANGES = 6  #: `plan --exit-code`: something would change
     FINDINGS = 7  #: `diagnose`: a problem was found; `certificates --exit-code`: a certificate expires soon
+    WAITING = 8  #: `deploy`: this operator's part is done, and other operators must act before it can finish
     INTERRUPTED = 130  #: Ctrl-C
 
 

@@ -15,11 +15,12 @@ from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.open_items import OpenItem
+from bevel_tui.records.operator_waits import OperatorWait
 
 EVENT_VERSION = 1
 
 StepOutcome = Literal["ok", "unchanged", "failed", "timed-out", "skipped", "cancelled"]
-RunOutcome = Literal["ok", "failed", "unusable", "timed-out", "unreachable", "interrupted"]
+RunOutcome = Literal["ok", "failed", "unusable", "timed-out", "unreachable", "waiting", "interrupted"]
 
 
 #: A command uses only a few of these classes, so validators are built on first use.
@@ -116,6 +117,7 @@ class StepWaiting(Event):
     """Lists what a running step is waiting for. This event is sent whenever the list changes.
 
     If the step is waiting for nodes to catch up, `nodes` has the figures behind the first entries of `waiting_for`.
+    If it is waiting for other operators, `operators` says for whom and for what.
     """
 
     type: Literal["step-waiting"] = "step-waiting"
@@ -123,6 +125,7 @@ class StepWaiting(Event):
     cluster: str
     waiting_for: tuple[str, ...]
     nodes: tuple[NodeProgress, ...] = ()
+    operators: OperatorWait | None = None
 
 
 class StepStalled(Event):
@@ -150,7 +153,8 @@ class StepFinished(Event):
     `duration` is in seconds. `code` is an error code (docs/reference/changes.md). If a removal skipped the release
     because another tool such as Flux manages it, `kept_by` is the name of that tool. A step that was
     skipped because its cluster takes no part in the run has the code `cluster-absent`. One that gave up while it
-    was only waiting for another step has the code `step-awaited`.
+    was only waiting for another step has the code `step-awaited`, and one that was left for a later run because it needs
+    other operators has the code `operator-awaited`.
     """
 
     type: Literal["step-finished"] = "step-finished"
@@ -353,6 +357,8 @@ class Notice(Event):
 CLUSTER_ABSENT = "cluster-absent"
 #: `StepFinished.code`: the step timed out while it was waiting for another step, or gave up because that one failed
 STEP_AWAITED = "step-awaited"
+#: `StepFinished.code` of a skipped step: it needs other operators, and the run does not wait for them
+OPERATOR_AWAITED = "operator-awaited"
 #: `Notice.code`: the run has ended with a node that a change has broken
 CHANGE_HELD = "change-held"
 #: `Notice.code`: a removal retained the volumes, keys and genesis
@@ -459,6 +465,10 @@ class RunFinished(Event):
     can_roll_back: bool = False
     #: after a first deployment: what to settle before relying on the network
     open_items: tuple[OpenItem, ...] = ()
+    #: what other operators must do before another run can finish the deployment
+    waits: tuple[OperatorWait, ...] = ()
+    #: the organizations that need a bundle from this operator, unless an exchange delivers it
+    unsent: tuple[str, ...] = ()
 
 
 AnyEvent = Annotated[

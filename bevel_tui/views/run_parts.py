@@ -33,6 +33,7 @@ _OUTCOMES: dict[ExitCode, events.RunOutcome] = {
     ExitCode.TIMEOUT: "timed-out",
     ExitCode.UNREACHABLE: "unreachable",
     ExitCode.CHANGES: "ok",
+    ExitCode.WAITING: "waiting",
     ExitCode.INTERRUPTED: "interrupted",
 }
 

@@ -293,6 +293,13 @@ def output(*formats: str, text: str | None = None) -> Callable[[Command], Comman
 ignore_links = click.option(
     "--ignore-links", is_flag=True, help="Install new nodes even if a link between clusters is blocked."
 )
+wait = click.option(
+    "--wait/--no-wait",
+    "waits_for_others",
+    default=None,
+    callback=lambda _ctx, _parameter, is_chosen: has_terminal() if is_chosen is None else is_chosen,
+    help="Wait for other operators, or exit with 8 when your part is done. Default: wait only in a terminal.",
+)
 run_output = output(
     *("text", "wide", "plain", "jsonl", "screen"),
     text="wide: every step, address, check and warning; "
@@ -316,6 +323,7 @@ deployment = options(
     corrections,
     repair,
     ignore_links,
+    wait,
     yes,
     run_output,
     color,

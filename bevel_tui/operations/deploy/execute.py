@@ -345,7 +345,7 @@ def _has_succeeded(run: Run, *, checks: bool = True) -> bool:
 
     Pass `checks=False` to ignore failed checks, which should not block a removal.
     """
-    return all(
+    return not run.progress.waits and all(
         result.outcome in {"ok", "unchanged", "skipped"}
         or (not checks and isinstance(run.progress.steps[name], CheckStep))
         for name, result in run.progress.results.items()

@@ -10,7 +10,7 @@ from typing import Any
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.operations.deploy.dns import dns_step, gateway_step
-from bevel_tui.operations.deploy.install import handoff_step, keys_step, object_steps, release_step, wait_for_bundle
+from bevel_tui.operations.deploy.install import handoff_step, keys_step, object_steps, release_step, wait_for_operators
 from bevel_tui.operations.deploy.install.api_outage import (
     explain_api_error,
     retry_after_outage,
@@ -72,7 +72,7 @@ async def run_step(ctx: RunContext, step: Step, hold: TaskHold, budget: float | 
         if _is_left_by_repair(ctx, step):
             return Result("ok" if await restore_labels(ctx, step) else "unchanged")
         if not step.managed:
-            return await wait_for_bundle.perform(ctx, step)
+            return await wait_for_operators.perform(ctx, step)
         if again or after_outage or _is_moved_with_node(ctx, step):
             await decide_steps_again(ctx, step.id)
         remaining_budget = None if budget is None else budget - (asyncio.get_running_loop().time() - started)

@@ -11,11 +11,12 @@ import re
 #: pattern for the name in a handoff's ID -> description of what the handoff copies
 _MATERIALS = (
     (r"genesis|block", "genesis"),
-    (r"^msp|-ca$|tls|^(doorman|nms|cenm)", "certificates"),
-    (r"nodes?$|peers?\b|node-info", "node addresses"),
+    (r"^msp|-ca$|-root$|tls|^(doorman|nms|cenm)", "certificates"),
+    (r"nodes?$|-validators|peers?\b|node-info", "node addresses"),
     (r"keys|-did$|verkey|steward", "public keys"),
-    (r"-tx$|^update", "channel settings"),
-    (r"definition", "chaincode definition"),
+    (r"^update", "signed channel update"),
+    (r"-tx$", "channel settings"),
+    (r"definition", "organization definition"),
 )
 #: what to show for releases whose names mean nothing to users
 RELEASE_PURPOSES = {

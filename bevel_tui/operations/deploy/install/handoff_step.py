@@ -11,7 +11,7 @@ import re
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.operations.deploy.install.object_steps import replace_data
-from bevel_tui.operations.deploy.install.wait_for_bundle import wait_for_content
+from bevel_tui.operations.deploy.install.wait_for_operators import wait_for_content
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.absence.stored_handoffs import find_stored_content, is_sender_away, is_source_outdated
@@ -128,8 +128,8 @@ async def _wait_for_bundle(
 ) -> tuple[Material, str] | Result:
     """Wait for the sender's bundle and return its material, or the step's result if the run is stopped first."""
     sender = join_names(senders(ctx.network, step), "or")
-    if not await wait_for_content(ctx, step, lambda received: received.source(step) is not None):
-        return Result("cancelled", f"stopped while waiting for the handoff bundle from {sender}")
+    if unfinished := await wait_for_content(ctx, step, lambda received: received.source(step) is not None):
+        return unfinished
     received = ctx.tools.inbox.received
     origin = f"handoff bundle from {sender}, created {received.when(step)}"
     return extract(step, received.source(step) or {}, private), origin

@@ -22,6 +22,8 @@ def evaluate_run(progress: Progress, *, interrupted: bool, expired: bool) -> tup
     bad = {step: result.outcome for step, result in progress.results.items() if not _is_successful(result)}
     if not bad and not progress.rolled_back:
         return "ok", ExitCode.OK
+    if bad and not progress.rolled_back and all(map(progress.is_postponed, bad)):
+        return "waiting", ExitCode.WAITING
     if interrupted or not bad:  # no failures means that a stop after the last step was rolled back
         return "interrupted", ExitCode.INTERRUPTED
     failed = [progress.steps[step] for step, outcome in bad.items() if outcome == "failed"]

@@ -25,12 +25,14 @@ from bevel_tui.operations.deploy.run.handoffs import Handoffs
 from bevel_tui.operations.deploy.run.stall_watch import StallWatch
 from bevel_tui.operations.deploy.run.step_results import Progress
 from bevel_tui.operations.deploy.run.step_tools import StepTools
+from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.platforms.common.quorums import LedgerNode
-from bevel_tui.records.events import Notice, StepWaiting
+from bevel_tui.records.events import OPERATOR_AWAITED, Notice, StepWaiting
+from bevel_tui.records.operator_waits import OperatorWait
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.steps import CheckStep, ObjectRef, ReleaseStep, Step, StepNeed
 
@@ -200,6 +202,14 @@ class RunContext:
     def report_wait(self, step: Step, *reasons: str) -> None:
         """Report what a step is waiting for."""
         self.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=reasons))
+
+    def await_operators(self, step: Step, wait: OperatorWait) -> Result | None:
+        """Report that a step needs other operators. Return its result if the run leaves it for later."""
+        self.progress.waits[step.id] = wait
+        if not self.options.waits_for_others or wait.source == "preset":
+            return Result("skipped", f"waits for {wait}", code=OPERATOR_AWAITED)
+        self.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=(str(wait),), operators=wait))
+        return None
 
     def record_change(self, step: Step) -> None:
         """Record that a step has written its object, so that a rollback can remove the object if it is new."""

@@ -61,6 +61,7 @@ from bevel_tui.records.events import (
     StepStarted,
     StepWaiting,
 )
+from bevel_tui.records.operator_waits import merge_waits
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.revisions import Revision, has_unfinished_change
 from bevel_tui.records.steps import CheckStep, Step
@@ -351,8 +352,10 @@ class Run:
                 remedy=ending.remedy,
                 code=ending.code,
                 was_deployed=self.proposal.last.was_deployed,
-                can_roll_back=has_unfinished_change(self.revisions),
+                can_roll_back=has_unfinished_change(self.revisions) and ending.outcome != "waiting",
                 open_items=list_items_after(self.proposal) if ending.outcome == "ok" else (),
+                waits=merge_waits(self.progress.waits.values()),
+                unsent=self.progress.unsent,
             )
         )
 

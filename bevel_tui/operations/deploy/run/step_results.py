@@ -10,6 +10,7 @@ from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result
 from bevel_tui.plan.removal_order import cluster_of, step_object
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.errors import Code
+from bevel_tui.records.operator_waits import OperatorWait
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
 
@@ -27,6 +28,8 @@ class Progress:
     - `inherited`: new releases that reused data from an earlier installation, which a rollback retains
     - `codes`: error codes that determine the exit code, such as a chart that cannot be rendered or a lost Lease
     - `losses`: a sentence for each loss of data that the run has found and stored
+    - `waits`: what each step needs from other operators, until it has succeeded
+    - `unsent`: the organizations that need a bundle from this operator
     - `rolled_back`: whether the run was rolled back
     """
 
@@ -43,6 +46,8 @@ class Progress:
         self.inherited: set[str] = set()
         self.codes: set[Code] = set()
         self.losses: list[str] = []
+        self.waits: dict[str, OperatorWait] = {}
+        self.unsent: tuple[str, ...] = ()
         self.rolled_back = False
         self._new_result = asyncio.Event()
         self._pending: dict[str, tuple[frozenset[str], frozenset[ObjectRef]]] = {}
@@ -55,7 +60,14 @@ class Progress:
     def record_result(self, step: str, result: Result) -> None:
         """Record a finished step's result and wake up any steps waiting for it."""
         self.results[step] = result
+        if result.outcome in DONE:
+            self.waits.pop(step, None)
         self._wake_waiting()
+
+    def is_postponed(self, step: str) -> bool:
+        """Return whether a step was left for a later run, because it or one that it needs waits for other operators."""
+        result = self.results[step]
+        return result.outcome == "skipped" and (result.blocked_by or step) in self.waits
 
     def forget_result(self, step: str) -> None:
         """Discard the result of a step that will run again."""
