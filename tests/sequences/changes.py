@@ -100,6 +100,7 @@ CHANGES: dict[str, dict[str, Any]] = {
         "organization.fabric.ca_admin": _SECRET,
     },
 }
+_CONSENTS = {"access": "--allow-destructive access", "channel.participants": "--allow-destructive beta"}
 #: fields of a chaincode's definition, which need a new sequence
 _DEFINING = (
     "chaincode.version",
@@ -148,8 +149,7 @@ def _set_field(path: str) -> Operation:
         document = edit_preset(operator.preset, path, values[path]) if path in values else None
         if document is None or document == operator.preset:
             return False
-        consent = "--allow-destructive access" if path == "access" else ""
-        return await deploy_edit(operator, document, f"{path}: {values[path]}", consent)
+        return await deploy_edit(operator, document, f"{path}: {values[path]}", _CONSENTS.get(path, ""))
 
     return set_field
 

@@ -85,7 +85,8 @@ def test_an_organization_that_gained_its_orderers_can_give_them_up():
 
 def test_an_organization_that_joined_with_only_peers_keeps_one():
     spread = record_deployment(network(1, 1, 1), record_deployment(network(3, 0, 0)))
-    (refusal,) = list_refusals(spread, network(1, 1, 1, peers=(1, 1, 0)))
+    refusal, consent = list_refusals(spread, network(1, 1, 1, peers=(1, 1, 0)))
+    assert consent.code == "last-channel"
     assert (refusal.path, refusal.after) == ("organizations[2].fabric.peers", "0")
 
 

@@ -85,6 +85,7 @@ def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Ef
     yield from (make_need(name, reason) for name, reason in planner.needed.items())
     yield from compare_with_ledger(recorded_state, wanted).effects
     yield from _describe_channels(recorded_state, planned, wanted)
+    yield from _check_last_channels(recorded_state, facts, planned, wanted)
     yield from describe_changes(consenter_changes, planned, wanted)
     yield from list_partner_effects(recorded_state, planned, wanted)
     yield from check_chaincodes(recorded_state, planned, wanted)
@@ -255,6 +256,27 @@ def _describe_channels(recorded_state: PermanentFacts, planned: ChannelHistory, 
     for update in planned.updates:
         if update.state != "done" and update.channel in names and not update.partner and update.kind == "member":
             yield _describe_member_update(update)
+
+
+def _check_last_channels(
+    recorded_state: PermanentFacts, facts: ChannelHistory, planned: ChannelHistory, wanted: Network
+) -> Iterator[Effect]:
+    """Ask for consent if an organization stays in the preset, but loses its last channel.
+
+    The edit decides, not the updates: another operator may have planned them already, and they may take several runs.
+    """
+    previous = recorded_state.attempted or recorded_state.applied
+    members = {name for channel in planned.participants for name in planned.list_members(channel)}
+    former_members = {name for channel in facts.participants for name in facts.list_members(channel)}
+    former_members |= _list_participants(recorded_state.deployed)
+    leaving = (_list_participants(previous) & former_members) - members
+    for name in (organization.name for organization in wanted.organizations if organization.name in leaving):
+        sentence = f"{name} loses access to the ledger, because it leaves its last channel"
+        yield make_effect("last-channel", name, sentence, "risk", name, result=f"{name} is no longer in any channel")
+
+
+def _list_participants(network: Network) -> set[str]:
+    return {name for channel in channels(network) for name in channel.participants}
 
 
 def _describe_remaining_consenters(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:

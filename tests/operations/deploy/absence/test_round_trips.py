@@ -54,7 +54,8 @@ async def test_a_fabric_value_returns(deployed, trip, away_there, away_back):
     first = edit(deployed.network, *start)
     if start:
         await deploy_without(deployed, None, first, check=False)
-    await deploy_without(deployed, away_there, edit(first, *change))
+    consents = ("bank",) if trip == "member" else ()
+    await deploy_without(deployed, away_there, edit(first, *change), allow_destructive=consents)
     summary = await deploy_without(deployed, away_back, first)
     assert "manual change" not in summary and "not verified" not in summary
     if away_back:
