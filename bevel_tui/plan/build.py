@@ -20,7 +20,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.early_start_conditions import add_waits
 from bevel_tui.plan.graph import Plan, sort_steps
 from bevel_tui.plan.option_collisions import find_collisions
-from bevel_tui.plan.ownership import assign_operators, describe_bundles
+from bevel_tui.plan.ownership import assign_operators, describe_bundles, list_own_clusters
 from bevel_tui.plan.pod_settings import apply_pod_settings, without_placement
 from bevel_tui.plan.policy_chart import plan_policies
 from bevel_tui.plan.preset_env import add_preset_env
@@ -28,6 +28,7 @@ from bevel_tui.plan.route_chart import replace_chart_routes
 from bevel_tui.plan.step_queries import list_founder_ids, select_releases
 from bevel_tui.plan.storage import assign_storage
 from bevel_tui.platforms.common.monitoring import monitoring_chart
+from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.secret_logs import keep_secrets_out_of_logs
 from bevel_tui.platforms.common.step_ids import (
@@ -255,16 +256,19 @@ def plan_checks(network: Network, steps: Iterable[Step], endpoints: dict[str, li
     """Return a check step for each cluster that has endpoints, scheduled as early as possible.
 
     A check depends on all steps of its cluster, including DNS. It does not wait for other clusters, because a probe
-    connects to one component at a time, and each component responds as soon as its release is ready.
+    connects to one component at a time, and each component responds as soon as its release is ready. The exception is
+    the allowlist of a founder that has another operator, because new nodes get no blocks until they are on it.
     """
     # an outgoing handoff only affects the cluster that receives it
     local_steps = [step for step in steps if not isinstance(step, HandoffStep)]
+    own_clusters = list_own_clusters(network)
+    admission_ids = _list_awaited_admissions(network, local_steps)
     return [
         CheckStep(
             id=check_step_id(cluster.name),
             cluster=cluster.name,
-            managed=any(org.managed for org in network.organizations if org.cluster == cluster.name),
-            needs=_list_last_ids(local_steps, cluster.name),
+            managed=cluster.name in own_clusters,
+            needs=_list_last_ids(local_steps, cluster.name, admission_ids if cluster.name in own_clusters else ()),
             estimate=CHECK_SECONDS,
             endpoints=tuple(endpoints[cluster.name]),
             domain=cluster.domain if network.gateway.type != "none" else None,
@@ -274,7 +278,17 @@ def plan_checks(network: Network, steps: Iterable[Step], endpoints: dict[str, li
     ]
 
 
-def _list_last_ids(steps: Iterable[Step], cluster: str) -> tuple[str, ...]:
-    """Return the IDs of a cluster's final steps, which no other step in that cluster depends on."""
+def _list_awaited_admissions(network: Network, steps: Iterable[Step]) -> list[str]:
+    """Return the IDs of the steps in which another operator lets our nodes connect to the founder's."""
+    first = founder(network)
+    module = None if first.managed or network.platform.joins_chain else platform(network.platform.type).peer_lists()
+    if module is None:
+        return []
+    return [step.id for step in select_releases(steps) if step.organization == first.name and module.is_admission(step)]
+
+
+def _list_last_ids(steps: Iterable[Step], cluster: str, other_ids: Iterable[str]) -> tuple[str, ...]:
+    """Return `other_ids` and the IDs of a cluster's final steps, which no other step in that cluster depends on."""
     own_steps = [step for step in steps if step.cluster == cluster]
-    return tuple(sorted({step.id for step in own_steps}.difference(*(step.needs for step in own_steps))))
+    last_ids = {step.id for step in own_steps}.difference(*(step.needs for step in own_steps))
+    return tuple(sorted(last_ids.union(other_ids)))

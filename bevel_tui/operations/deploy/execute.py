@@ -328,6 +328,8 @@ async def _apply_changes(run: Run, ctx: RunContext, record_ledger: Callable[[], 
     if not _has_succeeded(run, checks=False):
         return
     await confirm_departures(run, ctx)
+    if run.progress.waits:
+        return
     await wait_for_removals(ctx)
     await removal.remove_steps(
         late_steps, _select_needs(removals.steps, removal_ids - {step.id for step in early_steps})

@@ -3,6 +3,7 @@
 #   NODES         [{name, host, addressMap, isWanted}]; a node that is not wanted may be gone
 #   SET_NAME      an entry that tells this announcement from earlier ones
 #   SYNCED_URLS   nodes that must have the ledger first, because a validator without it counts as failed
+#   IS_EARLY      if set, nothing waits for the ledger, and the announcement tells the voters to check for it instead
 set -uo pipefail
 
 describe_nodes() {
@@ -22,9 +23,13 @@ has_ledger() {
 
 echo "Waiting for the keys of the nodes."
 until nodes=$(describe_nodes); do sleep 2; done
-for url in $SYNCED_URLS; do
-  echo "Waiting until $url has the ledger. It must reach the p2p ports of the founder's nodes."
-  until has_ledger "$url"; do sleep 1; done
-done
+if [ -n "${IS_EARLY-}" ]; then
+  nodes=$(jq -c 'map(.isEarly = true)' <<<"$nodes") || exit 1
+else
+  for url in $SYNCED_URLS; do
+    echo "Waiting until $url has the ledger. It must reach the p2p ports of the founder's nodes."
+    until has_ledger "$url"; do sleep 1; done
+  done
+fi
 kubectl create configmap "$ANNOUNCEMENT" --from-literal=nodes.json="$nodes" --from-literal="$SET_NAME"=yes --dry-run=client -o json |
   kubectl apply --validate=false -f - >/dev/null

@@ -11,6 +11,11 @@ in its own namespace, and two Jobs in each organization do the rest:
 Each Job votes for the complete desired set and Besu counts the votes, so the organizations can deploy in any order and
 may have different operators. If the allowlist is enabled, ``announce-nodes`` and ``admit-nodes`` do the same for all
 nodes, without voting.
+
+With several operators, the wait for the ledger would cost another round of bundles, because a node cannot sync until
+another operator has admitted it. So the validators are announced early, and each voter holds back its vote until it has
+seen the candidate at its own head. A single operator keeps the wait: an announcement that never succeeded proves that
+nobody can have voted, which lets the next preset drop those validators (`ethereum.history.settle`).
 """
 
 from __future__ import annotations
@@ -52,6 +57,8 @@ _LIST_METHODS = {
 }
 #: extra time, on top of the step's timeout, for a joining organization's validators to sync the ledger
 _DOWNLOAD_SECONDS = 600
+#: The announcement tells the voters how it was made, so a change of operators is no reason to repeat it.
+_EARLY_VARIABLE = "IS_EARLY"
 
 
 def plan_membership(
@@ -105,10 +112,11 @@ class _AdmissionRound:
             first, *others = sorted(admissions, key=lambda step: step.organization in self.absent)
             voting_ids = [step.id for step in others if step.organization not in self.absent]
             return [*map(without_wait, others), replace(first, needs=(*first.needs, *voting_ids))]
-        # Other operators vote whenever they deploy, so only wait where a validator must be voted out before it is
-        # uninstalled.
+        # Other operators vote whenever they deploy. `confirm_departures` keeps a validator until it is voted out.
+        # It cannot read Clique's signers, so there the Job itself has to finish.
+        is_clique = read_settings(self.network).consensus == "clique"
         return [
-            admission if self._list_removed_validators(organization) else without_wait(admission)
+            admission if is_clique and self._list_removed_validators(organization) else without_wait(admission)
             for organization, admission in zip(organizations, admissions, strict=True)
         ]
 
@@ -168,12 +176,17 @@ class _AdmissionRound:
             "SET_NAME": self._make_set_name(organization),
             "SYNCED_URLS": join_urls(self.network, organization, wanted) if self.subject == "validators" else "",
         }
+        is_early = self.subject == "validators" and not all(one.managed for one in self.network.organizations)
+        if is_early:
+            environment[_EARLY_VARIABLE] = "yes"
         about = f"publish the addresses of the {self.subject} of {organization.name}"
         step = self._plan_job(organization, "announce", {"environment": environment}, environment["ANNOUNCEMENT"])
         announcement = replace(step.produces[0], awaited=(environment["SET_NAME"],))
         has_to_download = bool(environment["SYNCED_URLS"]) and organization.name != founder(self.network).name
-        waits_up_to = _DOWNLOAD_SECONDS if has_to_download else 0
+        waits_up_to = _DOWNLOAD_SECONDS if has_to_download and not is_early else 0
         step = replace(step, about=about, produces=(announcement,), waits_up_to=waits_up_to)
+        if is_early:
+            step = replace(step, incidental_values=(f"environment.{_EARLY_VARIABLE}",))
         return finish_job(replace(step, finishes_after=self._list_awaited_releases(organization)))
 
     def _list_awaited_releases(self, organization: Organization) -> tuple[str, ...]:

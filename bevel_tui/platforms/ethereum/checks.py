@@ -18,7 +18,7 @@ from bevel_tui.platforms.common.checks import (
     ValidatorRules,
 )
 from bevel_tui.platforms.common.organizations import founder
-from bevel_tui.platforms.ethereum import exposure, pod_checks, pod_transaction, private_transaction
+from bevel_tui.platforms.ethereum import admission_question, exposure, pod_checks, pod_transaction, private_transaction
 from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.consensus_limits import (
     REQUEST_TIMEOUT,
@@ -251,6 +251,7 @@ def _list_link_needs(
 
 
 CHECKS = Checks(
+    find_question=admission_question.find_question,
     link_needs=_list_link_needs,
     peer_protocol="rlpx",
     start=START,

@@ -23,6 +23,7 @@ from bevel_tui.network.changes.history import RecordedState, of_data, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.plan.build import build
+from bevel_tui.plan.decide.steps.release_digests import digest_plan
 from bevel_tui.plan.ownership import awaited_steps
 from bevel_tui.platforms.besu import membership_chart
 from bevel_tui.platforms.ethereum.consensus_limits import describe_cluster_loss
@@ -80,14 +81,21 @@ def test_only_config_maps_leave_a_cluster() -> None:
 
 def test_operator_does_not_wait_for_the_votes_that_admit_its_validators() -> None:
     network = seen_by(consortium(2, 2), ["buyer"])
-    assert not awaited_steps(build(network).steps)
+    assert set(awaited_steps(build(network).steps)) == {"east/mint-bes/admit-nodes"}
     assert not is_awaited(find_jobs(network)["buyer/admit-validators"])
 
 
-def test_operator_waits_for_the_votes_before_removing_a_validator() -> None:
-    recorded_state = RecordedState.of(seen_by(consortium(2, 2), ["buyer"]))
-    jobs = find_jobs(seen_by(consortium(2, 1), ["buyer"]), recorded_state)
-    assert is_awaited(jobs["buyer/admit-validators"])
+def test_early_announcement_is_no_edit_of_a_running_network() -> None:
+    alone = find_jobs(consortium(2, 2))["buyer/announce-validators"]
+    early = find_jobs(seen_by(consortium(2, 2), ["buyer"]))["buyer/announce-validators"]
+    assert early.values["environment"]["IS_EARLY"] and "IS_EARLY" not in alone.values["environment"]
+    assert digest_plan(early) == digest_plan(alone)
+
+
+@pytest.mark.parametrize("consensus", ["qbft", "clique"])
+def test_operator_waits_for_the_job_that_removes_a_validator_only_if_the_list_cannot_be_read(consensus: str) -> None:
+    before, after = (seen_by(consortium(2, count, platform={"consensus": consensus}), ["buyer"]) for count in (2, 1))
+    assert is_awaited(find_jobs(after, RecordedState.of(before))["buyer/admit-validators"]) == (consensus == "clique")
 
 
 def test_former_validators_keep_voting_after_a_restart_of_bevel_tui() -> None:
@@ -130,7 +138,7 @@ def test_the_plan_names_clusters_that_the_ledger_needs(counts: tuple[int, ...], 
 #: a fake kubectl that stores ConfigMaps as files in its working directory
 KUBECTL = """#!/bin/sh
 case $1 in
-  get) [ ! -e "$3" ] || cat "$3" ;;
+  get) [ ! -e "$3" ] || cat "./$3" ;;
   create) jq -n --arg name "$3" --arg nodes "${4#*=*=}" '{metadata: {name: $name}, data: {"nodes.json": $nodes}}' ;;
   *) cat > new && mv new "$(jq -r .metadata.name new)" ;;
 esac

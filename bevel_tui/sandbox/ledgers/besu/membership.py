@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+from collections import Counter
+from dataclasses import dataclass, field
 from itertools import product
 from typing import Any
 
@@ -12,6 +14,8 @@ from bevel_tui.sandbox.ledgers.ethereum.programs import call_node_rpc
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
 _POLL_SECONDS = 2.0
+_TOLERATED_BLOCKS = 10
+_RECONNECT_PASSES = 16
 
 Node = dict[str, Any]
 
@@ -46,11 +50,14 @@ async def _describe_nodes(context: PodContext) -> list[Node] | None:
 
 
 async def announce(context: PodContext) -> None:
-    """Write the organization's nodes to a ConfigMap once its validators have synced the ledger."""
+    """Write the organization's nodes to a ConfigMap once its validators have synced the ledger, or early."""
     await context.log_and_flush("Waiting for the keys of the nodes.")
     while (nodes := await _describe_nodes(context)) is None:
         await context.world.clock.sleep(_POLL_SECONDS)
-    for url in context.env.get("SYNCED_URLS", "").split():
+    is_early = bool(context.env.get("IS_EARLY"))
+    if is_early:
+        nodes = [{**node, "isEarly": True} for node in nodes]
+    for url in () if is_early else context.env.get("SYNCED_URLS", "").split():
         await context.log_and_flush(
             f"Waiting until {url} has the ledger. It must reach the p2p ports of the founder's nodes."
         )
@@ -89,12 +96,45 @@ async def _store_nodes(context: PodContext, nodes: list[Node], pending: list[Nod
     return True
 
 
+@dataclass(slots=True)
+class _Candidates:
+    """Tracks which nodes have seen which early validators at their head, by URL and address."""
+
+    context: PodContext
+    synced: set[tuple[str, str]] = field(default_factory=set)
+    lagging_passes: Counter[tuple[str, str]] = field(default_factory=Counter)
+
+    def check(self, url: str, candidates: list[Node], voters: list[Node]) -> None:
+        """Look at the candidates' heads, if the node at `url` is one of the `voters`."""
+        own_key = str(_call(self.context, url, "net_enode")).partition("@")[0]
+        if not any(str(voter["enode"]).startswith(f"{own_key}@") for voter in voters):
+            return
+        peers = {peer["id"]: JsonView(peer) for peer in _call(self.context, url, "admin_peers") or ()}
+        for candidate in candidates:
+            pair = (url, candidate["address"])
+            peer = peers.get(candidate["enode"].replace("enode://", "0x").partition("@")[0])
+            if peer is None:
+                self.synced.discard(pair)
+            elif pair in self.synced or self._is_near_head(url, peer.text("protocols", "eth", "head")):
+                self.synced.add(pair)
+            else:
+                self.lagging_passes[pair] += 1
+                if self.lagging_passes[pair] % _RECONNECT_PASSES == 0:
+                    _call(self.context, url, "admin_removePeer", candidate["enode"])
+
+    def _is_near_head(self, url: str, block_hash: str) -> bool:
+        block = _call(self.context, url, "eth_getBlockByHash", block_hash, False)
+        number = int(block["number"], 16) if block else 0
+        return number > 0 and number + _TOLERATED_BLOCKS >= int(_call(self.context, url, "eth_blockNumber"), 16)
+
+
 async def admit(context: PodContext) -> None:
     """Add peers to the organization's nodes, and make those nodes vote until the validator set matches the preset."""
     nodes = await _list_nodes(context)
     urls = context.env["URLS"].split()
     vote = context.env.get("VOTE_METHOD")
     stored = None
+    candidates = _Candidates(context)
     while True:
         responses = (_call(context, url, context.env["LIST_METHOD"], "latest") for url in urls)
         validators = next(filter(None, responses), None)
@@ -110,11 +150,15 @@ async def admit(context: PodContext) -> None:
             count = f"{len(nodes) - len(pending)} of {len(nodes)}"
             waiting = f"Waiting for votes, one in each block: {count} nodes are settled. Still to {changes}."
             await context.log_and_flush(waiting if pending else "The nodes are those of the preset.")
+        early = [node for node in pending if node["isWanted"] and node.get("isEarly")]
+        voters = [node for node in nodes if node["address"] in (validators or ())]
         for url in urls:
+            if early:
+                candidates.check(url, early, voters)
             for node in nodes:
                 if node["isWanted"]:
                     _call(context, url, "admin_addPeer", node["enode"])
-                if vote:
+                if vote and (node not in early or (url, node["address"]) in candidates.synced):
                     _call(context, url, vote, node["address"], node["isWanted"])
         if stored == []:
             return

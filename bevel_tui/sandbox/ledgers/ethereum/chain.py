@@ -208,6 +208,8 @@ class Ledger:
         self._resolved: dict[str, dict[str, frozenset[str]]] = {}
         #: The enodes added with admin_addPeer, by pod UID.
         self._added: dict[str, dict[str, None]] = {}
+        #: The block that a peer had at its last handshake with a node, by the public keys of the node and the peer.
+        self._handshake_heights: dict[tuple[str, str], int] = {}
         world.ledgers[Ledger] = self
         world.rpc = partial(answer, self)
         world.active_faults.listeners.append(self._reconnect)
@@ -407,6 +409,22 @@ class Ledger:
             return False
         self._added.setdefault(node.pod["metadata"]["uid"], {})[enode] = None
         return True
+
+    def reconnect_peer(self, node: SimulatedNode, enode: str) -> bool:
+        """Simulate admin_removePeer for a peer that is added again afterwards, which causes a new handshake."""
+        for peer in self.peers(node):
+            if peer.key.public in enode:
+                self._handshake_heights[node.key.public, peer.key.public] = self.block_number(peer)
+        return enode in node.static
+
+    def read_peer_head(self, node: SimulatedNode, peer: SimulatedNode) -> str:
+        """Return the hash of the block that `node` believes to be the newest of `peer`.
+
+        Only validators are sure to announce blocks to it. Any other peer has first connected without blocks.
+        """
+        if peer.key.address in self.current(node.genesis):
+            return self.block_hash(peer, self.block_number(peer))
+        return self.block_hash(peer, self._handshake_heights.get((node.key.public, peer.key.public), 0))
 
     def chain_id(self, node: SimulatedNode) -> int:
         """Return the chain ID from the node's genesis."""
@@ -829,8 +847,10 @@ def _call_method(ledger: Ledger, node: SimulatedNode, method: str, params: list[
         return accounts.describe_fee_history(ledger.block_number(node), params)
     if method == "admin_addPeer" and params:
         return ledger.add_peer(node, str(params[0]))
+    if method == "admin_removePeer" and params:
+        return ledger.reconnect_peer(node, str(params[0]))
     if method == "admin_peers":
-        own = [{"id": f"0x{peer.key.public}", "name": _read_client_version(peer)} for peer in ledger.peers(node)]
+        own = [_describe_peer(ledger, node, peer) for peer in ledger.peers(node)]
         followers = [key for key in ledger.partners.followers if _is_admitted(key, node)]
         return [*own, *({"id": f"0x{key}", "name": "besu"} for key in (*ledger.list_external_peers(node), *followers))]
     if method == "admin_nodeInfo" or (method == "net_enode" and node.config):
@@ -862,6 +882,11 @@ def _call_method(ledger: Ledger, node: SimulatedNode, method: str, params: list[
         number = next((n for n in numbers if ledger.block_hash(node, n) == params[0]), None)
         return None if number is None else _describe_block(ledger, node, number, full=params[1:2] == [True])
     return managers.call(ledger.world, node.site, node.pod, method, params, partial(ledger.send, node))
+
+
+def _describe_peer(ledger: Ledger, node: SimulatedNode, peer: SimulatedNode) -> dict[str, object]:
+    protocols = {"eth": {"head": ledger.read_peer_head(node, peer)}}
+    return {"id": f"0x{peer.key.public}", "name": _read_client_version(peer), "protocols": protocols}
 
 
 def _read_client_version(node: SimulatedNode) -> str:
