@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Literal, NamedTuple, Protocol
 
 from bevel_tui.platforms.common.exposure import NamespaceObjects
-from bevel_tui.platforms.common.ledger_questions import QuestionFinder
+from bevel_tui.platforms.common.ledger_questions import JobWaitReader, QuestionFinder
 from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.platforms.common.node_questions import NodeQuestion
 from bevel_tui.platforms.common.pod_commands import FailedNodes, PodRunner
@@ -259,6 +259,8 @@ class Checks:
     """Replaces `transaction` if the gateways do not expose an interface for it (``exposure.rpc: none``)."""
     no_transaction: str = ""
     """The reason why no transaction can be sent, for platforms with neither `transaction` nor `pod_transaction`."""
+    read_job_wait: JobWaitReader = lambda network, step, line: None
+    """Tells whether a Job with `ReleaseStep.waits_up_to` is waiting for other operators."""
     find_question: QuestionFinder = lambda network, steps, step: None
     """How to ask the ledger about another operator's step. Bundles only report the steps that have no question."""
     link_needs: LinkNeeds = lambda network, organization, endpoints: ()

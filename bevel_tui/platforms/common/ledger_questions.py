@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from bevel_tui.records.operator_waits import OperatorWait
-from bevel_tui.records.steps import Step
+from bevel_tui.records.steps import ReleaseStep, Step
 
 if TYPE_CHECKING:
     from bevel_tui.platforms.common.access.contract_access import ContractAccess
@@ -29,5 +29,8 @@ class LedgerQuestion:
     settles_within: float = 0.0
 
 
+#: (network, one of our releases, the last line of its Job's log) -> whom the Job waits for, if those are other operators.
+#: The Job must log a different line for each attempt, because only a new line proves that it is still waiting
+JobWaitReader = Callable[["Network", ReleaseStep, str], OperatorWait | None]
 #: (network, all steps of the plan, another operator's step) -> the question, or None if only a bundle can tell
 QuestionFinder = Callable[["Network", Sequence[Step], Step], LedgerQuestion | None]

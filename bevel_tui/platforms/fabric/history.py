@@ -35,6 +35,11 @@ from bevel_tui.platforms.fabric.channel_members import (
 )
 from bevel_tui.platforms.fabric.configuration.capabilities import list_unsupported_channels
 from bevel_tui.platforms.fabric.configuration.completed_jobs import group_updates, list_orderer_clients
+from bevel_tui.platforms.fabric.configuration.genesis_batches import (
+    GenesisBatches,
+    choose_genesis_batches,
+    drop_replaced_batches,
+)
 from bevel_tui.platforms.fabric.configuration.outside_changes import OutsideChanges, find_outside_changes
 from bevel_tui.platforms.fabric.configuration.stale_jobs import (
     explain_stale_approval,
@@ -94,6 +99,8 @@ class ChannelHistory:
     restored: Mapping[str, int | str] = field(default_factory=dict)
     #: the signers of each channel's batch settings, if they differ from `list_batch_signers`
     batch_signers: NamesByChannel = field(default_factory=dict)
+    #: the batch settings that channels still have from their genesis blocks
+    genesis_batches: GenesisBatches = field(default_factory=dict)
     #: the folders from which the versions in `definitions` were built. They don't affect the plan
     sources: SourceSummaries = field(default_factory=dict, compare=False)
 
@@ -203,6 +210,7 @@ def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[Chan
         msp_ids=msp_ids,
         restored={**dict.fromkeys(sorted(outside_changes.restored), ""), **facts.restored},
         batch_signers=_plan_batch_signers(recorded_state, network, planner, outside_changes),
+        genesis_batches={**facts.genesis_batches, **choose_genesis_batches(network, facts.participants)},
         sources=plan_summaries(facts.sources, definitions, network),
     )
     return ledger, planner
@@ -451,6 +459,8 @@ def _forget_channels(ledger: ChannelHistory, names: set[str]) -> ChannelHistory:
 def settle(recorded_state: PermanentFacts, releases: Releases) -> ChannelHistory:
     """Return the history updated with what really happened. `releases` are those of the last plan, keyed by step ID."""
     ledger = _upgrade_old_record(recorded_state)
+    batches = drop_replaced_batches(ledger.genesis_batches, recorded_state, releases.values())
+    ledger = replace(ledger, genesis_batches=batches)
     first = founder(recorded_state.applied)
     genesis = releases_by_role(recorded_state.applied, first)["genesis"][0].name
     # without the releases, there is no way to tell which of an older version's planned changes failed
@@ -579,6 +589,7 @@ def to_data(ledger: ChannelHistory) -> dict[str, str]:
     updates = (replace(update, replaces=None) if update.state == "done" else update for update in ledger.updates)
     definitions = {place: committed.dump_definition(one) for place, one in ledger.definitions.items()}
     sources = {key: {"version": one.version, "files": one.files} for key, one in ledger.sources.items()}
+    batches = {name: batch.model_dump(exclude_none=True) for name, batch in ledger.genesis_batches.items()}
     facts = {
         "is_presumed": ledger.is_presumed,
         "new_channels": ledger.new_channels,
@@ -586,6 +597,7 @@ def to_data(ledger: ChannelHistory) -> dict[str, str]:
         "msp_ids": ledger.msp_ids,
         "restored": ledger.restored,
         "batch_signers": ledger.batch_signers,
+        **({"genesis_batches": batches} if batches else {}),
     }
     return {
         "channels.json": _to_json(ledger.participants),
@@ -640,6 +652,7 @@ def of_data(data: Mapping[str, str], founding: Network) -> ChannelHistory:
         msp_ids=facts["msp_ids"],
         restored=facts["restored"],
         batch_signers=_load_names(facts["batch_signers"]),
+        genesis_batches={name: Batch(**batch) for name, batch in facts.get("genesis_batches", {}).items()},
         sources={key: SourceSummary(one["version"], one["files"]) for key, one in sources.items()},
     )
 

@@ -11,12 +11,9 @@ from collections.abc import Container, Sequence
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric.configuration.capabilities import list_unsupported_channels
 from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions, define, list_places
-from bevel_tui.platforms.fabric.settings import Batch, Chaincode, Channel, Fabric
+from bevel_tui.platforms.fabric.settings import INITIAL_BATCH, Batch, Chaincode, Channel, Fabric
 from bevel_tui.records.network import Network
 from bevel_tui.records.revisions import KeptSetting
-
-#: what a channel has until a preset sets something else; see the descriptions in `Batch`
-_INITIAL_BATCH = {"timeout": "2s", "max_messages": 10, "preferred_kib": 1024}
 
 
 def adapt_preset(
@@ -67,7 +64,7 @@ def _is_adopted(network: Network) -> bool:
 
 def _state_batch(channel: Channel, today: Fabric, older: Sequence[Network], *, is_adopted: bool) -> Channel:
     """State the batch settings that were only set later, because a channel keeps those that a preset omits."""
-    values = {} if is_adopted else dict(_INITIAL_BATCH)
+    values = {} if is_adopted else dict(INITIAL_BATCH)
     for network in older:
         values |= _read_batch(_read_settings(network), channel.name)
     stated = channel.batch.model_dump(exclude_none=True) if channel.batch else {}

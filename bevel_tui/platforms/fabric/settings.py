@@ -44,6 +44,10 @@ SignaturePolicy = Annotated[
 ]
 
 
+#: what a channel has until a preset sets something else [fabric-genesis/files/configtx_2_5.tpl]
+INITIAL_BATCH = {"timeout": "2s", "max_messages": 10, "preferred_kib": 1024}
+
+
 class Batch(Model):
     """Settings that control when the orderers cut a block. Omitted fields keep their current value in the channel."""
 

@@ -108,7 +108,7 @@ class PodContext:
     def decode_json(self, encoded: bytes, failure: str) -> MutableObject:
         """Decode the Base64-encoded JSON that stands in for a binary file, or raise ContainerFailed with `failure`."""
         try:
-            document: MutableObject = json.loads(base64.b64decode(encoded))
+            document: MutableObject = json.loads(base64.b64decode(encoded), strict=False)
         except ValueError:
             raise self.fail(failure) from None
         return document

@@ -11,9 +11,11 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.diagnosis.logs.log_lines import remove_escape_codes, select_error_lines
 from bevel_tui.operations.deploy.install.job_errors import JobErrors
 from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.events import LogLine
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Pod
+from bevel_tui.records.operator_waits import OperatorWait
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef
 
@@ -53,6 +55,8 @@ class ReleaseLogs:
     objects: ReleaseObjects
     #: The errors of the release's Jobs, across all attempts.
     job_errors: JobErrors = field(default_factory=JobErrors)
+    #: The other operators that a Job is waiting for, once an attempt during this step has confirmed it.
+    operator_wait: OperatorWait | None = None
     #: The most recently read lines, keyed by ``namespace/pod/container``.
     _reported: dict[str, tuple[str, ...]] = field(default_factory=dict)
     #: The log lines already reported as the cause of a problem, with numbers normalized.
@@ -131,8 +135,18 @@ class ReleaseLogs:
             if is_watched:
                 self._report(f"{pod.namespace}/{pod.name}/{status.name}", lines, "output")
             if step.waits_up_to and lines and lines[-1] != self._progress:
-                self._progress = lines[-1]
-                self.objects.ctx.notify(step, remove_escape_codes(lines[-1]), code="job-progress")
+                self._record_progress(lines[-1])
+
+    def _record_progress(self, line: str) -> None:
+        ctx = self.objects.ctx
+        step = self.objects.step
+        text = remove_escape_codes(line)
+        wait = platform(ctx.network.platform.type).checks().read_job_wait(ctx.network, step, text)
+        # the first line may be older than the step, and the Job may be about to finish
+        self.operator_wait = wait if self._progress else None
+        self._progress = line
+        if wait is None:
+            ctx.notify(step, text, code="job-progress")
 
     async def _has_restarted(self, container: _EndedContainer) -> bool:
         """Return whether a terminated container is already running again.

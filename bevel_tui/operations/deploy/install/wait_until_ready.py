@@ -111,7 +111,8 @@ class ReleaseWait:
     async def until(self) -> Result | None:
         """Wait until all of the release's objects are ready.
 
-        Return None on success, or the step's result if there is a permanent problem or the run is stopped.
+        Return None on success, or the step's result if there is a permanent problem, the run is stopped, or it leaves a
+        Job to wait for other operators.
         """
         started = asyncio.get_running_loop().time()
         while True:
@@ -126,6 +127,8 @@ class ReleaseWait:
                 return None
             if self.ctx.cancel.stopping.is_set():
                 return STOPPED_WAIT
+            if postponed := self._await_operators():
+                return postponed
             found = (self.objects.find(ref) for ref in self.objects.targets if ref.kind == "Job")
             jobs = [job for job in found if job]
             await self.job_reruns.rerun_if_due(jobs, missing_products, asyncio.get_running_loop().time())
@@ -134,6 +137,15 @@ class ReleaseWait:
                 self.ctx.emit(FindingRaised(step=self.step.id, finding=problem))
                 return Result.failed(problem.cause, problem.remedy)
             await self._wait_for_change(stamps, self.ctx.cancel.stopping)
+
+    def _await_operators(self) -> Result | None:
+        """Report whom a Job waits for, if that has changed. Return the step's result if the run does not wait."""
+        wait = self.logs.operator_wait
+        if wait is None:
+            if self.ctx.progress.waits.pop(self.step.id, None):
+                self._reported_reasons = ()
+            return None
+        return None if wait == self.ctx.progress.waits.get(self.step.id) else self.ctx.await_operators(self.step, wait)
 
     async def _refresh_watches(self, started: float) -> tuple[int, int]:
         """Check that the watches still work, and return the current `stamp` of both caches. Raises ApiError.
@@ -354,7 +366,7 @@ class ReleaseWait:
             reasons = [*reasons[:_MAX_REASONS_SHOWN], f"and {len(reasons) - _MAX_REASONS_SHOWN} more"]
         backlogs = self._list_backlogs()
         all_reasons = (*(describe_wait(backlog.progress) for backlog in backlogs), *reasons)
-        if reasons and all_reasons != self._reported_reasons:
+        if reasons and all_reasons != self._reported_reasons and self.logs.operator_wait is None:
             self._reported_reasons = all_reasons
             report_progress(self.ctx, self.step, backlogs, *reasons)
 

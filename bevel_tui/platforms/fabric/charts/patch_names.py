@@ -36,6 +36,7 @@ LATEST_JOIN_BLOCK = "fabric-latest-join-block"
 LARGE_DOCUMENTS = "fabric-large-documents"
 ANCHOR_FROM_PEER = "fabric-anchor-from-peer"
 BLOCK_FROM_PEER = "fabric-block-from-peer"
+GENESIS_BATCH = "fabric-genesis-batch"
 ADDED_ROOTS = "fabric-added-roots"
 ORDERER_CA_BY_ADDRESS = "fabric-orderer-ca-by-address"
 

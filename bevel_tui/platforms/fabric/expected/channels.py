@@ -299,6 +299,9 @@ def _make_configtx(chart: FabricChart) -> str:
         members = {"Organizations": [organizations[name] for name in channel["participants"]]}
         owners = [organizations[name] for name in channel["orderers"]]
         ordering = {"OrdererType": "etcdraft", "EtcdRaft": {"Consenters": consenters}, "Organizations": owners}
+        if batch := channel.get("batch"):
+            sizes = {"MaxMessageCount": batch["max_messages"], "PreferredMaxBytes": f"{batch['preferred_kib']} KB"}
+            ordering |= {"BatchTimeout": batch["timeout"], "BatchSize": sizes}
         if chart.has_system_channel:
             # the consortium consists of the first channel's participants
             profiles.setdefault(

@@ -6,7 +6,6 @@ This is how an operator learns the heights of other operators' nodes, whose metr
 from __future__ import annotations
 
 import base64
-import re
 import ssl
 from collections.abc import Sequence
 from contextlib import suppress
@@ -18,6 +17,7 @@ from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.fabric.charts.chart_facts import ORDERER_TLS
 from bevel_tui.platforms.fabric.charts.orderer_roots import ROOT_PREFIX
 from bevel_tui.platforms.fabric.health.node_client import query_peer, read_signer
+from bevel_tui.platforms.fabric.messages.block_format import find_certificates
 from bevel_tui.platforms.fabric.messages.deliver_messages import DELIVER, make_seek_request
 from bevel_tui.platforms.fabric.names import channels
 from bevel_tui.platforms.fabric.settings import Channel
@@ -29,7 +29,6 @@ from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.system.tasks import gather_all
 
-_CERTIFICATE = re.compile(rb"-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----")
 _NOT_FOUND = 404
 _FAILURES = (NotAskedError, GrpcError, ProbeError, OSError, ssl.SSLError, ValueError)
 
@@ -92,10 +91,10 @@ async def _collect_roots(own_nodes: Sequence[QuestionSession], node: LedgerNode,
     channel = wanted[0]
     members = [one for one in own_nodes if _is_member(one.node, channel)]
     for peer in (one for one in members if one.node.role == "peer"):
-        if roots := _find_certificates(await _read_config_block(peer, channel)):
+        if roots := find_certificates(await _read_config_block(peer, channel)):
             return roots
     stored = await gather_all(_read_stored_roots(one, node, channel) for one in members)
-    return _find_certificates(b"\n".join(stored))
+    return find_certificates(b"\n".join(stored))
 
 
 async def _read_config_block(peer: QuestionSession, channel: Channel) -> bytes:
@@ -110,7 +109,3 @@ async def _read_stored_roots(own: QuestionSession, node: LedgerNode, channel: Ch
     genesis, *others = await gather_all(map(own.read_config_map, names))
     blocks = map(base64.b64decode, genesis.values())
     return b"\n".join((*blocks, *(text.encode() for data in others for text in data.values())))
-
-
-def _find_certificates(content: bytes) -> str:
-    return b"\n".join(dict.fromkeys(_CERTIFICATE.findall(content))).decode()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import re
 
 #: transaction validation codes [fabric-protos: peer/transaction.proto, TxValidationCode]
 VALIDATION_CODES = {
@@ -41,6 +42,13 @@ VALIDATION_CODES = {
     254: "NOT_VALIDATED",
     255: "INVALID_OTHER_REASON",
 }
+
+_CERTIFICATE = re.compile(rb"-----BEGIN CERTIFICATE-----[A-Za-z0-9+/=\s]+-----END CERTIFICATE-----")
+
+
+def find_certificates(content: bytes) -> str:
+    """Return the certificates in a configuration block or any other data, as PEM."""
+    return b"\n".join(dict.fromkeys(_CERTIFICATE.findall(content))).decode()
 
 
 def hash_header(number: int, previous: bytes, data: bytes) -> str:

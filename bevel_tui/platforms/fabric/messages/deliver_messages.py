@@ -18,14 +18,22 @@ _HEADER_WITH_SIGNATURES = 1
 
 
 def make_seek_request(
-    channel: str, number: int | None, signer: Signer, now: float | None = None, *, is_whole: bool = False
+    channel: str,
+    number: int | None,
+    signer: Signer,
+    now: float | None = None,
+    *,
+    is_whole: bool = False,
+    needs_leader: bool = False,
 ) -> bytes:
     """Build the signed Deliver request for one block, without its transactions unless `is_whole` is set.
 
-    A `number` of None means the newest block. `now` is the time on the node's clock, if it may differ.
+    A `number` of None means the newest block. `now` is the time on the node's clock, if it may differ. With
+    `needs_leader` or `is_whole`, an orderer without a Raft leader refuses.
     """
     position = encode((1, b"")) if number is None else encode((3, encode((1, number))))
-    options = () if is_whole else ((4, _BEST_EFFORT), (5, _HEADER_WITH_SIGNATURES))
+    options = [] if is_whole or needs_leader else [(4, _BEST_EFFORT)]
+    options += [] if is_whole else [(5, _HEADER_WITH_SIGNATURES)]
     seek_info = encode((1, position), (2, position), (3, _FAIL_IF_NOT_READY), *options)
     channel_header = encode((1, _DELIVER_SEEK_INFO), (3, encode((1, int(now or time.time())))), (4, channel))
     signature_header = encode((1, signer.identity), (2, secrets.token_bytes(24)))

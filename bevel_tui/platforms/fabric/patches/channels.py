@@ -27,6 +27,15 @@ _JOIN_VARIABLES = """\
         - name: CORE_PEER_LOCALMSPID
           value: {{ .Values.orderer.localMspId | quote }}
 """
+_BATCH_SETTINGS = b"""\
+    {{- with $channel.batch }}
+      BatchTimeout: {{ .timeout }}
+      BatchSize:
+        MaxMessageCount: {{ int .max_messages }}
+        AbsoluteMaxBytes: 98 MB
+        PreferredMaxBytes: {{ int .preferred_kib }} KB
+    {{- end }}
+"""
 _ENDS_WITH_CONTAINERS = re.compile(r"\n {6}containers:(?:\n(?: {6}[- ].*| *))+\Z")
 
 
@@ -60,6 +69,19 @@ def use_custom_msp_ids(tree: Tree) -> Tree:
         if not count:
             raise PatchMismatchError(f"{path} does not contain an MSP ID")
     return patched
+
+
+@define_patch(patch_names.GENESIS_BATCH, chart_names.GENESIS)
+def set_genesis_batch(tree: Tree) -> Tree:
+    """Take a channel's batch settings from its ``batch`` value. The unpatched chart has the same ones for all channels.
+
+    [fabric-genesis/files/configtx_2_5.tpl]
+    """
+    path = "files/configtx_2_5.tpl"
+    defaults = b"      <<: *OrdererDefaults\n"
+    if tree.get(path, b"").count(defaults) != 1:
+        raise PatchMismatchError(f"{path} does not contain a channel's orderer settings")
+    return {**tree, path: tree[path].replace(defaults, defaults + _BATCH_SETTINGS)}
 
 
 @define_patch(patch_names.EVERY_ORDERER, chart_names.OSNADMIN)

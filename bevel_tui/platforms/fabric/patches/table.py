@@ -33,6 +33,7 @@ WITHOUT_DOCKER = "without Docker"
 # traits of a channel Job; the founder's genesis Job generates blocks, while a new member's only describes the member
 MAKES_BLOCKS = "makes blocks"
 FOREIGN_ORDERERS = "other organizations have orderers"
+SETS_BATCH = "a genesis block has batch settings"
 SETS_ANCHOR = "sets the anchor peer"
 CAN_LOSE_ORDERER = "the channel can spare the Job's orderer"
 CUSTOM_MSP_IDS = "the preset sets MSP IDs"
@@ -110,6 +111,7 @@ BY_CHART: dict[str, tuple[Row, ...]] = {
         (patch_names.FOREIGN_ORDERERS, FOREIGN_ORDERERS),
         _VAULT,
         (patch_names.MSP_IDS, CUSTOM_MSP_IDS),
+        (patch_names.GENESIS_BATCH, SETS_BATCH),
         _NO_DOWNLOADS,
     ),
     chart_names.OSNADMIN: ((patch_names.EVERY_ORDERER,), (patch_names.LATEST_JOIN_BLOCK, NOT_ADOPTED)),

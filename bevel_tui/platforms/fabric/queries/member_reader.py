@@ -96,7 +96,7 @@ def _has_sequence(values: dict[str, str]) -> bool:
 
 
 async def _read_channel(network: Network, gateway: PeerGateway, channel: str) -> dict[str, dict[str, str]]:
-    config = await _query_config(gateway, channel)
+    config = await query_config(gateway, channel)
     lists = read_lists(channel, config)
     decoded = decode_config(config, list_owners(network))
     lists[name_list(channel, "settings")] = {**decoded.values, SEQUENCE: str(decoded.sequence)}
@@ -138,13 +138,14 @@ async def _query_lifecycle(gateway: PeerGateway, channel: str, function: str, ar
     return read_bytes(await gateway.connection.call(EVALUATE, request, _DEFINITION_SECONDS), 1, 3)
 
 
-async def _query_config(gateway: PeerGateway, channel: str) -> bytes:
+async def query_config(gateway: PeerGateway, channel: str) -> bytes:
+    """Return a channel's current Config message. Raise BevelError if the peer refuses."""
     return await gateway.evaluate(ChaincodeProposal(channel, "cscc", ("GetChannelConfig", channel)))
 
 
 async def query_lists(gateway: PeerGateway, channel: str) -> dict[str, dict[str, str]]:
     """Return `read_lists` for a channel's current configuration. Raise BevelError if the peer refuses."""
-    return read_lists(channel, await _query_config(gateway, channel))
+    return read_lists(channel, await query_config(gateway, channel))
 
 
 async def read_tls_roots(network: Network, access: ContractAccess) -> dict[str, str]:
@@ -162,7 +163,7 @@ async def read_tls_roots(network: Network, access: ContractAccess) -> dict[str, 
             async with open_gateway(network, access, organization) as gateway:
                 for channel in joined:
                     with contextlib.suppress(BevelError, KeyError):
-                        for msp in _list_msps(await _query_config(gateway, channel.name)):
+                        for msp in _list_msps(await query_config(gateway, channel.name)):
                             files = (*msp.files[MspPart.TLS_ROOTS], *msp.files[MspPart.TLS_INTERMEDIATES])
                             roots.setdefault(msp.id, {}).update(dict.fromkeys(file.strip() + b"\n" for file in files))
                         del unread[channel]

@@ -9,7 +9,7 @@ An external organization's definition comes from the preset instead, so each sig
 New orderers join as followers and are then made consenters, one update at a time (see `ordering_changes`). An
 organization that leaves the network signs with a final Job, which is removed along with its namespace.
 
-New channels also get their batch settings through an update, so that new and running channels use the same mechanism.
+New channels also get their batch settings through an update, unless several operators create them (`genesis_batches`).
 """
 
 from __future__ import annotations
@@ -492,6 +492,9 @@ def plan_batch_updates(signatures: Signatures, planned: Sequence[Step]) -> list[
     for channel in channels(signatures.network):
         signers = signatures.history.batch_signers.get(channel.name, list_batch_signers(signatures.network))
         if channel.batch is None or channel.batch == Batch():
+            continue
+        is_from_genesis = channel.batch == signatures.history.genesis_batches.get(channel.name)
+        if is_from_genesis and f"{channel.name}/{BATCH}" not in restored:
             continue
         number = _derive_number(f"{_format_batch(channel.batch)}{restored.get(f'{channel.name}/{BATCH}', '')}")
         update = BatchUpdate(channel.name, number, signers[0], joins=False, signers=signers, batch=channel.batch)

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import find_organization
 from bevel_tui.platforms.fabric import chart_names
+from bevel_tui.platforms.fabric.configuration.genesis_batches import GenesisBatches
 from bevel_tui.platforms.fabric.msp import SECRET_PARTS
 from bevel_tui.platforms.fabric.names import CONSORTIUM, channels
 from bevel_tui.platforms.fabric.patches import table
-from bevel_tui.platforms.fabric.settings import Channel
+from bevel_tui.platforms.fabric.settings import INITIAL_BATCH, Channel
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.records.network import Organization
 from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseStep, Step
@@ -26,6 +27,8 @@ SYSCHANNEL = "syschannel-genesis"
 @dataclass(frozen=True, slots=True)
 class ChannelPlanner(FabricView):
     """Plans the channel steps, which follow the steps of all organizations."""
+
+    batches: GenesisBatches = field(default_factory=dict)
 
     def msp_handoffs(self, genesis: str) -> Iterator[HandoffStep]:
         """Yield the handoffs that give the genesis Job the other organizations' public MSPs and orderer certificates.
@@ -90,6 +93,7 @@ class ChannelPlanner(FabricView):
                     "consortium": CONSORTIUM,
                     "orderers": list(orderer_owners),
                     "participants": list(channel.participants),
+                    **self._describe_batch(channel),
                 }
                 for channel in channels(self.network)
             ],
@@ -109,9 +113,17 @@ class ChannelPlanner(FabricView):
             (*needs, *(handoff.id for handoff in handoffs)),
             files=tuple(h.target_file for h in handoffs if h.target_file),
             produces=products,
-            traits={table.MAKES_BLOCKS: True, table.FOREIGN_ORDERERS: has_foreign_orderers},
+            traits={
+                table.MAKES_BLOCKS: True,
+                table.FOREIGN_ORDERERS: has_foreign_orderers,
+                table.SETS_BATCH: any(channel.name in self.batches for channel in channels(self.network)),
+            },
             awaits=self.orderer_sets(self.founder) if self.syschannel else (),
         )
+
+    def _describe_batch(self, channel: Channel) -> dict[str, object]:
+        batch = self.batches.get(channel.name)
+        return {"batch": INITIAL_BATCH | batch.model_dump(exclude_none=True)} if batch else {}
 
     def _describe_organizations(self) -> Iterator[dict[str, object]]:
         for organization in self.network.organizations:

@@ -18,7 +18,7 @@ from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.fabric import chart_names
 from bevel_tui.platforms.fabric.channel_members import list_orderers, owner_of
-from bevel_tui.platforms.fabric.charts.patch_names import BLOCK_FROM_PEER
+from bevel_tui.platforms.fabric.charts.patch_names import BLOCK_FROM_PEER, GENESIS_BATCH
 from bevel_tui.platforms.fabric.history import get_channel_history
 from bevel_tui.platforms.fabric.names import channels, fabric_roles
 from bevel_tui.platforms.fabric.steps import channel_updates, planner
@@ -116,7 +116,9 @@ def _narrow_genesis(
         participants = get_channel_history(recorded_state).participants.get(channel["name"], channel["participants"])
         channel["orderers"] = [name for name in channel["orderers"] if name in owners]
         channel["participants"] = [name for name in participants if name in organizations]
-    return replace(genesis, values=values)
+    has_batch = any("batch" in channel for channel in values["channels"])
+    patches = tuple(name for name in genesis.patches if has_batch or name != GENESIS_BATCH)
+    return replace(genesis, values=values, patches=patches)
 
 
 def _find_channel(product: str, channels: Sequence[str]) -> str | None:

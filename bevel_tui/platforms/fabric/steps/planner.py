@@ -13,8 +13,9 @@ from collections.abc import Mapping
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric import expected, monitoring
+from bevel_tui.platforms.fabric.configuration.genesis_batches import choose_genesis_batches
 from bevel_tui.platforms.fabric.expected.pods import BEHAVIOURS
-from bevel_tui.platforms.fabric.history import after, get_channel_history
+from bevel_tui.platforms.fabric.history import ChannelHistory, after, get_channel_history
 from bevel_tui.platforms.fabric.names import fabric_roles, list_partners
 from bevel_tui.platforms.fabric.steps.chaincodes import Chaincodes
 from bevel_tui.platforms.fabric.steps.channel_updates import (
@@ -46,7 +47,8 @@ def steps(network: Network, ports: Mapping[tuple[str, str, str], int] | None = N
 
     `ports` is unused, because the gateways route all connections by hostname.
     """
-    planned = plan_without_updates(network, PermanentFacts(network, network))
+    history = ChannelHistory(genesis_batches=choose_genesis_batches(network))
+    planned = plan_without_updates(network, PermanentFacts(network, network, ledger=history))
     if not list_partners(network):
         return planned
     history = after(PermanentFacts(network, network), network)
@@ -61,7 +63,7 @@ def plan_without_updates(network: Network, recorded_state: PermanentFacts) -> tu
     peers_first = frozenset(name for name, one in recorded_state.joined.items() if not fabric_roles(one).orderers)
     organizations = Organizations(network, peers_first, list_admitted_owners(history))
     planned = [step for organization in network.organizations for step in organizations.steps(organization)]
-    channel_steps = ChannelPlanner(network).steps()
+    channel_steps = ChannelPlanner(network, history.genesis_batches).steps()
     signatures = Signatures(network, history)
     updates = plan_batch_updates(signatures, channel_steps) + plan_address_updates(signatures, channel_steps)
     return (

@@ -267,6 +267,8 @@ async def commit(context: PodContext) -> None:
         obstacle = await _try_commit(job, definition)
         if obstacle and context.env.get("AWAITS_OTHERS") != "true" and attempt >= _COMMIT_ROUNDS:
             raise context.fail(f"Error: {obstacle}")
+        if context.env.get("AWAITS_OTHERS") == "true" and obstacle.startswith("Version "):
+            obstacle = f"Attempt {attempt}: {obstacle}"
         if obstacle and obstacle != reported:
             await context.log_and_flush(obstacle)
             reported = obstacle

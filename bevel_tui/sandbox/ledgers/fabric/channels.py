@@ -49,6 +49,8 @@ async def fetch_simulated_channel(context: PodContext, authority: bytes) -> Simu
     if channel is None or not channel.is_served_by(digest(certificate)):
         raise context.fail(f"Error: can't read the block: &{{NOT_FOUND}}\n{missing}")
     synchronize(context.world, channel, ends_election=True)
+    if not channel.led:
+        raise context.fail(f"Error: can't read the block: &{{SERVICE_UNAVAILABLE}}\n{missing}")
     member = context.env.get("CORE_PEER_LOCALMSPID", "")
     if not channel.has_organization(member) or not channel.trusts(member, authority):
         raise context.fail(f"Error: can't read the block: &{{FORBIDDEN}}\n{missing}")
@@ -147,8 +149,6 @@ async def anchor(context: PodContext) -> None:
         context.log("The channel already has this anchor peer.")
         return
     channel = await fetch_simulated_channel(context, trust)
-    if not channel.led:
-        raise context.fail("Error: got unexpected status: SERVICE_UNAVAILABLE -- no Raft leader")
     peer = await _connect_peer(context, trust)
     if "2.5" not in context.env.get("NETWORK_VERSION", "2.5"):
         _validate_anchor_transaction(context)
@@ -223,7 +223,7 @@ def _read_system_blocks(context: PodContext) -> list[dict[str, Any]]:
     system_blocks = []
     for files in context.world.mounted.values():
         with suppress(ValueError):
-            system_blocks.append(json.loads(base64.b64decode(find_file(files, "/genesis.block.base64"))))
+            system_blocks.append(json.loads(base64.b64decode(find_file(files, "/genesis.block.base64")), strict=False))
     return system_blocks
 
 

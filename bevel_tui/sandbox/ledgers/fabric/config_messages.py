@@ -21,7 +21,7 @@ from bevel_tui.sandbox.workloads.shared_state import World
 _COLLECTION_FIELDS = ("requiredPeerCount", "maxPeerCount", "blockToLive", "memberOnlyRead", "memberOnlyWrite")
 #: [fabric-genesis/files/configtx_2_5.tpl]
 _BATCH_SIZES = {"max_message_count": 10, "absolute_max_bytes": 98 << 20, "preferred_max_bytes": 1 << 20}
-_DEFAULT_BATCH: dict[str, Any] = {"timeout": "2s", **_BATCH_SIZES}
+DEFAULT_BATCH: dict[str, Any] = {"timeout": "2s", **_BATCH_SIZES}
 _ACCESS_POLICIES = {"Readers": "ANY Readers", "Writers": "ANY Writers"}
 #: the type of a configuration transaction
 CONFIG = 1
@@ -30,7 +30,7 @@ CONFIG = 1
 def encode_config(world: World, channel: SimulatedChannel) -> bytes:
     """Encode a channel's configuration as a Config message."""
     consensus = encode_consensus_type(world.ledger(Ledgers), channel.consenters, channel.is_in_maintenance)
-    batch = _DEFAULT_BATCH | channel.batch
+    batch = DEFAULT_BATCH | channel.batch
     sizes = encode(*((number, batch[key]) for number, key in enumerate(_BATCH_SIZES, start=1)))
     application = (
         *_encode_organizations(world.ledger(Ledgers), channel, "Application", channel.members),

@@ -8,7 +8,8 @@ from functools import partial
 from bevel_tui.platforms.fabric.queries.private_blocks import DELIVER_WITH_PRIVATE_DATA
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
 from bevel_tui.reachability.protocols.protobuf import encode, read_bytes, read_fields, read_number, read_text
-from bevel_tui.sandbox.ledgers.fabric import blocks, lost_state, private_data, replication
+from bevel_tui.sandbox.ledgers.fabric import blocks, config_queries, lost_state, private_data, replication
+from bevel_tui.sandbox.ledgers.fabric.config_messages import CONFIG
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
 from bevel_tui.sandbox.workloads.shared_state import Component, World
 
@@ -24,16 +25,36 @@ def _deliver(port: int, encode_block: _Encoder, world: World, component: Compone
     channel = ledgers.channels.get(read_text(envelope, 1, 1, 1, 4))
     if channel is None:
         return encode((1, 404))
-    if not channel.has_organization(read_text(envelope, 1, 1, 2, 1, 1)):
-        return encode((1, 403))
     replication.synchronize(world, channel)
     node = digest(component.certificate or b"")
     copy = ledgers.get_copies(node).get(channel.name)
-    if copy is None:
+    is_follower = node in channel.orderers and not channel.is_served_by(node)
+    if copy is None or is_follower:
         return encode((1, 404))
+    is_best_effort = bool(read_number(envelope, 1, 2, 4))
+    if port == blocks.ORDERER_PORT and not is_best_effort and not _has_leader(world, channel, node):
+        return encode((1, 503))
+    if not channel.has_organization(read_text(envelope, 1, 1, 2, 1, 1)):
+        return encode((1, 403))
     start = read_bytes(envelope, 1, 2, 1)
     number = copy.height - 1 if _NEWEST in read_fields(start) else read_number(start, 3, 1)
     return encode_block(world, channel, node, number) if 0 <= number < copy.height else encode((1, 404))
+
+
+def _has_leader(world: World, channel: SimulatedChannel, orderer: str) -> bool:
+    replication.synchronize(world, channel, ends_election=True)
+    running = blocks.running_nodes(world, blocks.ORDERER_PORT)
+    return channel.choose_leader(blocks.find_quorum(world, channel, running, orderer)) is not None
+
+
+def _encode_for_orderer(world: World, channel: SimulatedChannel, node: str, number: int) -> bytes:
+    """Encode a block's header and metadata, or all of a configuration block."""
+    if not channel.head.contains(world.ledger(Ledgers).get_copies(node)[channel.name]):
+        return _encode_header(world, channel, node, number)  # the contents of another branch are not simulated
+    block = config_queries.encode_block(world, channel, number)
+    if number and channel.blocks[number - 1].transaction["type"] != CONFIG:
+        block = encode((1, read_bytes(block, 1)), (3, read_bytes(block, 3)))
+    return encode((2, block))
 
 
 def _encode_header(world: World, channel: SimulatedChannel, node: str, number: int) -> bytes:
@@ -74,5 +95,5 @@ def _encode_with_private_data(world: World, channel: SimulatedChannel, node: str
 DELIVER_METHODS = {
     DELIVER_WITH_PRIVATE_DATA: partial(_deliver, blocks.PEER_PORT, _encode_with_private_data),
     "/protos.Deliver/Deliver": partial(_deliver, blocks.PEER_PORT, _encode_with_metadata),
-    "/orderer.AtomicBroadcast/Deliver": partial(_deliver, blocks.ORDERER_PORT, _encode_header),
+    "/orderer.AtomicBroadcast/Deliver": partial(_deliver, blocks.ORDERER_PORT, _encode_for_orderer),
 }

@@ -11,6 +11,7 @@ import yaml
 
 from bevel_tui.records.objects import JsonView, Object
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
+from bevel_tui.sandbox.ledgers.fabric.config_messages import DEFAULT_BATCH
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, digest, hash_text
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
@@ -36,12 +37,16 @@ async def genesis(context: PodContext) -> None:
         return
     for channel in _find_names(r"writeSafeSecret (\S+)-genesis \1\.genesis\.block", context):
         block = _make_block(context, channel, profiles, members)
+        if len(block["orderer"]) > 1:  # separate operators verify each other's orderers with these
+            authorities = (block["organizations"][msp]["authority"] for msp in block["orderer"])
+            block["roots"] = [context.world.ledger(Ledgers).certificates[key].decode() for key in authorities]
         context.log("version 2.5.x")
         await _write_config_map(context, f"{channel}-genesis", block)
 
 
 async def _write_config_map(context: PodContext, name: str, document: dict[str, object]) -> None:
-    encoded = base64.b64encode(json.dumps(document, sort_keys=True).encode()).decode()
+    text = json.dumps(document, sort_keys=True).replace("\\n", "\n")  # a real block has its certificates verbatim
+    encoded = base64.b64encode(text.encode()).decode()
     await context.write_missing("ConfigMap", name, {f"{name}_base64": encoded})
 
 
@@ -193,7 +198,7 @@ def _read_owners(context: PodContext) -> dict[str, str]:
 
 def _make_block(
     context: PodContext, channel: str, profiles: dict[str, Any], members: dict[str, dict[str, Any]]
-) -> dict[str, object]:
+) -> dict[str, Any]:
     profile = _find_profile(context, profiles, channel)
     ordering = profile.part("Orderer")
     consenters = ordering.parts("EtcdRaft", "Consenters")
@@ -227,4 +232,18 @@ def _make_block(
         "orderer": orderers,
         "consenters": block_consenters,
         "organizations": {name: _describe_member(members[owners[name]]) for name in (*participants, *orderers)},
+        **_read_batch(ordering),
     }
+
+
+def _read_batch(ordering: JsonView) -> dict[str, object]:
+    """Return a profile's batch settings under their names in a configuration, unless they are the chart's defaults."""
+    sizes = ordering.part("BatchSize")
+    if not sizes:
+        return {}
+    batch = {
+        "timeout": ordering["BatchTimeout"],
+        "max_message_count": sizes["MaxMessageCount"],
+        "preferred_max_bytes": int(sizes["PreferredMaxBytes"].removesuffix(" KB")) << 10,
+    }
+    return {} if batch.items() <= DEFAULT_BATCH.items() else {"batch": batch}

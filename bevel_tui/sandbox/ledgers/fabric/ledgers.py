@@ -117,7 +117,7 @@ class SimulatedChannel:
     #: The Application group's policies, written as in configtx.yaml.
     policies: dict[str, str] = field(default_factory=lambda: dict(DEFAULT_POLICIES))
     sequence: int = 0
-    #: The batch settings changed by updates, keyed by their names in the configuration.
+    #: The batch settings that the genesis block or an update has set, keyed by their names in the configuration.
     batch: dict[str, Any] = field(default_factory=dict)
     orderers: set[str] = field(default_factory=set)
     peers: set[str] = field(default_factory=set)
@@ -163,6 +163,7 @@ class SimulatedChannel:
         self.consenters = {f"{c['host']}:{c['port']}": c["certificate"] for c in self.block["consenters"]}
         self.known_orderers = dict(self.consenters)
         self.ordering = {name: known.get(name, {}).get("admin", "") for name in self.block["orderer"]}
+        self.batch = dict(self.block.get("batch", {}))
         self.addresses = {}
         for consenter, address in zip(self.block["consenters"], self.consenters, strict=False):
             self.addresses.setdefault(f"Orderer/{consenter.get('msp')}/Endpoints", []).append(address)

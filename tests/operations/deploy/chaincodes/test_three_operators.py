@@ -35,7 +35,7 @@ async def wait_for_votes(clients, votes):
 
 
 def is_waiting_for_approvals(event):
-    return "needs more approvals" in repr(event)
+    return event.type == "step-waiting" and event.operators is not None
 
 
 def list_changes(events):

@@ -59,7 +59,11 @@ until is_committed; do
   round=$((round + 1))
   try_commit && continue
   [ "$AWAITS_OTHERS" = true ] || [ "$round" -lt 20 ] || fail "$OBSTACLE"
-  say "$OBSTACLE"
+  # A run only ends for missing approvals when a new line shows that they are still missing.
+  case "$AWAITS_OTHERS $OBSTACLE" in
+    "true Version "*) say "Attempt $round: $OBSTACLE" ;;
+    *) say "$OBSTACLE" ;;
+  esac
   sleep 3
 done
 wait_for_own_peers

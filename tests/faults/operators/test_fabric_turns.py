@@ -1,0 +1,69 @@
+"""Three operators run a Fabric network in turns. They ask the ledger about each other, and only send material."""
+
+from __future__ import annotations
+
+import itertools
+
+import pytest
+
+from bevel_tui.records.objects import Workload
+from tests.faults.operators.fabric_turns import NAMES, add_organization, pair_with, start_turns
+from tests.virtual_clock import run_in_virtual_time
+
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
+
+WITH_FOUNDER = pair_with("maker", NAMES)
+ORDERS = [
+    pytest.param(order, id="-".join(order), marks=() if order == NAMES else pytest.mark.repeated)
+    for order in itertools.permutations(NAMES)
+]
+
+
+def list_ledger_waits(turns):
+    waits = (wait for runs in turns.runs.values() for run in runs for wait in run[-1].waits)
+    return {(wait.organizations, wait.subject) for wait in waits if wait.source == "ledger"}
+
+
+async def found_and_upgrade(turns, order):
+    await turns.deploy_in_turns(order, 3, WITH_FOUNDER)
+    orders = turns.channels["orders"]
+    assert (len(orders.orderers), len(orders.peers), orders.initialized) == (3, 3, {"assets": 1})
+    assert (orders.batch["timeout"], orders.batch["max_message_count"]) == ("500ms", 500)
+    assert (("bank", "carrier"), "a quorum of orderers in channel orders") in list_ledger_waits(turns)
+
+    turns.document["platform"]["chaincodes"][0] |= {"version": "2", "external": {"image": "example.test/assets:2"}}
+    await turns.deploy_in_turns(order, 2, allow_destructive=("init/assets",))
+    assert list_ledger_waits(turns) == {(tuple(sorted(order[1:])), "approval of chaincode assets")}
+    assert (orders.committed["assets"].version, orders.initialized) == ("2", {"assets": 2})
+    deployments = (Workload(one) for site in turns.world.sites.values() for one in site.view.all("Deployment"))
+    servers = {(one.namespace, one.name) for one in deployments if one.name.startswith("cc-")}
+    assert servers == {(f"{name}-net", "cc-assets--2") for name in NAMES}
+
+
+@pytest.mark.parametrize("order", ORDERS)
+def test_operators_found_a_network_upgrade_its_chaincode_and_add_a_channel(tmp_path, order):
+    async def operate():
+        async with start_turns(tmp_path) as turns:
+            await found_and_upgrade(turns, order)
+            turns.document["platform"]["channels"].append({"name": "finance", "batch": {"timeout": "1s"}})
+            await turns.deploy_in_turns(order, 3, WITH_FOUNDER)
+            finance = turns.channels["finance"]
+            assert (len(finance.orderers), len(finance.peers), finance.batch["timeout"]) == (3, 3, "1s")
+
+    run_in_virtual_time(operate())
+
+
+@pytest.mark.repeated
+@pytest.mark.parametrize("orderers", [0, 1])
+@pytest.mark.parametrize("order", ORDERS)
+def test_operators_admit_a_fourth_organization(tmp_path, order, orderers):
+    async def admit():
+        async with start_turns(tmp_path) as turns:
+            await turns.deploy_in_turns(order, 3, WITH_FOUNDER)
+            add_organization(turns.document, "insurer", orderers=orderers)
+            everyone = (*order, "insurer")
+            await turns.deploy_in_turns(everyone, 8 if orderers else 4, list(itertools.permutations(everyone, 2)))
+            orders = turns.channels["orders"]
+            assert (len(orders.consenters), len(orders.peers)) == (3 + orderers, 4)
+
+    run_in_virtual_time(admit())
