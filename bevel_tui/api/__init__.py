@@ -52,7 +52,7 @@ from bevel_tui.api.documents import (
     plan,
     secret_problem,
 )
-from bevel_tui.api.handoff import hand_over, open_bundle, take_over
+from bevel_tui.api.handoff import create_signing_keys, hand_over, open_bundle, take_over
 from bevel_tui.api.history import prepare_rollback, read_history
 from bevel_tui.api.inventory import read_deployed
 from bevel_tui.api.ledger import follow_ledger, open_ledger_entry
@@ -108,6 +108,7 @@ __all__ = [
     "check",
     "check_volumes",
     "contexts",
+    "create_signing_keys",
     "deploy",
     "deploy_contract",
     "destroy",

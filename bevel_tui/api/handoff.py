@@ -10,19 +10,18 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from bevel_tui.api.documents import plan
-
 if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.clusters.state.bundle_file import Bundle
     from bevel_tui.network.model import Network
     from bevel_tui.operations.deploy.handoff.bundle_import import Taken
+    from bevel_tui.operations.deploy.handoff.create_keys import KeyChange, OrganizationKey
     from bevel_tui.plan.graph import Plan
     from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 
 
 async def hand_over(network: Network, receivers: Iterable[str], options: RunOptions | None = None) -> Bundle:
-    """Create a bundle for `receivers`, which are other operators' organizations. The clusters are not modified.
+    """Create a bundle for `receivers`, which are other operators' organizations. The clusters only note the export.
 
     The bundle contains the data that those organizations need, as far as it is available yet.
 
@@ -37,15 +36,34 @@ async def hand_over(network: Network, receivers: Iterable[str], options: RunOpti
     stored_state = await read_recorded_state(network, options or RunOptions())
     if stored_state is not None:
         refuse_other_domains(network, stored_state.applied)
+    network = _read_versions(network, stored_state)
     recorded_state = None if stored_state is None else stored_state.after(network)
-    return await make_bundle(
-        network,
-        _build_plan(network, recorded_state),
-        receivers,
-        options,
-        agreed=_get_shared_plan_id(network),
-        recorded_state=recorded_state,
-    )
+    plan = _build_plan(network, recorded_state)
+    return await make_bundle(network, plan, receivers, options, recorded_state=recorded_state)
+
+
+async def create_signing_keys(
+    network: Network, change: KeyChange = "create", options: RunOptions | None = None
+) -> tuple[OrganizationKey, ...]:
+    """Create a signing key in the cluster of each managed organization that has none, and return the public keys.
+
+    ``rotate`` replaces each key with one that it has signed, which the other operators accept by themselves. ``replace``
+    creates an unrelated one, on which they must agree. Raises BevelError.
+    """
+    from bevel_tui.clusters.options import RunOptions
+    from bevel_tui.operations.deploy.handoff.create_keys import create_keys
+
+    return await create_keys(network, change, options or RunOptions())
+
+
+def _read_versions(network: Network, recorded_state: PermanentFacts | None) -> Network:
+    """Return the network with the versions that a deployment derives from its source folders."""
+    from bevel_tui.operations.deploy.build_images import read_versions
+    from bevel_tui.platforms.registry import platform
+
+    network = read_versions(network)
+    hooks = platform(network.platform.type).history_hooks()
+    return network if recorded_state is None else hooks.keep_versions(recorded_state, network)
 
 
 def open_bundle(path: Path, network: Network | None = None) -> Bundle:
@@ -67,14 +85,8 @@ def _build_plan(network: Network, recorded_state: PermanentFacts | None) -> Plan
     """Build the network's plan, taking its recorded state into account if there is any."""
     from bevel_tui.network.changes.permanent_facts import predict_facts
     from bevel_tui.plan.build import build
-    from bevel_tui.platforms.registry import platform
 
-    if recorded_state is None:
-        return build(network, None)
-    facts = predict_facts(recorded_state, network)
-    # the operators finish at different times, so a bundle confirms whatever the slowest one may still wait for
-    reopened = platform(network.platform.type).history_hooks().reopen_updates(facts)
-    return build(network, replace(facts, ledger=reopened))
+    return build(network, None if recorded_state is None else predict_facts(recorded_state, network))
 
 
 async def take_over(network: Network, bundle: Bundle, options: RunOptions | None = None) -> Taken:
@@ -83,33 +95,24 @@ async def take_over(network: Network, bundle: Bundle, options: RunOptions | None
     Raises BevelError: handoff-refused if the plan does not need the data, or a cluster error.
     """
     from bevel_tui.clusters.options import RunOptions
+    from bevel_tui.network.changes.permanent_facts import resolve_network
+    from bevel_tui.network.consortium.terms import digest_terms, read_terms
+    from bevel_tui.network.ownership import managed_organizations
     from bevel_tui.operations.deploy.handoff.bundle_import import store_bundle
     from bevel_tui.operations.deploy.inspection.read_running_network import read_recorded_state
-    from bevel_tui.plan.observed.recorded_state_loader import read_bundled_state
+    from bevel_tui.plan.observed.recorded_state_loader import is_described_by_preset, read_bundled_state
 
     own_state = await read_recorded_state(network, options or RunOptions())
-    recorded_state = own_state or read_bundled_state(bundle.memory, network)
-    import_result = await store_bundle(
-        network, _build_plan(network, recorded_state), bundle, options, agreed=_get_shared_plan_id(network)
-    )
-    if own_state is None and recorded_state is not None:
-        note = (
+    bundled_state = None if own_state else read_bundled_state(bundle.memory, network)
+    recorded_state = own_state or bundled_state
+    network = _read_versions(network, own_state)
+    import_result = await store_bundle(network, _build_plan(network, recorded_state), bundle, options)
+    notes = []
+    if bundle.plan != digest_terms(read_terms(resolve_network(network, recorded_state))):
+        notes.append("The sender's preset may differ from yours in the common terms. Compare the two presets.")
+    if own_state is None and not is_described_by_preset(bundled_state, managed_organizations(network)):
+        notes.append(
             "This network existed before you joined it, so start the deployment now. If a run is already waiting, "
             "restart it."
         )
-        return replace(import_result, notes=(*import_result.notes, note))
-    return import_result
-
-
-def _get_shared_plan_id(network: Network) -> str:
-    """Return the plan ID that all operators share, whatever their registries, and even without the chain ID."""
-    from bevel_tui.network.ownership import with_all_managed
-    from bevel_tui.platforms.common import chain_id
-    from bevel_tui.platforms.registry import platform
-
-    sources = platform(network.platform.type).sources()
-    if sources is not None:
-        network = sources.forget_registries(network)
-    if chain_id.has_chain_id_setting(network):
-        network = chain_id.with_chain_id(network, chain_id.BEVEL_CHAIN_ID)
-    return plan(with_all_managed(network)).id
+    return replace(import_result, notes=tuple(notes))

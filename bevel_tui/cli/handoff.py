@@ -1,9 +1,10 @@
-"""`bevel-tui handoff`: exports, imports and shows bundles. Results go to stdout, so that they can be piped."""
+"""`bevel-tui handoff`: creates signing keys, and exports, imports and shows bundles. Results go to stdout, so that they can be piped."""
 
 from __future__ import annotations
 
 import asyncio
 import hmac
+import uuid
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -18,17 +19,52 @@ from bevel_tui.text.printable import printable
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.state.bundle_file import Bundle
+    from bevel_tui.operations.deploy.handoff.create_keys import KeyChange
 
 
 @click.group(cls=help_format.ClickGroup)
 def command() -> None:
-    """Exchange public data, such as a genesis or a CA certificate, with other operators who deploy their own parts of the same preset.
+    """Work with other operators who deploy their own parts of the same preset.
+
+    With `consortium.exchange` in the preset, you only need `key`, because `deploy` then delivers the bundles.
 
     \b
     Examples:
+      bevel-tui handoff key --preset my-network.yaml --as carrier
       bevel-tui handoff export --preset my-network.yaml --for carrier
       bevel-tui handoff import from-carrier.handoff.yaml --preset my-network.yaml
     """
+
+
+@command.command("key")
+@options.preset
+@click.option("--rotate", is_flag=True, help="Change to a new key that the old one signs. The preset stays as it is.")
+@click.option("--replace", is_flag=True, help="Discard a leaked key. The other operators must agree on the new one.")
+@options.kubeconfig
+def create_key(preset: str | None, rotate: bool, replace: bool, kubeconfig: str | None) -> None:
+    """Create your organization's signing key in its cluster, and print its entry for the preset. An existing key is kept.
+
+    \b
+    Examples:
+      bevel-tui handoff key --preset my-network.yaml --as carrier
+    """
+    if rotate and replace:
+        raise click.UsageError("--rotate cannot be combined with --replace.")
+    network = options.load_network(preset, decide=False)
+    change: KeyChange = "rotate" if rotate else "replace" if replace else "create"
+    keys = asyncio.run(api.create_signing_keys(network, change, api.RunOptions(kubeconfig=kubeconfig, journal=False)))
+    if network.consortium is None and network.organizations[0].managed:
+        _write_lines("consortium:", f"  id: {uuid.uuid4()}")
+    _write_lines("organizations:")
+    for key in keys:
+        _write_lines(f"  - name: {key.organization}", f"    signing_key: {key.public_key}")
+    for key in keys:
+        verb = "Created" if key.is_new else "Found"
+        print_text(f"{verb} the signing key of {key.organization} in its cluster. Its backups contain it.", err=True)
+    if not all(key.is_agreed for key in keys):
+        print_text("Add these lines to the preset, and agree on it over a channel that you trust.", err=True)
+    elif rotate:
+        print_text(f"Take a new backup. The other operators accept the key after: {DEPLOY.spell()}", err=True)
 
 
 _bundle = click.argument("bundle", type=click.Path(path_type=Path))
@@ -55,7 +91,7 @@ _bundle = click.argument("bundle", type=click.Path(path_type=Path))
 )
 @options.kubeconfig
 def export_bundle(preset: str | None, receivers: tuple[str, ...], output: Path | None, kubeconfig: str | None) -> None:
-    """Write a bundle for other operators, with all public data that is available so far. The command does not change the clusters.
+    """Write a bundle for other operators, with all public data that is available so far.
 
     \b
     Examples:
@@ -72,7 +108,10 @@ def export_bundle(preset: str | None, receivers: tuple[str, ...], output: Path |
         _write_lines(
             "Export again when the remaining material is ready. The next handoff bundle will also include this material."
         )
-    _write_lines("Send the file. Give the recipient the digest over a separate channel, such as a phone call.")
+    if bundle.signatures:
+        _write_lines("Send the file. It is signed, so any channel will do.")
+    else:
+        _write_lines("Send the file. Give the recipient the digest over a separate channel, such as a phone call.")
 
 
 @command.command("import")
@@ -81,7 +120,7 @@ def export_bundle(preset: str | None, receivers: tuple[str, ...], output: Path |
 @click.option(
     "--digest",
     metavar="SHA256",
-    help="Digest that you received from the sender. bevel-tui rejects handoff bundles with a different digest.",
+    help="Digest that you received from the sender of an unsigned bundle. A bundle with a different digest is rejected.",
 )
 @click.option(
     "--allow-destructive",
@@ -137,7 +176,8 @@ def show_bundle(preset: str | None, bundle: Path) -> None:
     opened_bundle = api.open_bundle(bundle, options.load_network(preset) if preset is not None else None)
     _write_lines(*_describe_bundle(opened_bundle, values=True))
     if preset is not None:
-        _write_lines("Your plan needs everything in this handoff bundle.")
+        is_signed = bool(opened_bundle.signatures)
+        _write_lines("Its signatures are valid." if is_signed else "Your plan needs this handoff bundle.")
 
 
 def _describe_bundle(bundle: Bundle, *, values: bool = False) -> list[str]:

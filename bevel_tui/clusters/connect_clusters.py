@@ -207,6 +207,11 @@ async def close_connections(clusters: Iterable[ConnectedCluster]) -> None:
 
 
 async def _connect_one(name: str, context: str, kubeconfig: str | None, open_cluster: Connect) -> ConnectedCluster:
+    if not context:
+        remedy = (
+            f"If the cluster is yours, add `--context {name}=CONTEXT`. Otherwise, select your organizations with --as."
+        )
+        raise BevelError(Code.CONTEXT_UNKNOWN, f"Cluster {name} has no `context` in the preset.", remedy=remedy)
     try:
         client = await open_cluster(context, kubeconfig)
     except BevelError as error:

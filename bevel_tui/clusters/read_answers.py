@@ -29,7 +29,7 @@ from bevel_tui.plan.observed.observed_state import (
     Releases,
     UnknownKind,
 )
-from bevel_tui.plan.observed.questions import BundleReports, ImportedBundles, ReleaseValues
+from bevel_tui.plan.observed.questions import ImportedBundles, ReleaseValues
 from bevel_tui.plan.observed.rbac import MissingPermissions
 from bevel_tui.plan.observed.release_records import unpacked
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -145,6 +145,5 @@ async def _query_kubernetes(question: Question[Any], clusters: Mapping[str, Conn
             return await find_missing_permissions(clusters[cluster].client, needs)
         case ImportedBundles(network):
             received = await received_bundles.read((access.client for access in clusters.values()), network)
-            chain_id = received_bundles.read_chain_id(item for _, item in received.items.values())
-            return BundleReports(frozenset(received.done), received.memory[1], chain_id)
+            return received.summarize()
     raise LookupError(f"there is no reader for {question}")

@@ -51,8 +51,8 @@ def _split_option(option: str, network: str, names: list[str]) -> tuple[str, str
 def use_operator_settings(preset: Network, deployed: Network) -> Network:
     """Return the deployed Network with the operator-specific settings copied from a preset.
 
-    These are the clusters' contexts and kubeconfigs, the managed organizations, the probe settings and the reference to
-    the Vault token. All other edits in the preset are ignored.
+    These are the clusters' contexts and kubeconfigs, the managed organizations, the probe settings, the reference to
+    the Vault token and the address of the exchange. All other edits in the preset are ignored.
     """
     connections = {
         cluster.name: {"context": cluster.context, "kubeconfig": cluster.kubeconfig} for cluster in preset.clusters
@@ -66,9 +66,11 @@ def use_operator_settings(preset: Network, deployed: Network) -> Network:
     vault = deployed.vault
     if vault is not None and preset.vault is not None:
         vault = vault.model_copy(update={"token": preset.vault.token})
-    return deployed.model_copy(
-        update={"clusters": clusters, "organizations": organizations, "probe": preset.probe, "vault": vault}
-    )
+    consortium = deployed.consortium
+    if consortium is not None and preset.consortium is not None:
+        consortium = consortium.model_copy(update={"exchange": preset.consortium.exchange})
+    own_settings = {"probe": preset.probe, "vault": vault, "consortium": consortium}
+    return deployed.model_copy(update={"clusters": clusters, "organizations": organizations, **own_settings})
 
 
 def has_edits(preset: Network, deployed: Network) -> bool:

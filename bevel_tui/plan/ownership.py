@@ -6,7 +6,7 @@ called bundles, because two kinds of steps cross the boundary between them:
 - A handoff from another operator gets its content from the bundle that the other operator exports. It does not wait for
   any of that operator's other steps.
 - Another operator's step is *awaited* if one of our steps depends on it directly, such as the channel that a peer joins
-  or a gateway's address. The other operator's bundle reports when it is done.
+  or a gateway's address. If the ledger cannot tell when it is done, the other operator's bundle reports that.
 
 From the sender's point of view, the first kind is a handoff to export, and the second kind is an *owed* step. This
 module performs no I/O.
@@ -20,6 +20,7 @@ from typing import Literal
 
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.step_ids import describe_material
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.commands import next_command
 from bevel_tui.records.remedy import Remedy, advise
 from bevel_tui.records.steps import ClusterFact, HandoffStep, ReleaseStep, Step, find_placeholders
@@ -127,20 +128,19 @@ def awaited_steps(steps: Iterable[Step]) -> dict[str, tuple[Step, ...]]:
     return {name: tuple(dependants) for name, dependants in dependants_by_step.items()}
 
 
-def owed_steps(steps: Iterable[Step]) -> dict[str, tuple[Step, ...]]:
-    """Return our steps that other operators' steps directly depend on.
-
-    The result maps the ID of each such step to the steps that depend on it.
-    """
-    steps = tuple(steps)
-    ours = {step.id for step in steps if step.managed and not isinstance(step, HandoffStep)}
-    dependants_by_step: dict[str, list[Step]] = {}
+def list_owed_steps(network: Network, steps: Sequence[Step]) -> dict[str, frozenset[str]]:
+    """Map the ID of each of our steps that a bundle must report to the organizations that wait for it."""
+    ours = {step.id: step for step in steps if step.managed and not isinstance(step, HandoffStep)}
+    waiting: dict[str, frozenset[str]] = {}
     for step in steps:
-        if not step.managed:
-            for need in _list_direct_needs(step):
-                if need in ours:
-                    dependants_by_step.setdefault(need, []).append(step)
-    return {name: tuple(dependants) for name, dependants in dependants_by_step.items()}
+        for need in () if step.managed else ours.keys() & _list_direct_needs(step):
+            waiting[need] = waiting.get(need, frozenset()).union(senders(network, step))
+    return {step.id: waiting[step.id] for step in steps if step.id in waiting and needs_report(network, steps, step)}
+
+
+def needs_report(network: Network, steps: Sequence[Step], step: Step) -> bool:
+    """Return whether only a bundle can tell another operator that a step is done."""
+    return platform(network.platform.type).checks().find_question(network, steps, step) is None
 
 
 def run_needs(steps: Iterable[Step]) -> dict[str, tuple[str, ...]]:
@@ -195,6 +195,8 @@ def facts_of(steps: Iterable[Step], clusters: Iterable[str]) -> dict[ClusterFact
 def describe_bundles(network: Network, steps: Iterable[Step]) -> tuple[Remedy, ...]:
     """Return plan notes that describe the bundles this operator is waiting for or must export."""
     steps = tuple(steps)
+    if network.has_exchange or all(organization.managed for organization in network.organizations):
+        return ()
     notes = []
     for name, content in _join_by_operator(_list_expected_content(network, steps)).items():
         notes.append(
@@ -212,15 +214,15 @@ def describe_bundles(network: Network, steps: Iterable[Step]) -> tuple[Remedy, .
 def _list_expected_content(network: Network, steps: Sequence[Step]) -> Iterator[tuple[Iterable[str], str]]:
     by_id = {step.id: step for step in steps}
     yield from ((senders(network, step), _read_content_name(step)) for step in steps if _is_import(step))
-    yield from ((senders(network, by_id[name]), f"{name} to finish") for name in awaited_steps(steps))
+    reported = (by_id[name] for name in awaited_steps(steps) if needs_report(network, steps, by_id[name]))
+    yield from ((senders(network, step), f"{step.id} to finish") for step in reported)
 
 
 def _list_owed_content(network: Network, steps: Sequence[Step]) -> Iterator[tuple[Iterable[str], str]]:
     for step in steps:
         if isinstance(step, HandoffStep) and step.crossing == "export":
             yield step.receivers, _read_content_name(step)
-    for name, dependants in owed_steps(steps).items():
-        yield from ((senders(network, dependant), f"{name} to finish") for dependant in dependants)
+    yield from ((sorted(names), f"{step_id} to finish") for step_id, names in list_owed_steps(network, steps).items())
 
 
 def _join_by_operator(contents: Iterable[tuple[Iterable[str], str]]) -> dict[str, str]:

@@ -201,8 +201,8 @@ def _has_address_name(step: DnsStep) -> bool:
 def _describe_crossing(step: HandoffStep) -> str:
     """Return a note with the command that transfers a handoff between operators, or "" if none is needed."""
     if step.crossing == "import":
-        return " (from a bundle: handoff import)"
-    return f" (handoff export --for {', '.join(step.receivers)})" if step.crossing == "export" else ""
+        return " (from a bundle)"
+    return f" (in the bundle for {', '.join(step.receivers)})" if step.crossing == "export" else ""
 
 
 def _describe_handoff(step: HandoffStep) -> str:

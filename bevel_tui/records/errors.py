@@ -55,6 +55,10 @@ class Code(StrEnum):
     LEASE_HELD = "lease-held"
     HANDOFF_REFUSED = "handoff-refused"
     HANDOFF_EMPTY = "handoff-empty"
+    EXCHANGE_UNAVAILABLE = "exchange-unavailable"
+    SIGNING_KEY = "signing-key"
+    TERMS_DIFFER = "terms-differ"
+    TERMS_OUTDATED = "terms-outdated"
     READONLY = "read-only"
     SNAPSHOT = "snapshot-unreadable"
     NEWER_FORMAT = "newer-format"
@@ -100,6 +104,10 @@ EXIT: dict[Code, ExitCode] = {
     Code.LEASE_HELD: ExitCode.CLUSTER,
     Code.HANDOFF_REFUSED: ExitCode.USAGE,
     Code.HANDOFF_EMPTY: ExitCode.FAILED,
+    Code.EXCHANGE_UNAVAILABLE: ExitCode.FAILED,
+    Code.SIGNING_KEY: ExitCode.USAGE,
+    Code.TERMS_DIFFER: ExitCode.USAGE,
+    Code.TERMS_OUTDATED: ExitCode.USAGE,
     Code.READONLY: ExitCode.USAGE,
     Code.SNAPSHOT: ExitCode.USAGE,
     Code.NEWER_FORMAT: ExitCode.USAGE,
@@ -152,6 +160,10 @@ ADVICE: dict[Code, str | Remedy] = {
     Code.LEASE_HELD: "Wait until the other run has finished. If it was killed, its Lease expires after 60 s.",
     Code.HANDOFF_REFUSED: "Nothing was imported. Ask the sender for a new bundle from `handoff export`.",
     Code.HANDOFF_EMPTY: advise("Deploy your part of the network first: ", DEPLOY, ". Then export again."),
+    Code.EXCHANGE_UNAVAILABLE: "Check consortium.exchange in the preset and your access to it, then run the same command again.",
+    Code.SIGNING_KEY: "Put the key that `bevel-tui handoff key` prints into the preset, and agree on it with the other operators.",
+    Code.TERMS_DIFFER: "Agree on one preset with the other operators, and deploy that.",
+    Code.TERMS_OUTDATED: "Get the newest preset from the other operators, and deploy that.",
     Code.READONLY: "Start bevel-tui without --readonly, or run the command shown.",
     Code.SNAPSHOT: "Use a file created by `diagnose --save` or `bundle`.",
     Code.NEWER_FORMAT: "Upgrade bevel-tui on this machine (docs/upgrade.md), then run the same command again.",

@@ -357,6 +357,10 @@ class Notice(Event):
 CLUSTER_ABSENT = "cluster-absent"
 #: `StepFinished.code`: the step timed out while it was waiting for another step, or gave up because that one failed
 STEP_AWAITED = "step-awaited"
+#: `Notice.code`: a file in the exchange does not count; the run has published a bundle; a bundle can be exported
+BUNDLE_REJECTED = "bundle-rejected"
+BUNDLE_PUBLISHED = "bundle-published"
+BUNDLE_READY = "bundle-ready"
 #: `StepFinished.code` of a skipped step: it needs other operators, and the run does not wait for them
 OPERATOR_AWAITED = "operator-awaited"
 #: `Notice.code`: the run has ended with a node that a change has broken

@@ -28,7 +28,7 @@ KEPT_OPTIONS: dict[str, tuple[str, ...]] = {
     "export": ("--preset", *SELECTION, "--source-ranges", *_CHARTS),
     **dict.fromkeys(("status", "check", "diagnose", "dashboard", "dns", "certificates", "bundle"), _NETWORK),
     **dict.fromkeys(("history", "renew", "backup", "destroy", "connect", "ledger"), _NETWORK),
-    **dict.fromkeys(("contract invoke", "contract query", "handoff export", "handoff import"), _NETWORK),
+    **dict.fromkeys(("contract invoke", "contract query", "handoff key", "handoff export", "handoff import"), _NETWORK),
     **dict.fromkeys(("restore", "cleanup", "adopt", "import"), _ACCESS),
 }
 #: The further options of the commands that can be repeated safely. A consent was given for one change, so only the

@@ -63,6 +63,8 @@ PEER_STATE_EVIDENCE = "bevel-tui.dev/peer-state-evidence"
 LOST_DATA = "bevel-tui.dev/lost-data"
 #: bevel-tui's own namespace in every cluster, which holds the inventory and the Lease
 HOME = network_record.HOME
+#: the Secret in an organization's namespace with the key that signs its bundles
+SIGNING_KEY_SECRET = "bevel-tui-signing-key"  # noqa: S105 - a name
 
 
 def network_labels(network: str) -> dict[str, str]:

@@ -26,6 +26,7 @@ from pydantic import (
     model_validator,
 )
 
+from bevel_tui.records.consortium import Consortium, PublicKey
 from bevel_tui.records.fields import DnsMode, DnsName, IPv4, Model, Name, SecretRef, Subject, Text
 from bevel_tui.records.pods import Pods, PodSettings, Role, RoleSettings, Toleration, combine_settings
 from bevel_tui.text import address_names
@@ -62,6 +63,10 @@ class PlatformSettings(Model):
     kept_if_omitted: ClassVar[tuple[str, ...]] = ()
     #: the keys of the fields that a deployment sets because of other edits, so that they are no edits themselves
     derived_fields: ClassVar[tuple[str, ...]] = ()
+    #: the paths of the platform's fields in which the operators of a consortium may differ. Bundles never contain them
+    own_fields: ClassVar[tuple[str, ...]] = ()
+    #: the paths of the lists whose entries are invalid without `own_fields`, and which the ledger's history describes
+    unshared_lists: ClassVar[tuple[str, ...]] = ()
 
     def with_implicit_entries(self) -> PlatformSettings:
         """Return the settings with the list entries that the ledger creates if the preset has none."""
@@ -155,7 +160,9 @@ class Cluster(Model):
     name: Name = Field(
         description="Name of the cluster in this preset. Organizations refer to the cluster by this name."
     )
-    context: Text = Field(description="Name of the kubeconfig context.")
+    context: Text = Field(
+        "", description="Name of the kubeconfig context. You can omit it for another operator's cluster."
+    )
     kubeconfig: Text | None = Field(
         None,
         description="Path to the kubeconfig file for this cluster. By default, the files listed in $KUBECONFIG are merged.",
@@ -502,6 +509,9 @@ class Organization(Model):
         True,
         description="Set to `false` if the organization's owner deploys the organization with their own credentials.",
     )
+    signing_key: PublicKey | None = Field(
+        None, description="Public key that signs the organization's bundles. `bevel-tui handoff key` creates it."
+    )
     state: Literal["new", "existing"] = Field(
         "new",
         description="Set to `existing` if the organization was deployed with Bevel's playbooks, Flux or Helm. Its releases keep their values; "
@@ -581,6 +591,7 @@ class Network(Model):
     organizations: tuple[Organization, ...] = Field(
         description="The organizations of the network. The first one is the founder."
     )
+    consortium: Consortium | None = Field(None, description="Settings for organizations with their own operators.")
     dns: Dns = Field(Dns(), description="How the DNS records for the clusters' domains are created.")
     exposure: Exposure = Field(
         Exposure(), description="Restrictions on who can reach the network through its gateways."
@@ -632,6 +643,11 @@ class Network(Model):
         if self.probe.image != Probe.model_fields["image"].default:
             return self.probe.image
         return self.platform.choose_probe_image(self) or self.probe.image
+
+    @property
+    def has_exchange(self) -> bool:
+        """Whether deployments deliver their bundles themselves."""
+        return self.consortium is not None and self.consortium.exchange is not None
 
     @property
     def has_current_defaults(self) -> bool:

@@ -511,9 +511,6 @@ class HandoffStep(Step):
     crossing: Literal["export", "import"] | None = None
     #: the organizations that receive the material
     receivers: tuple[str, ...] = ()
-    #: whether the sender's bundle for another organization can also supply the material, because older versions export
-    #: it for only one of its receivers
-    accepts_any_bundle: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -56,12 +56,16 @@ def list_next_steps(network: Network, renewed: Sequence[Renewal]) -> list[str]:
     """Return the follow-up tasks after renewing these identities, with one sentence per task."""
     has_new_authority = any(renewal.role == "ca" for renewal in renewed)
     sentences = []
+    command = bevel_tui_command(network.name).spell()
+    is_shared = bool(_list_shared_secrets(network) & {renewal.name for renewal in renewed if renewal.role == "tls"})
     if has_new_authority:
-        command = bevel_tui_command(network.name).spell()
         sentences.append(f"Next, update the releases that contain the old CA certificate: {command}")
-    if has_new_authority and not all(organization.managed for organization in network.organizations):
+    if network.has_exchange:
+        if is_shared and not has_new_authority:
+            sentences.append(f"Next, publish the new certificates to the other operators: {command}")
+    elif has_new_authority and not all(organization.managed for organization in network.organizations):
         sentences.append("Next, send the new CA certificate to the other operators: bevel-tui handoff export --help")
-    elif _list_shared_secrets(network) & {renewal.name for renewal in renewed if renewal.role == "tls"}:
+    elif is_shared:
         sentences.append("Next, send the new certificates to the other operators: bevel-tui handoff export --help")
     owners = {renewal.organization for renewal in renewed if renewal.role == "ca"}
     effects = platform(network.platform.type).list_partner_effects(network, "renew")

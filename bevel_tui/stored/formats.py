@@ -52,6 +52,7 @@ REVISIONS = StoredFormat(1)
 CHAIN_POSITIONS = StoredFormat(2)
 JOURNAL = StoredFormat(EVENT_VERSION)
 SNAPSHOT = StoredFormat(1)
-HANDOFF_BUNDLE = StoredFormat(1, "bevel-tui/v")
+#: format 1 is the same without signatures, and with a single receiving operator
+HANDOFF_BUNDLE = StoredFormat(2, "bevel-tui/v")
 #: format 1 is the same without volumes and Vault's secrets
 BACKUP = StoredFormat(2, "bevel-tui/backup/v")

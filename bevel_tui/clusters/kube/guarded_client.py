@@ -9,14 +9,15 @@ from bevel_tui.clusters.kube.caching_client import CachingClient
 from bevel_tui.clusters.kube.client import Propagation
 from bevel_tui.kubernetes_objects.irreplaceable import is_irreplaceable, may_identify_ledger
 from bevel_tui.kubernetes_objects.permit import require_permit
+from bevel_tui.records.labels import SIGNING_KEY_SECRET
 from bevel_tui.records.network_record import FOUNDING_SUFFIX
 from bevel_tui.records.objects import KubeObject, MutableObject, Object
 from bevel_tui.records.steps import ObjectRef
 
-#: Secrets that can be created without changing a ledger identity: registry logins (by type), and the account that sends
-#: transactions (by name)
+#: Secrets that can be created without changing a ledger identity: registry logins (by type), and by name the account
+#: that sends transactions and the key that signs bundles
 _REGISTRY_LOGIN = "kubernetes.io/dockerconfigjson"
-_ACCOUNT = "bevel-account"
+_HARMLESS_NAMES = ("bevel-account", SIGNING_KEY_SECRET)
 
 
 class GuardedClient(CachingClient):
@@ -25,7 +26,7 @@ class GuardedClient(CachingClient):
     async def create(self, obj: Object) -> MutableObject:
         """Create an object. Objects that may hold a key or a genesis require a permit."""
         ref = KubeObject(obj).ref
-        if may_identify_ledger(ref) and obj.get("type") != _REGISTRY_LOGIN and ref.name != _ACCOUNT:
+        if may_identify_ledger(ref) and obj.get("type") != _REGISTRY_LOGIN and ref.name not in _HARMLESS_NAMES:
             require_permit("create", f"{ref.kind} {ref.name}", self.context, ref.namespace)
         return await super().create(obj)
 

@@ -14,15 +14,18 @@ import base64
 import binascii
 import hashlib
 import json
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Annotated, Any, Literal
 
 import yaml
-from pydantic import BaseModel, ConfigDict, Field, ValidationError
+from pydantic import AwareDatetime, BaseModel, ConfigDict, Field, ValidationError
 
+from bevel_tui.network.consortium.agreement import TermsRevision
+from bevel_tui.network.consortium.signatures import Signature
 from bevel_tui.plan.private_material_filter import Material, extract, looks_private
+from bevel_tui.records.consortium import ConsortiumId
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.steps import HandoffStep, ObjectRef, ReleaseStep, Step
@@ -40,10 +43,12 @@ Digest = Annotated[str, Field(pattern=r"^sha256:[0-9a-f]{64}$")]
 Words = Annotated[str, Field(min_length=1, max_length=500)]
 
 _HEADER = """\
-# Public material of a ledger network, created by `bevel-tui handoff export`: certificates, public keys, genesis.
-# It contains no private key. Import it with:  bevel-tui handoff import --preset FILE THIS-FILE
-# Compare the digest with the sender over another channel: it proves that nothing was changed, not who sent it.
+# Public material of a ledger network, created by bevel-tui: certificates, public keys, genesis. It has no private key.
+# Unless it is in an exchange, import it with:  bevel-tui handoff import --preset FILE THIS-FILE
+# If it has no signatures, compare its digest with the sender over another channel.
 """
+#: the fields that format 1 lacks. They are left out while empty, which keeps the digests of such bundles valid
+_LATER_FIELDS = ("consortium", "revision", "signatures", "receivers")
 
 
 class _Model(BaseModel):
@@ -72,7 +77,8 @@ class ItemSource(_Model):
 class Item(_Model):
     """The content of one handoff.
 
-    `data` holds the text values and `base64` the binary ones, both by data key. `sha256` is a digest of both.
+    `data` holds the text values and `base64` the binary ones, both by data key. `sha256` is a digest of both. In a
+    bundle for several organizations, `receivers` has the handoffs that deliver this content to each of them.
     """
 
     handoff: Words
@@ -80,6 +86,11 @@ class Item(_Model):
     data: dict[str, str] = {}
     base64: dict[str, str] = {}
     sha256: Digest
+    receivers: dict[Words, tuple[Words, ...]] = {}
+
+    def plain(self) -> dict[str, Any]:
+        """Return the item as JSON data."""
+        return _omit_later_fields(self.model_dump(mode="json"))
 
     @classmethod
     def of(cls, handoff: str, source: ObjectRef, values: Mapping[str, bytes]) -> Item:
@@ -128,18 +139,17 @@ class Item(_Model):
 
 
 class Bundle(_Model):
-    """The material that one operator sends to another in a single exchange. `from` and `for` list organizations."""
+    """The material that one operator sends to others. `from` and `for` list organizations."""
 
-    apiVersion: Literal["bevel-tui/v1"] = "bevel-tui/v1"  # noqa: N815
+    apiVersion: Literal["bevel-tui/v1", "bevel-tui/v2"] = "bevel-tui/v1"  # noqa: N815
     kind: Literal["Handoff"] = "Handoff"
     network: Words
     platform: Words
-    #: the plan's ID with all organizations treated as managed, which is the same for both operators if their presets
-    #: match
+    #: the digest of the sender's common terms
     plan: Words
     senders: tuple[Words, ...] = Field(alias="from", min_length=1)
     receivers: tuple[Words, ...] = Field(alias="for", min_length=1)
-    created: datetime
+    created: AwareDatetime
     items: tuple[Item, ...] = Field((), max_length=MAX_ITEMS)
     #: steps that the sender has completed and that the receiver is waiting for
     done: tuple[Words, ...] = Field((), max_length=MAX_ITEMS)
@@ -150,19 +160,65 @@ class Bundle(_Model):
     memory: dict[Words, str] = Field({}, max_length=20)
     #: material that the receiver needs but the sender does not have yet; a later bundle will contain it
     pending: tuple[Words, ...] = Field((), max_length=MAX_ITEMS)
+    #: the preset's `consortium.id`, and the terms that the senders have deployed; only in a signed bundle
+    consortium: ConsortiumId | None = None
+    revision: TermsRevision | None = None
     digest: Digest = "sha256:" + "0" * 64
+    #: each sender's signature of the digest
+    signatures: dict[Words, Signature] = Field({}, max_length=100)
 
     def sealed(self) -> Bundle:
         """Return a copy of the bundle with its digest filled in."""
         return self.model_copy(update={"digest": self.actual_digest()})
 
     def actual_digest(self) -> str:
-        """Compute the digest of everything in the bundle except the `digest` field."""
-        return _hash_json({key: value for key, value in self.plain().items() if key != "digest"})
+        """Compute the digest of everything in the bundle except for `digest` and `signatures`."""
+        return _hash_json({key: value for key, value in self.plain().items() if key not in ("digest", "signatures")})
 
     def plain(self) -> dict[str, Any]:
         """Return the bundle as JSON data, using the same keys as the file."""
-        return self.model_dump(mode="json", by_alias=True)
+        tree = self.model_dump(mode="json", by_alias=True, exclude={"items"})
+        ordered_keys = (field.alias or name for name, field in Bundle.model_fields.items())
+        tree["items"] = [item.plain() for item in self.items]
+        return _omit_later_fields({key: tree[key] for key in ordered_keys})
+
+    def has_same_content(self, other: Bundle | None) -> bool:
+        """Return whether another bundle says the same, and is signed with the same keys."""
+        if other is None or self.model_copy(update={"created": other.created}).actual_digest() != other.digest:
+            return False
+        return all(
+            name in other.signatures and one.keys == other.signatures[name].keys
+            for name, one in self.signatures.items()
+        )
+
+    def select_for(self, names: Collection[str]) -> Bundle:
+        """Return the bundle with one item for each handoff to these organizations. Its digest remains the original's."""
+        items: dict[str, Item] = {}
+        for item in self.items:
+            receivers = item.receivers or dict.fromkeys(self.receivers, (item.handoff,))
+            for handoff in (handoff for name in receivers.keys() & names for handoff in receivers[name]):
+                items[handoff] = item.model_copy(update={"handoff": handoff, "receivers": {}})
+        return self.model_copy(update={"items": tuple(items[handoff] for handoff in sorted(items))})
+
+    def fill_pending(self, earlier: Bundle) -> Bundle:
+        """Return the bundle with what an earlier one had for its pending entries. Both are results of `select_for`."""
+        pending = set(self.pending).difference(self.done, (item.handoff for item in self.items))
+        items = (*self.items, *(item for item in earlier.items if item.handoff in pending))
+        done = (*self.done, *(step_id for step_id in earlier.done if step_id in pending))
+        return self.model_copy(update={"items": items, "done": done, "addresses": earlier.addresses | self.addresses})
+
+
+def _omit_later_fields(tree: dict[str, Any]) -> dict[str, Any]:
+    return {key: value for key, value in tree.items() if value or key not in _LATER_FIELDS}
+
+
+def pack_items(deliveries: Iterable[tuple[Item, Sequence[str]]]) -> list[Item]:
+    """Return each content once, however many organizations get it. A delivery is an item with its receivers."""
+    packed: dict[tuple[ItemSource, str], tuple[Item, dict[str, tuple[str, ...]]]] = {}
+    for item, names in deliveries:
+        _, receivers = packed.setdefault((item.source, item.sha256), (item, {}))
+        receivers |= {name: (*receivers.get(name, ()), item.handoff) for name in names}
+    return [item.model_copy(update={"receivers": receivers}) for item, receivers in packed.values()]
 
 
 def creation_time() -> datetime:
@@ -263,6 +319,8 @@ def parse_bundle(content: bytes, source: str = "the handoff bundle") -> Bundle:
 def check_bundle(bundle: Bundle, source: str = "the handoff bundle") -> Bundle:
     """Return the bundle if its digests match and it contains no private data, or raise BevelError(HANDOFF_REFUSED)."""
     private = []
+    if len({item.handoff for item in bundle.items}) < len(bundle.items):
+        raise bundle_error(f"{source} contains a handoff twice")
     for item in bundle.items:
         if item.digest != item.sha256:
             raise bundle_error(f"{source} has been modified: the digest of {item.handoff} does not match its content")

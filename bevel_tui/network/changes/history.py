@@ -14,11 +14,13 @@ from dataclasses import dataclass, field, replace
 from typing import Literal, NamedTuple, cast
 
 from bevel_tui.network.changes.permanent_facts import TakenPorts, predict_facts
+from bevel_tui.network.consortium.shared_record import FOUNDING_PRESET
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.save import dump_record
 from bevel_tui.platforms.common.history_hooks import HistoryHooks
+from bevel_tui.platforms.common.image_build import SOURCES_KEY
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.names_and_ports import parse_ports
 from bevel_tui.platforms.registry import platform
@@ -195,7 +197,11 @@ RELEASES_KEY = "releases.json"
 PRESET_DIGEST_KEY = "preset-digest"
 #: ConfigMap key for `RecordedState.images`, which is omitted while empty
 IMAGES_KEY = "images.json"
-_FOUNDING_KEY = "founding-preset.yaml"
+#: the keys that only apply to this operator's clusters or files, and so are never shared
+OWN_KEYS = frozenset(
+    {STAGE_KEY, COMPLETED_KEY, PRESUMED_KEY, GENERATION_KEY, PENDING_KEY, RELEASES_KEY, PRESET_DIGEST_KEY}
+    | {IMAGES_KEY, SOURCES_KEY}
+)
 
 
 def digest_preset(text: str) -> str:
@@ -216,7 +222,7 @@ def to_data(recorded_state: RecordedState) -> dict[str, str]:
     ports = {"/".join(node): port for node, port in sorted(recorded_state.ports.items())}
     return {
         FORMAT_KEY: FOUNDING_RECORD.mark,
-        _FOUNDING_KEY: dump_record(recorded_state.founding),
+        FOUNDING_PRESET: dump_record(recorded_state.founding),
         "organizations.json": _to_json(organizations),
         "ports.json": _to_json(ports),
         **({CREATED_KEY: _to_json(sorted(recorded_state.created))} if recorded_state.has_created else {}),
@@ -246,7 +252,7 @@ def of_data(data: Mapping[str, str], applied: Network | None = None) -> Recorded
     Raises ValueError, KeyError or BevelError if the data is invalid.
     """
     data = migrate_founding(data)
-    founding = parse_stored(data[_FOUNDING_KEY], source=_FOUNDING_KEY)
+    founding = parse_stored(data[FOUNDING_PRESET], source=FOUNDING_PRESET)
     organizations = json.loads(data.get("organizations.json") or "{}")
     history = platform(founding.platform.type).history()
     completed = parse_stored(data[COMPLETED_KEY], source=COMPLETED_KEY) if COMPLETED_KEY in data else None

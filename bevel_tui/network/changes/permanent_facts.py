@@ -40,6 +40,7 @@ def predict_facts(recorded_state: Facts, network: Network, taken: TakenPorts | N
         attempted=None,
         leaving=(),
         listed=LedgerLists(),
+        shared={},
     )
 
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bevel_tui.network.model import Network
-from bevel_tui.platforms.common import shared_names
 from bevel_tui.platforms.registry import PLATFORMS, platform
 from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
@@ -14,13 +13,16 @@ def check_unique_clusters(network: Network) -> Iterator[PresetProblem]:
     """Refuse clusters that share a name or a context, which would give one cluster two inventories and two gateways."""
     earlier_names: set[str] = set()
     by_key: dict[tuple[str, str], str] = {}
+    foreign_names = _list_foreign_clusters(network)
     for i, cluster in enumerate(network.clusters):
         if cluster.name in earlier_names:
             yield error(
                 "cluster-duplicate", ("clusters", i, "name"), f"two clusters are named {cluster.name}; rename one"
             )
         earlier_names.add(cluster.name)
-        key = shared_names.cluster_key(cluster)
+        if not cluster.context or cluster.name in foreign_names:
+            continue
+        key = (cluster.kubeconfig or "", cluster.context)
         if key in by_key:
             yield error(
                 "cluster-same",
@@ -29,6 +31,15 @@ def check_unique_clusters(network: Network) -> Iterator[PresetProblem]:
                 f"cluster; list it once, and use it for both organizations",
             )
         by_key.setdefault(key, cluster.name)
+
+
+def _list_foreign_clusters(network: Network) -> set[str]:
+    """Return the clusters of a consortium whose contexts may be from other operators' kubeconfigs."""
+    if network.consortium is None:
+        return set()
+    is_selected = not all(organization.managed for organization in network.organizations)
+    own_names = {one.cluster for one in network.organizations if one.managed and is_selected}
+    return {cluster.name for cluster in network.clusters} - own_names
 
 
 def check_used_clusters(network: Network) -> Iterator[PresetProblem]:

@@ -60,7 +60,7 @@ def check_storage_classes(network: Network) -> Iterator[PresetProblem]:
     ``storage-<release>`` is cluster-scoped and owned by its release, and Helm rejects a second owner. Fabric peers are
     exempt, because a second peer0 in a cluster is installed with storage.enabled=false.
     """
-    keys = {c.name: shared_names.cluster_key(c) for c in network.clusters}
+    keys = {c.name: shared_names.cluster_key(network, c) for c in network.clusters}
     owners: dict[tuple[object, str], str] = {}
     for i, organization in _list_class_creators(network):
         for release in names_and_ports.releases(network, organization):

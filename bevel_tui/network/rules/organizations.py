@@ -61,7 +61,7 @@ def check_namespaces(network: Network) -> Iterator[PresetProblem]:
     Namespaces cannot be shared because the charts use fixed names (Service `ca`, release `genesis`, ConfigMap
     `besu-peers`).
     """
-    keys = {c.name: shared_names.cluster_key(c) for c in network.clusters}
+    keys = {c.name: shared_names.cluster_key(network, c) for c in network.clusters}
     owners: dict[tuple[object, str], str] = {}
     for i, organization in enumerate(network.organizations):
         namespace = organizations.namespace_of(network, organization)

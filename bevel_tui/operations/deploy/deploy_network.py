@@ -11,6 +11,7 @@ from dataclasses import replace
 from functools import partial
 
 from bevel_tui.clusters.connected_cluster import add_consents
+from bevel_tui.clusters.exchange.inbox import Inbox
 from bevel_tui.clusters.observe import observe
 from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.clusters.shared_connections import end_observation, share_connections
@@ -73,13 +74,14 @@ async def _observe_and_decide(run: Run) -> Proposal:
     connected = await connect_present(run.preset, run.command, run.options.kubeconfig, run.backends.connect)
     run.preset, run.command, clusters = connected
     run.clusters = add_consents(clusters, run.command.allowed)
-    readers = list_deployment_readers(run.clusters, run.options, run.backends, partial(_start_steps, run))
+    inbox = run.open_inbox()
+    readers = list_deployment_readers(run.clusters, run.options, run.backends, inbox, partial(_start_steps, run, inbox))
     running = await observe(run.preset, run.clusters, run.command, readers)
     proposal = decide(run.preset, running, run.command)
     if proposal.terminating or list_unsettled(proposal.decisions):
         end_observation()
     if proposal.terminating:
-        await _start_steps(run, proposal)
+        await _start_steps(run, inbox, proposal)
         await wait_for_namespaces(run, proposal.terminating)
         await run.close()
         run.command = replace(run.command, has_waited=True)
@@ -94,7 +96,7 @@ async def _observe_and_decide(run: Run) -> Proposal:
     return proposal
 
 
-async def _start_steps(run: Run, proposal: Proposal) -> StepTools:
+async def _start_steps(run: Run, inbox: Inbox, proposal: Proposal) -> StepTools:
     """Set up the run's `StepTools` and announce its steps. Raises BevelError.
 
     This is called as soon as the plan is ready, so that the user sees the steps while the charts load, which can be
@@ -103,7 +105,7 @@ async def _start_steps(run: Run, proposal: Proposal) -> StepTools:
     run.adopt(proposal)
     if is_beside_unfinished_change(proposal):  # the checks would wait for the rest of that change
         run.options = replace(run.options, check=False)
-    await run.open_tools()
+    await run.open_tools(inbox)
     announce_steps(run, proposal)
     return run.tools
 

@@ -9,6 +9,7 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.exchange.inbox import Inbox
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.operations.deploy.admission.review import find_obstacles
@@ -21,6 +22,7 @@ from bevel_tui.plan.decide.decision import list_unsettled
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.admission import AdmissionTrial
 from bevel_tui.plan.decide.steps.step_actions import PlannedCharts
+from bevel_tui.plan.observed.questions import ImportedBundles
 from bevel_tui.records.problem import Problem
 
 
@@ -28,6 +30,7 @@ def list_deployment_readers(
     clusters: dict[str, ConnectedCluster],
     options: RunOptions,
     backends: BackendFactories,
+    inbox: Inbox,
     open_tools: Callable[[Proposal], Awaitable[StepTools]],
 ) -> Readers:
     """Return the readers for one observation. `open_tools` is called at most once, when the proposal has a plan."""
@@ -39,6 +42,7 @@ def list_deployment_readers(
         return await readers[PlannedCharts](question)
 
     readers[PlannedCharts] = open_and_locate
+    readers[ImportedBundles] = lambda _question: inbox.summarize()
     return readers
 
 

@@ -23,6 +23,7 @@ from bevel_tui.operations.deploy.announce import announce_network_changes
 from bevel_tui.operations.deploy.confirm import confirm_proposal, confirm_steps
 from bevel_tui.operations.deploy.dns.first_node import keep_gateway_nodes
 from bevel_tui.operations.deploy.execute_plan import create_run_context, execute_plan
+from bevel_tui.operations.deploy.handoff.outbox import Outbox
 from bevel_tui.operations.deploy.install.finish_catch_up import finish_catch_ups
 from bevel_tui.operations.deploy.install.new_claims import give_new_claims
 from bevel_tui.operations.deploy.install.returning_volumes import mark_caught_up, prepare_returning_volumes
@@ -50,6 +51,7 @@ from bevel_tui.operations.deploy.run.network_records import (
 )
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.plan.decide.consortium import describe_disagreement, find_preset_wait
 from bevel_tui.plan.decide.decision import NOTHING, may_change
 from bevel_tui.plan.decide.effects.step_effects import list_changed_releases
 from bevel_tui.plan.decide.gate.destructive_changes import starts_new_ledger
@@ -74,6 +76,27 @@ async def execute(run: Run, proposal: Proposal) -> None:
     run.proposal = proposal = forget_pins(proposal, run.built_images)
     ctx = create_run_context(run, proposal)
     announce_network_changes(run, proposal)
+    outbox = Outbox(run, ctx)
+    try:
+        async with run_tasks(outbox.follow()):
+            await _execute_steps(run, ctx, outbox)
+    except BevelError:
+        with contextlib.suppress(ApiError, BevelError):  # the first error is the one to report
+            await outbox.close()
+        raise
+    agreement = proposal.agreement
+    if agreement is not None and not run.options.repair and (wait := find_preset_wait(agreement)):
+        run.progress.waits[wait.source] = wait
+    if not run.cancel.aborting.is_set() or run.cancel.expired:
+        await outbox.close()
+    if agreement is not None and agreement.differing and not run.options.repair:
+        error = describe_disagreement(agreement)
+        message = f"{error.message} Your own nodes are up to date, but nothing was signed."
+        raise BevelError(Code.STEP_FAILED, message, details=error.details, remedy=error.advice)
+
+
+async def _execute_steps(run: Run, ctx: RunContext, outbox: Outbox) -> None:
+    proposal = run.proposal
     changing_clusters = _find_changing_clusters(ctx) | set(proposal.nodes.revoking.values())
     is_changing = bool(changing_clusters or proposal.removals.steps)
     build_initial_record = partial(founding_record.build_initial_record, proposal, is_changing=is_changing)
@@ -92,8 +115,9 @@ async def execute(run: Run, proposal: Proposal) -> None:
     unchanged_clusters = [access for name, access in ctx.clusters.items() if name not in changing_clusters]
     await gather_all(_delete_dead_lease(access, run.plan.network_name) for access in unchanged_clusters)
     if changing_clusters:
-        await _change_clusters(run, ctx, changing_clusters, record, outdated_records)
+        await _change_clusters(run, ctx, outbox, changing_clusters, record, outdated_records)
     else:
+        await outbox.open()
         await retire_predecessors(run)  # a lost cluster may have come back
         _remember_ledger(run)
         if ctx.checks.pending_clusters:
@@ -130,7 +154,12 @@ def _fail_for_deleted_claims(proposal: Proposal) -> None:
 
 
 async def _change_clusters(
-    run: Run, ctx: RunContext, names: set[str], record: FoundingRecord, outdated_records: dict[str, list[MutableObject]]
+    run: Run,
+    ctx: RunContext,
+    outbox: Outbox,
+    names: set[str],
+    record: FoundingRecord,
+    outdated_records: dict[str, list[MutableObject]],
 ) -> None:
     """Record the network, execute the plan and check the result, while holding the Leases of the clusters in `names`.
 
@@ -152,6 +181,7 @@ async def _change_clusters(
             await write_outdated(inventories=False)
             _remember_ledger(run)
             is_ledger_recorded = True
+            await outbox.open()
 
     async with hold_leases(run, names) as taken_over:
         await confirm_proposal(run, names)

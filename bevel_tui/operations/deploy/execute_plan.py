@@ -50,7 +50,7 @@ def create_run_context(run: Run, proposal: Proposal) -> RunContext:
         images=ImageDigests(built=run.built_images),
         rollout=Rollout(marks=dict(proposal.nodes.marks)),
         checks=plan_final_checks(proposal, run.select_steps(proposal.plan.steps)),
-        handoffs=Handoffs.of(proposal.network, proposal.plan),
+        handoffs=Handoffs.of(proposal.plan),
     )
 
 
@@ -181,7 +181,7 @@ def _choose_parts(
 ) -> dict[str, Hashable]:
     if isinstance(step, CheckStep):
         return {release.id: BEGUN for release in needed if release.origin == "ledger"}
-    # An export announces that `handoff export` will succeed, and that command only offers what finished steps have made.
+    # A bundle only offers what finished steps have made.
     must_finish = step.needs if isinstance(step, HandoffStep) and step.crossing == "export" else ()
     return {need: wait for need, wait in waits.items() if wait is not None and need not in must_finish}
 

@@ -26,7 +26,7 @@ from bevel_tui.operations.deploy.build_images import read_versions
 from bevel_tui.operations.deploy.deployment_readers import list_deployment_readers
 from bevel_tui.operations.deploy.present_clusters import connect_present
 from bevel_tui.operations.deploy.propose import make_command, propose
-from bevel_tui.operations.deploy.run.step_tools import StepTools, open_tools
+from bevel_tui.operations.deploy.run.step_tools import StepTools, open_inbox, open_tools
 from bevel_tui.plan.change_list.downtime import avoids_downtime
 from bevel_tui.plan.change_list.preset_rows import list_secret_values
 from bevel_tui.plan.change_list.proposal_rows import list_change_rows
@@ -298,12 +298,13 @@ async def compare_deployment(
     async with contextlib.AsyncExitStack() as stack:
         stack.push_async_callback(close_connections, clusters.values())
         opened: list[StepTools] = []
+        inbox = open_inbox(network, clusters, options, stack)
 
         async def open_step_tools(planned: Proposal) -> StepTools:
-            opened.append(await stack.enter_async_context(open_tools(planned, clusters, options, backends)))
+            opened.append(await stack.enter_async_context(open_tools(planned, clusters, options, backends, inbox)))
             return opened[0]
 
-        readers = list_deployment_readers(clusters, options, backends, open_step_tools)
+        readers = list_deployment_readers(clusters, options, backends, inbox, open_step_tools)
         proposal = decide(network, await observe(network, clusters, command, readers), command)
         if proposal.conflict is not None:
             raise proposal.conflict

@@ -19,14 +19,14 @@ from bevel_tui.operations.deploy.install.ownership_labels import mark_own_revisi
 from bevel_tui.operations.deploy.probe import cross_cluster_checks
 from bevel_tui.operations.deploy.readers.decide_again import decide_steps_again
 from bevel_tui.operations.deploy.run.run_context import RunContext
-from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, TaskHold
+from bevel_tui.operations.deploy.run.task_scheduler import Result, TaskHold
 from bevel_tui.plan.decide.absence.absent_steps import find_home
 from bevel_tui.plan.decide.decision import will_change
 from bevel_tui.plan.decide.steps.repair_only import is_beside_unfinished_change
 from bevel_tui.plan.ownership import list_required_clusters
-from bevel_tui.records.commands import CommandAccess, next_command
+from bevel_tui.records.commands import CommandAccess
 from bevel_tui.records.errors import BevelError, Code, StepDataError
-from bevel_tui.records.events import CLUSTER_ABSENT, Notice
+from bevel_tui.records.events import CLUSTER_ABSENT
 from bevel_tui.records.steps import ReleaseStep, Step
 
 #: Errors caused by this machine, such as a full disk, too many open files or an unwritable temporary directory.
@@ -119,7 +119,7 @@ async def _perform_release(ctx: RunContext, step: ReleaseStep, hold: TaskHold, b
     if decision.action == "none" and decision.ready:
         is_changed = step.id in ctx.proposal.nodes.reclaiming or _is_moved_with_node(ctx, step)
         return Result("ok" if is_changed else "unchanged")
-    return await release_step.perform(ctx, step, hold, budget)
+    return wait_for_operators.hold_vote(ctx, step) or await release_step.perform(ctx, step, hold, budget)
 
 
 def _explain_api_error(ctx: RunContext, step: Step, error: ApiError) -> Result:
@@ -139,8 +139,6 @@ def _record_result(ctx: RunContext, step: Step, result: Result) -> Result:
         ctx.record_change(step)
     if result.outcome == "unchanged" and gateway_step.is_gateway_new(ctx, step):
         result = replace(result, outcome="ok")
-    if step.managed and result.outcome in DONE:
-        _report_ready_handoffs(ctx, step)
     return result
 
 
@@ -149,10 +147,3 @@ def _get_context(ctx: RunContext, step: Step) -> str:
     return next(
         (ctx.clusters[name].context for name in list_required_clusters(step) if name in ctx.clusters), step.cluster
     )
-
-
-def _report_ready_handoffs(ctx: RunContext, step: Step) -> None:
-    """Tell the user about handoffs that are now ready for other operators, unless the run has changed nothing."""
-    for name in ctx.handoffs.notices.finished(step.id):
-        if ctx.progress.changed:
-            ctx.emit(Notice(text=f"Ready for {name}: {next_command(f'handoff export --for {name}').spell()}"))

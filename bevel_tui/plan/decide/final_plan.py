@@ -18,6 +18,7 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.plan.build import refuse_new_network, refuse_rejected_values
+from bevel_tui.plan.decide import consortium
 from bevel_tui.plan.decide.absence.absent_steps import defer_removals, plan_present_steps
 from bevel_tui.plan.decide.absence.missed_changes import record_pending_steps
 from bevel_tui.plan.decide.attendance import find_attendance, refuse_forgotten_clusters
@@ -99,8 +100,10 @@ def plan_command(preset: Network, running: ObservedState, command: Command) -> P
         proposal = proposal.add_notices(report_empty_lists(preset))
     if recorded_state is None:
         proposal, recorded_state = _infer_recorded_state(proposal, preset)
+    proposal = consortium.add_agreement(proposal)
     if recorded_state is None:
         return _plan_new_network(proposal)
+    recorded_state = consortium.add_shared_histories(proposal, recorded_state)
     if command.goal.runs_preset:
         refuse_rejected_values(proposal.network, recorded_state.applied)
         proposal = proposal.add_notices(_report_retained_settings(preset, proposal.network, recorded_state))
@@ -315,6 +318,7 @@ def _predict_record(
     network = proposal.network
     taken_ports = proposal.shared.list_used_ports()
     if starts_new_ledger(effects) and GENESIS in proposal.command.allowed:
+        consortium.refuse_new_ledger(network)
         if is_chain_id_omitted(preset) and proposal.command.new_chain_id is not None:
             network = without_chain_id(network)  # with the old ID, anyone could replay the old ledger's transactions
         network = _choose_chain_id(network, proposal.command)

@@ -27,6 +27,8 @@ def add_ledger_lists(
 
     If the ledger does not respond, return a notice that says so.
     """
+    if not proposal.may_sign:  # the differences may be what the others have agreed on since
+        return recorded_state, ()
     partners = platform(recorded_state.founding.platform.type).partners()
     is_compared = partners is not None and partners.is_ledger_compared(recorded_state)
     if recorded_state.is_complete and proposal.network == recorded_state.applied and not is_compared:

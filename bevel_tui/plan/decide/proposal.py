@@ -19,6 +19,7 @@ from typing import Any, Self
 from bevel_tui.kubernetes_objects.permit import Permit
 from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.changes.node_effects import NodeChange
+from bevel_tui.network.consortium.agreement import Agreement
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.plan.changes import PlannedChanges
@@ -84,6 +85,13 @@ class DraftProposal:
     #: the clusters in which this command chose the small size for a new network, because the preset sets no size
     downsized_clusters: frozenset[str]
     notices: tuple[Notice, ...] = ()
+    #: how the preset relates to those of the other operators; only for a deployment in a consortium
+    agreement: Agreement | None = None
+
+    @property
+    def may_sign(self) -> bool:
+        """Whether the command may change the ledger to match the preset."""
+        return self.agreement is None or self.agreement.may_sign
 
     @property
     def own_organizations(self) -> Sequence[Organization]:

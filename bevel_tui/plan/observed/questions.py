@@ -4,13 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from types import MappingProxyType
 from typing import NamedTuple
 
+from bevel_tui.network.consortium.agreement import TermsRevision
 from bevel_tui.network.ledger.ledger_forks import ChannelReadings
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.observed_state import ObservedState, Question
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.chain_head import ChainHead
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.events import Notice
 from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import AddressStep, DnsStep, Step
@@ -19,17 +23,32 @@ from bevel_tui.records.steps import AddressStep, DnsStep, Step
 NodeReadings = Mapping[str, Mapping[str, LedgerMetrics]]
 
 
+class SenderReport(NamedTuple):
+    """What an organization's newest signed bundle says: its terms, its founding record, and the key that signed it."""
+
+    revision: TermsRevision
+    memory: Mapping[str, str]
+    key: str
+
+
 class BundleReports(NamedTuple):
-    """What other operators have reported in their bundles: completed steps, the founding record and the chain ID."""
+    """What operators have reported in their bundles: completed steps, the founding record and the chain ID.
+
+    `founding` is from unsigned bundles, and `senders` from signed ones, including this operator's own.
+    """
 
     done: frozenset[str]
     founding: Mapping[str, str]
     chain_id: int | None = None
+    senders: Mapping[str, SenderReport] = MappingProxyType({})
+    #: a warning for each file in the exchange that does not count
+    rejections: tuple[Notice, ...] = ()
+    exchange_failure: BevelError | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class ImportedBundles(Question[BundleReports]):
-    """Query for the bundles that this operator has imported for a network."""
+    """Query for the bundles that this operator has received for a network. A deployment also reads the exchange."""
 
     network: str
 

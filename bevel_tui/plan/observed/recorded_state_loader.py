@@ -7,16 +7,19 @@ and propagate errors from the observed state.
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import get_args
 
 from bevel_tui.kubernetes_objects.readiness import evaluate_readiness
 from bevel_tui.network.access.resolution import resolve_access, resolve_stated_access
 from bevel_tui.network.changes.history import RecordedState, Stage, of_data
+from bevel_tui.network.consortium.shared_record import RUNNING_PRESET, add_own_settings
+from bevel_tui.network.consortium.terms import read_terms
 from bevel_tui.network.defaults import assume_running, resolve_defaults
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network, Organization
+from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.plan.observed.genesis_chain_id import correct_chain_id
 from bevel_tui.plan.observed.ledger_members import find_node_keys
@@ -60,6 +63,8 @@ def load_recorded_state(
         return None
     if applied is None:
         recorded_state = stored_records.add_joined(recorded_state, network)
+    elif network.consortium is not None and not founder(network).managed and not recorded_state.has_finished:
+        recorded_state = _follow_founder(recorded_state, network, running)
     created = recorded_state.created if recorded_state.has_created else _infer_created(recorded_state, running, applied)
     is_founded = founder(recorded_state.founding).name in created or has_genesis(recorded_state.founding, running)
     if not is_founded:
@@ -99,8 +104,53 @@ def _read_recorded_state(
             raise stored_records.describe_unreadable(network.name, error) from None
     if applied is not None:
         return infer_exposure(replace(RecordedState.infer(applied), has_created=False), running)
-    bundled = running.answer(ImportedBundles(network.name)).founding
-    return read_bundled_state(bundled, network) or _infer_adopted_state(network, running)
+    return _read_received_state(network, running) or _infer_adopted_state(network, running)
+
+
+def _read_received_state(network: Network, running: ObservedState) -> RecordedState | None:
+    """Return the recorded state that a first deployment starts from, unless the preset says everything."""
+    reports = running.answer(ImportedBundles(network.name))
+    first = founder(network)
+    senders = {name: sender for name, sender in reports.senders.items() if sender.memory}
+    if not senders or first.managed:
+        return read_bundled_state(reports.founding, network)
+    newest = max(senders, key=lambda name: (senders[name].revision.number, name == first.name))
+    state = read_bundled_state(senders[newest].memory, network)
+    return None if is_described_by_preset(state, managed_organizations(network)) else state
+
+
+def _follow_founder(recorded_state: RecordedState, network: Network, running: ObservedState) -> RecordedState:
+    """Return the record with the founder's account of the ledger's beginning, if that differs.
+
+    An operator's first run takes its own preset for the founding one. That is wrong if the preset changes before the
+    genesis exists, or if the network was already running.
+    """
+    sender = running.answer(ImportedBundles(network.name)).senders.get(founder(network).name)
+    shared = read_bundled_state(sender.memory, network) if sender else None
+    if shared is None or _read_founding_terms(shared.founding) == _read_founding_terms(recorded_state.founding):
+        return recorded_state
+    own_joined = {name: one for name, one in recorded_state.joined.items() if name in managed_organizations(network)}
+    return replace(
+        recorded_state, founding=shared.founding, ledger=shared.ledger, joined={**shared.joined, **own_joined}
+    )
+
+
+def _read_founding_terms(network: Network) -> dict[str, str]:
+    unshared = tuple(f"{path}." for path in network.platform.unshared_lists)
+    return {path: value for path, value in read_terms(network).items() if not path.startswith(unshared)}
+
+
+def is_described_by_preset(recorded_state: RecordedState | None, names: Collection[str]) -> bool:
+    """Return whether the named organizations can plan from the preset alone, because nothing has changed since it founded them."""
+    if recorded_state is None:
+        return True
+    founding = recorded_state.founding
+    history = platform(founding.platform.type).history()
+    if history is not None and history.grew(recorded_state):
+        return False
+    is_same = _read_founding_terms(founding) == _read_founding_terms(recorded_state.deployed)
+    is_same = is_same and founding.platform.read_version() == recorded_state.deployed.platform.read_version()
+    return is_same and {organization.name for organization in founding.organizations}.issuperset(names)
 
 
 def update_from_live_nodes(recorded_state: RecordedState, running: ObservedState) -> RecordedState:
@@ -355,8 +405,9 @@ def read_bundled_state(memory: Mapping[str, str], network: Network) -> RecordedS
         return None
     FOUNDING_RECORD.refuse_newer(memory.get(FORMAT_KEY), "The recorded state in the handoff bundle")
     try:
-        if "running.yaml" in memory:  # the other operators may have upgraded since the network was founded
-            network = resolve_defaults(network, parse_stored(memory["running.yaml"], source="the handoff bundle"))
+        memory = add_own_settings(memory, network)
+        if RUNNING_PRESET in memory:  # the other operators may have upgraded since the network was founded
+            network = resolve_defaults(network, parse_stored(memory[RUNNING_PRESET], source="the handoff bundle"))
         recorded_state = of_data(memory, network)
     except stored_records.UNREADABLE as error:
         raise BevelError(
@@ -379,6 +430,7 @@ def read_bundled_state(memory: Mapping[str, str], network: Network) -> RecordedS
     return replace(
         recorded_state,
         founding=founding.model_copy(update={"organizations": organizations}),
+        ledger=platform(network.platform.type).history_hooks().limit_to_preset(recorded_state.ledger, network),
         created=created,
         has_created=True,
     )

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
+from bevel_tui.network.changes.changed_fields import ChangedField
 from bevel_tui.network.context_option import use_operator_settings
 from bevel_tui.network.model import Network
 from bevel_tui.plan.observed import stored_records
@@ -67,6 +68,7 @@ def prepare_rollback(
         older = [parse_masked(one.preset) for one in revisions if one.number < revision.number and one.is_applied]
         if ACCESS not in consents:
             keep_restrictions(draft, facts)
+        draft.keep(_is_about_signatures, "the operators have agreed on it since")
         _apply_ledger_rules(draft, facts, older)
         keep_lasting_results(draft, facts)
         keep_dependent_fields(draft)
@@ -99,6 +101,10 @@ def choose_default(name: str, revisions: Sequence[Revision]) -> Revision:
 def _is_predecessor(revision: Revision, current: Revision) -> bool:
     """Return whether `current` has replaced `revision`. They differ then, if only in a secret that neither stores."""
     return revision.number + 1 == current.number
+
+
+def _is_about_signatures(change: ChangedField) -> bool:
+    return change.name.partition(".")[0] == "consortium" or change.name.endswith(".signing_key")
 
 
 def _use_own_settings(own: Network, preset: Network) -> Network:

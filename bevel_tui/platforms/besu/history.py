@@ -444,6 +444,7 @@ def _read_change(entry: JsonView) -> RuleChange:
 
 
 HOOKS = HistoryHooks(
+    is_vote=lambda step: step.release == "admit-validators",
     observe=observe,
     recover=recover,
     describe_own_rules=describe_own_rules,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TYPE_CHECKING, Any, TypeAlias
 
 if TYPE_CHECKING:
     from bevel_tui.platforms.common.permanent_facts import LedgerLists, PermanentFacts
@@ -74,5 +74,7 @@ class HistoryHooks:
     list_used_ids: Callable[[PermanentFacts, LedgerLists | None, Network, Sequence[Step]], Collection[str]] = (
         lambda facts, ledger, network, steps: ()
     )
-    #: the history as if its changes were unfinished, so that a plan has all the waits for them
-    reopen_updates: Callable[[PermanentFacts], object] = lambda facts: facts.ledger
+    #: (another operator's history, the network) -> the history without what this operator would sign against its preset
+    limit_to_preset: Callable[[Any, Network], object] = lambda ledger, network: ledger
+    #: whether a release signs or votes for a change of the ledger
+    is_vote: Callable[[ReleaseStep], bool] = lambda step: False

@@ -79,6 +79,8 @@ class PermanentFacts:
     #: this operator's organizations that take no part in this run, because their cluster does not respond or ``--as``
     #: leaves them out; not stored
     absent: frozenset[str] = field(default=frozenset(), compare=False)
+    #: the `ledger` of each organization that has deployed the same terms as this run, the founder first; not stored
+    shared: Mapping[str, Any] = field(default_factory=dict, compare=False)
     #: the IDs of the steps that each organization has missed while it was absent. A removal's ID has a prefix
     pending: Mapping[str, tuple[str, ...]] = field(default_factory=dict, compare=False)
     #: for each organization in `pending`, the facts of the last deployment that it took part in

@@ -75,10 +75,13 @@ def given_ports(network: Network) -> PortMap:
     }
 
 
-def cluster_key(cluster: Cluster) -> tuple[str, str]:
-    """Return a key that identifies a Kubernetes cluster: its kubeconfig file (empty for the merged default) and
-    context.
+def cluster_key(network: Network, cluster: Cluster) -> tuple[str, str]:
+    """Return a key that identifies a Kubernetes cluster: its kubeconfig file (empty for the merged default) and context.
+
+    Operators choose their contexts independently, so the name stands in for those of a consortium, and for a missing one.
     """
+    if network.consortium is not None or not cluster.context:
+        return (cluster.name, "")
     return (cluster.kubeconfig or "", cluster.context)
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Literal
+from typing import Annotated, ClassVar, Literal
 
 from pydantic import Field
 
@@ -41,6 +41,8 @@ class Corda(PlatformSettings):
     )
     cordapps: CordApps | None = Field(None, description="Applications (CorDapps) to install on all nodes.")
 
+    own_fields: ClassVar[tuple[str, ...]] = ("platform.password", "platform.cordapps")
+
 
 class CordaEnterprise(PlatformSettings):
     """R3 Corda Enterprise. Its images require a licence from R3."""
@@ -63,6 +65,8 @@ class CordaEnterprise(PlatformSettings):
         ),
     )
     cordapps: CordApps | None = Field(None, description="Applications (CorDapps) to install on all nodes.")
+
+    own_fields: ClassVar[tuple[str, ...]] = ("platform.password", "platform.cordapps")
 
 
 class CordaRoles(Model):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Literal, get_args
+from typing import Annotated, ClassVar, Literal, get_args
 
 from pydantic import Field, ValidationInfo, field_validator
 
@@ -114,6 +114,8 @@ class Besu(PlatformSettings):
         None, description="Password for the nodes' accounts and for Tessera's keys. Default: random passwords."
     )
     service_names: ServiceNames = "full"
+
+    own_fields: ClassVar[tuple[str, ...]] = ("platform.account_password", "organizations.besu.archive_members")
 
     @field_validator(*_FROM_GENESIS)
     @classmethod

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Literal
+from typing import Annotated, ClassVar, Literal
 
 from pydantic import Field
 
@@ -40,6 +40,8 @@ class Quorum(PlatformSettings):
         None,
         description="Password for the nodes' accounts and for Tessera's keys, without spaces or special shell characters. Default: random passwords.",
     )
+
+    own_fields: ClassVar[tuple[str, ...]] = ("platform.account_password",)
 
 
 class QuorumRoles(Model):

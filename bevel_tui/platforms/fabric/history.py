@@ -17,7 +17,7 @@ from bevel_tui.platforms.common.image_build import SOURCES_KEY
 from bevel_tui.platforms.common.organizations import founder, identify_release
 from bevel_tui.platforms.common.permanent_facts import Installed, LedgerLists, PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
-from bevel_tui.platforms.fabric import chart_names, rollbacks
+from bevel_tui.platforms.fabric import chart_names, rollbacks, shared_history
 from bevel_tui.platforms.fabric.channel_members import (
     ManualChanges,
     NamesByChannel,
@@ -169,7 +169,7 @@ def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[Chan
     The planner lists any updates that cannot get enough signatures.
     """
     wanted = {channel.name: channel.participants for channel in channels(network)}
-    facts = read_facts(recorded_state)
+    facts = _add_shared(recorded_state, read_facts(recorded_state), network)
     facts = _forget_channels(facts, facts.new_channels.keys() - wanted.keys())
     names = {organization.name for organization in network.organizations}
     present = names | list_partners(network).keys()
@@ -267,14 +267,22 @@ def describe_own_rules(recorded_state: PermanentFacts) -> str:
     return "changes to the channels' orderers" if any(map(ledger.has_changed_consenters, ledger.consenters)) else ""
 
 
-def reopen_updates(recorded_state: PermanentFacts) -> ChannelHistory:
-    """Return the history as if the updates among the current ordering organizations were unfinished."""
-    ledger = get_channel_history(recorded_state)
-    owners = set(map(owner_of, list_orderers(recorded_state.applied)))
-    updates = []
-    for update in ledger.updates:
-        is_current = update.kind != "member" and not owners.isdisjoint(update.signers)
-        updates.append(replace(update, state="planned") if is_current else update)
+def _add_shared(recorded_state: PermanentFacts, facts: ChannelHistory, network: Network) -> ChannelHistory:
+    if not recorded_state.shared:
+        return facts
+    participants, consenters, updates = shared_history.select_shared_facts(facts, recorded_state.shared, network)
+    return replace(facts, participants=participants, consenters=consenters, updates=updates)
+
+
+def limit_to_preset(ledger: ChannelHistory, network: Network) -> ChannelHistory:
+    """Return another operator's history without our signature on any update that does not follow from the preset."""
+    others = {organization.name for organization in network.organizations if not organization.managed}
+    updates = (
+        update
+        if shared_history.follows_from(network, update)
+        else replace(update, signers=tuple(name for name in update.signers if name in others))
+        for update in ledger.updates
+    )
     return replace(ledger, updates=tuple(updates))
 
 
@@ -683,6 +691,7 @@ HOOKS = HistoryHooks(
     list_completed_jobs=list_completed_jobs,
     list_other_versions=servers.list_other_servers,
     list_used_ids=list_used_ids,
-    reopen_updates=reopen_updates,
+    limit_to_preset=limit_to_preset,
+    is_vote=lambda step: "update" in step.values or step.chart in (chart_names.APPROVE, chart_names.COMMIT),
     list_removed_contracts=lambda facts: list_removed_chaincodes(get_channel_history(facts).definitions, facts.applied),
 )

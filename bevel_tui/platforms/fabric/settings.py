@@ -408,6 +408,12 @@ class Fabric(PlatformSettings):
 
     kept_if_omitted: ClassVar[tuple[str, ...]] = ("platform.channels.batch",)
     derived_fields: ClassVar[tuple[str, ...]] = ("platform.chaincodes.versioned_server",)
+    own_fields: ClassVar[tuple[str, ...]] = (
+        *(f"platform.chaincodes.{name}" for name in ("source", "registry", "external", "env", "check")),
+        *(f"platform.chaincodes.{name}" for name in ("versioned_server", "repository.username", "repository.password")),
+        *(f"organizations.fabric.{name}" for name in ("users", "cli", "console", "ca_admin")),
+    )
+    unshared_lists: ClassVar[tuple[str, ...]] = ("platform.chaincodes",)
 
     @field_validator("version")
     @classmethod

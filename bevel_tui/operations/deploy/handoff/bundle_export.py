@@ -1,4 +1,4 @@
-"""Export the public material that other operators are waiting for as a bundle, without changing the clusters.
+"""Export the public material that other operators are waiting for as a bundle, for those who have no exchange.
 
 Only final material is exported. For example, the list of static nodes is not complete until the last node has added
 itself. A handoff therefore counts as ready only when the releases that it depends on are deployed and all their objects
@@ -7,45 +7,45 @@ are ready.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+import contextlib
+from collections.abc import Iterable, Mapping
 from contextlib import aclosing
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.endpoint_addresses import find_address, read_gateway_addresses
+from bevel_tui.clusters.exchange.inbox import Inbox
+from bevel_tui.clusters.exchange.signing_keys import read_key
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.operation import evaluate_in_context
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.state.bundle_file import Bundle, Item, creation_time, declared_private, item_of
-from bevel_tui.network.changes.history import (
-    COMPLETED_KEY,
-    IMAGES_KEY,
-    PRESET_DIGEST_KEY,
-    PRESUMED_KEY,
-    RELEASES_KEY,
-    STAGE_KEY,
-    RecordedState,
-    to_data,
-)
+from bevel_tui.clusters.state.bundle_file import Bundle, Item, declared_private, item_of
+from bevel_tui.clusters.state.received_bundles import ReceivedContent
+from bevel_tui.network.changes.history import OWN_KEYS, RecordedState, to_data
+from bevel_tui.network.changes.permanent_facts import resolve_network
+from bevel_tui.network.consortium.shared_record import RUNNING_PRESET, remove_own_settings
+from bevel_tui.network.consortium.signatures import SigningKey
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.network.save import dump_record
 from bevel_tui.operations.connections import explain_api_errors, open_clusters
 from bevel_tui.operations.deploy.backends import Backends
+from bevel_tui.operations.deploy.handoff.bundle_content import NeededMaterial, ReadyMaterial, Signer, build_bundle
 from bevel_tui.operations.deploy.install.handoff_step import source_object
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.decide.steps.step_actions import inspect_objects
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView
 from bevel_tui.plan.observed.observed_state import ObservedState
-from bevel_tui.plan.ownership import facts_of, list_own_clusters, list_required_clusters, owed_steps, owners_of
+from bevel_tui.plan.observed.recorded_state_loader import is_described_by_preset
+from bevel_tui.plan.ownership import list_own_clusters
 from bevel_tui.plan.step_queries import get_gateway_of
-from bevel_tui.platforms.common.image_build import SOURCES_KEY
-from bevel_tui.platforms.registry import platform
-from bevel_tui.records.commands import next_command
+from bevel_tui.platforms.common.organizations import find_organization
+from bevel_tui.records.commands import DEPLOY, next_command
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import (
     AddressStep,
-    ClusterFact,
     DnsStep,
     HandoffStep,
     KeysStep,
@@ -63,138 +63,87 @@ async def make_bundle(
     receivers: Iterable[str],
     options: RunOptions | None = None,
     *,
-    agreed: str = "",
     recorded_state: RecordedState | None = None,
     parts: Backends | None = None,
 ) -> Bundle:
-    """Return a sealed bundle with all material that is ready for the organizations in `receivers`.
+    """Return a bundle with all material that is ready for the organizations in `receivers`, signed in a consortium.
 
-    `agreed` is the ID of the plan that both operators should have. `recorded_state` is the network's recorded state, which
-    organizations that join later need.
+    `recorded_state` is the network's recorded state, which organizations that join later need. The clusters note that
+    the material has been exported, if the user may write to them.
 
     Raises BevelError with USAGE for invalid organization names, HANDOFF_EMPTY if nothing is ready, STEP_FAILED if the
     material contains private data, or the code of a cluster error.
     """
-    receiver_names = _check_receivers(network, receivers)
-    needed_material = _find_needed_material(network, plan, receiver_names)
+    needed = NeededMaterial.find(network, plan, managed_organizations(network), _check_receivers(network, receivers))
+    names = ", ".join(needed.receivers)
+    is_signed = network.consortium is not None  # its terms are always worth sending
+    if not (needed.exports or needed.reported or needed.facts or needed.past or is_signed):
+        remedy = f"`{next_command('plan --as ORG').spell()}` shows what material each organization is waiting for."
+        raise BevelError(Code.USAGE, f"{names} needs no material from you.", remedy=remedy)
     options = options or RunOptions()
     parts = parts or Backends()
-    async with open_clusters(network, needed_material.clusters, options.kubeconfig, parts.connect) as clusters:
+    async with open_clusters(network, list_own_clusters(network), options.kubeconfig, parts.connect) as clusters:
         with explain_api_errors(next(iter(clusters.values())).client):
-            reader = _BundleReader(plan, clusters, parts.reach(network, options))
-            ready_material = await reader.read_material(needed_material)
-    if not ready_material.items and not ready_material.done and not ready_material.addresses:
-        raise BevelError(
-            Code.HANDOFF_EMPTY,
-            f"Nothing is ready for {', '.join(sorted(receiver_names))} yet.",
-            details=tuple(f"not ready: {name}" for name in ready_material.pending),
-        )
-    bundle = Bundle.model_validate(
-        {
-            "network": network.name,
-            "platform": network.platform.type,
-            "plan": agreed or plan.id,
-            "from": list(managed_organizations(network)),
-            "for": sorted(receiver_names),
-            "created": creation_time(),
-            "items": [item.model_dump() for item in ready_material.items],
-            "done": ready_material.done,
-            "addresses": dict(sorted(ready_material.addresses.items())),
-            "memory": _recorded_state_for(recorded_state, receiver_names),
-            "pending": list(dict.fromkeys(ready_material.pending)),
-        }
-    )
-    return bundle.sealed()
+            ready = await _BundleReader(plan, clusters, parts.reach(network, options)).read_material(needed)
+            is_needed = is_signed or not is_described_by_preset(recorded_state, needed.receivers)
+            memory = share_record(recorded_state) if is_needed else {}
+            bundle = build_bundle(resolve_network(network, recorded_state), needed, ready, memory)
+            inbox = Inbox(network, (access.client for access in clusters.values()))
+            if network.consortium is not None:
+                bundle = await _sign_as_deployed(network, clusters, inbox, bundle)
+            elif ready == ReadyMaterial():
+                details = tuple(f"not ready: {name}" for name in bundle.pending)
+                raise BevelError(Code.HANDOFF_EMPTY, f"Nothing is ready for {names} yet.", details=details)
+        with contextlib.suppress(ApiError):
+            await inbox.store(lambda content: _note_export(content, bundle))
+    return bundle
 
 
-@dataclass(frozen=True, slots=True)
-class _NeededMaterial:
-    """The material that the receivers need.
-
-    This consists of the exported handoffs with the local steps they depend on, any other local steps that the receivers
-    wait for, and gateway addresses.
-    """
-
-    exports: tuple[tuple[HandoffStep, tuple[Step, ...]], ...]
-    due: Mapping[str, Step]
-    facts: tuple[ClusterFact, ...]
-
-    @property
-    def clusters(self) -> set[str]:
-        """The names of the clusters that hold the material."""
-        names = {str(fact.cluster) for fact in self.facts}
-        for step, needs in self.exports:
-            names.update(list_required_clusters(step), (need.cluster for need in needs))
-        return names.union(*map(list_required_clusters, self.due.values()))
-
-
-def _find_needed_material(network: Network, plan: Plan, receiver_names: set[str]) -> _NeededMaterial:
-    """Return the material that the receivers need. Raises BevelError(USAGE) if they need none."""
-
-    def is_for_receivers(step: Step) -> bool:
-        return bool(owners_of(network, step) & receiver_names)
-
-    by_id = {step.id: step for step in plan.steps}
-    exports = tuple(_list_exports(by_id, receiver_names))
-    due = {name: by_id[name] for name, waiting in owed_steps(plan.steps).items() if any(map(is_for_receivers, waiting))}
-    own_clusters = list_own_clusters(network)
-    facts = tuple(facts_of((step for step in plan.steps if not step.managed and is_for_receivers(step)), own_clusters))
-    if not exports and not due and not facts:
-        raise BevelError(
-            Code.USAGE,
-            f"{', '.join(sorted(receiver_names))} needs no material from you.",
-            remedy=_suggest_other_bundle(plan),
-        )
-    return _NeededMaterial(exports, due, facts)
-
-
-def _suggest_other_bundle(plan: Plan) -> str:
-    """Return the remedy for a receiver that needs nothing according to `plan`.
-
-    If an older version recorded an admission, a signer with a newer one waits for a handoff that this plan lacks.
-    """
-    remedy = f"`{next_command('plan --as ORG').spell()}` shows what material each organization is waiting for."
-    for step in plan.steps:
-        if isinstance(step, HandoffStep) and step.crossing == "export" and step.accepts_any_bundle:
-            return f"{remedy} If it is waiting for {step.source.name}, export with --for {step.receivers[0]} and send it that file."
-    return remedy
-
-
-def _list_exports(steps: Mapping[str, Step], receivers: set[str]) -> Iterator[tuple[HandoffStep, tuple[Step, ...]]]:
-    for step in steps.values():
-        if isinstance(step, HandoffStep) and step.crossing == "export" and receivers.intersection(step.receivers):
-            yield step, tuple(steps[name] for name in step.needs if steps[name].managed)
-
-
-@dataclass(slots=True)
-class _ReadyMaterial:
-    """The material that is ready for export, and the names of the items that are still pending."""
-
-    items: list[Item] = field(default_factory=list)
-    done: list[str] = field(default_factory=list)
-    addresses: dict[str, str] = field(default_factory=dict)
-    pending: list[str] = field(default_factory=list)
-
-
-def _recorded_state_for(recorded_state: RecordedState | None, receivers: set[str]) -> dict[str, str]:
-    """Return the recorded state to include in the bundle.
-
-    The result is empty if the receivers already have the same state. That is the case if they are all founding members,
-    no channel has gained members, and the platform settings have not changed.
-    """
+def share_record(recorded_state: RecordedState | None) -> dict[str, str]:
+    """Return the recorded state for a bundle, without this operator's progress, files and own settings."""
     if recorded_state is None:
         return {}
-    founders = {organization.name for organization in recorded_state.founding.organizations}
-    history = platform(recorded_state.founding.platform.type).history()
-    grew = history is not None and history.grew(recorded_state)
-    # This operator's deployment progress does not apply to the receivers' clusters, and its files are not public.
-    own_keys = (STAGE_KEY, COMPLETED_KEY, PRESUMED_KEY, RELEASES_KEY, IMAGES_KEY, PRESET_DIGEST_KEY, SOURCES_KEY)
-    shared = {key: text for key, text in to_data(recorded_state).items() if key not in own_keys}
-    shared["running.yaml"] = dump_record(
-        recorded_state.deployed
-    )  # new members need the current version, not the founding one
-    has_other_settings = recorded_state.deployed.platform.model_dump() != recorded_state.founding.platform.model_dump()
-    return shared if grew or has_other_settings or not receivers <= founders else {}
+    shared = {key: text for key, text in to_data(recorded_state).items() if key not in OWN_KEYS}
+    # new members need the current version, not the founding one
+    return remove_own_settings(shared | {RUNNING_PRESET: dump_record(recorded_state.deployed)}, recorded_state.applied)
+
+
+async def read_signing_keys(
+    network: Network, clusters: Mapping[str, ConnectedCluster], names: Iterable[str]
+) -> dict[str, SigningKey]:
+    """Return the keys of the named organizations. Raises ApiError, or BevelError if one is missing."""
+    keys = {}
+    for organization in (find_organization(network, name) for name in names):
+        key = await read_key(clusters[organization.cluster].client, network, organization)
+        if key is None:
+            message = f"{organization.name} has no signing key in cluster {organization.cluster}."
+            raise BevelError(Code.SIGNING_KEY, message)
+        keys[organization.name] = key
+    return keys
+
+
+async def _sign_as_deployed(
+    network: Network, clusters: Mapping[str, ConnectedCluster], inbox: Inbox, bundle: Bundle
+) -> Bundle:
+    """Sign a bundle with the terms of the last deployment, which must be those of the preset."""
+    await inbox.read()
+    statements = [inbox.received.signed[name] for name in bundle.senders if name in inbox.received.signed]
+    newest = max(statements, key=lambda statement: statement.created, default=None)
+    if newest is None or newest.revision is None or newest.revision.digest != bundle.plan:
+        message = "You have not deployed this preset yet."
+        raise BevelError(Code.HANDOFF_EMPTY, message, remedy=advise("Deploy it first: ", DEPLOY))
+    signer = Signer(str(newest.consortium), newest.revision, await read_signing_keys(network, clusters, bundle.senders))
+    return signer.sign(bundle, after=newest.created)
+
+
+def _note_export(content: ReceivedContent, bundle: Bundle) -> None:
+    if bundle.signatures:  # so that the next bundle is dated later
+        content.add(bundle.select_for(bundle.senders))
+    for name in content.unexported.keys() & bundle.receivers:
+        content.unexported[name] = [step_id for step_id in content.unexported[name] if step_id in bundle.pending]
+    for name in content.open_work.keys() & bundle.senders:
+        unsent = tuple(receiver for receiver in content.open_work[name].unsent if receiver not in bundle.receivers)
+        content.open_work[name] = content.open_work[name].model_copy(update={"unsent": unsent})
 
 
 def _check_receivers(network: Network, names: Iterable[str]) -> set[str]:
@@ -218,6 +167,24 @@ def _check_receivers(network: Network, names: Iterable[str]) -> set[str]:
     return receiver_names
 
 
+async def read_item(plan: Plan, clusters: Mapping[str, ConnectedCluster], step: HandoffStep) -> Item | None:
+    """Return the content of a handoff whose dependencies are done, or None if it has none. Raises BevelError or ApiError."""
+    source = await source_object(clusters[step.cluster], step)
+    return None if source is None else item_of(step, source, declared_private(plan.steps, step))
+
+
+async def read_addresses(
+    plan: Plan, clusters: Mapping[str, ConnectedCluster], needed: NeededMaterial
+) -> dict[str, str]:
+    """Return the needed addresses that are known, by cluster. Raises ApiError."""
+    addresses = {}
+    for fact in needed.facts:
+        name = str(fact.cluster)
+        with contextlib.suppress(BevelError):
+            addresses[name] = await find_address(fact, name, clusters[name].client, plan)
+    return addresses
+
+
 def _is_ready(running: ObservedState, name: str, step: ReleaseStep | NamespaceStep | SecretStep | KeysStep) -> bool:
     if isinstance(step, NamespaceStep):
         return running.namespace(name, step.namespace).manifest is not None
@@ -236,35 +203,16 @@ class _BundleReader:
     clusters: Mapping[str, ConnectedCluster]
     reach: Reachability
 
-    async def read_material(self, needed: _NeededMaterial) -> _ReadyMaterial:
+    async def read_material(self, needed: NeededMaterial) -> ReadyMaterial:
         """Return all material that is ready. Raises ApiError, or BevelError if the material contains private data."""
-        material = _ReadyMaterial()
-        for step, needs in needed.exports:
-            item = await self._read_item(step, needs)
-            if item is not None:
-                material.items.append(item)
-            else:
-                material.pending.append(step.id)
-        for name, due in needed.due.items():
-            if await self._is_done(due):
-                material.done.append(name)
-            else:
-                material.pending.append(name)
-        for fact in needed.facts:
-            name = str(fact.cluster)
-            try:
-                material.addresses[name] = await find_address(fact, name, self.clusters[name].client, self.plan)
-            except BevelError:
-                material.pending.append(f"address of cluster {name}")
+        material = ReadyMaterial(addresses=await read_addresses(self.plan, self.clusters, needed))
+        own_steps = {step.id: step for step in self.plan.steps if step.managed}
+        for step in needed.exports:
+            are_done = [await self._is_done(own_steps[need]) for need in step.needs if need in own_steps]
+            if all(are_done) and (item := await read_item(self.plan, self.clusters, step)):
+                material.items[step.id] = item
+        material.done = {step.id for step in (*needed.reported, *needed.past) if await self._is_done(step)}
         return material
-
-    async def _read_item(self, step: HandoffStep, needs: Iterable[Step]) -> Item | None:
-        """Return a handoff's content, or None if its dependencies are not done yet. Raises BevelError or ApiError."""
-        for need in needs:
-            if not await self._is_done(need):
-                return None
-        source = await source_object(self.clusters[step.cluster], step)
-        return None if source is None else item_of(step, source, declared_private(self.plan.steps, step))
 
     async def _is_done(self, step: Step) -> bool:
         """Return whether a local step is done, so that other operators can rely on it.

@@ -1,7 +1,8 @@
-"""Import a bundle, refusing it if it contains anything that this operator's plan is not waiting for.
+"""Import a bundle that was carried by hand.
 
-The plan acts as an allowlist: each `HandoffStep` specifies the object, data keys, members and fields. Every item goes
-through the same filter as a handoff between the operator's own clusters, and must come out unchanged.
+In a consortium, it is verified like one from the exchange. Otherwise, nothing proves who wrote it, so the plan acts as an
+allowlist: each `HandoffStep` specifies the object, data keys, members and fields. Every item goes through the same filter
+as a handoff between the operator's own clusters, and must come out unchanged.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.exchange.verify_bundle import refuse_other_ledger, verify_bundle
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state import received_bundles
 from bevel_tui.clusters.state.bundle_file import (
@@ -19,16 +21,13 @@ from bevel_tui.clusters.state.bundle_file import (
     declared_private,
     explain_item_mismatch,
 )
+from bevel_tui.clusters.state.received_bundles import ReceivedContent
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.operations.connections import explain_api_errors, open_clusters
 from bevel_tui.operations.deploy.backends import Backends
-from bevel_tui.plan.decide.gate import loss_gate
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.observed.recorded_state_loader import list_genesis_names
-from bevel_tui.plan.ownership import awaited_steps, facts_of, list_required_clusters, owners_of
-from bevel_tui.platforms.common.chain_id import find_chain_id
-from bevel_tui.records.effects import GENESIS, Effect, Fact
+from bevel_tui.plan.ownership import awaited_steps, facts_of, list_own_clusters, list_required_clusters, owners_of
 from bevel_tui.records.steps import HandoffStep
 from bevel_tui.system.tasks import gather_all
 from bevel_tui.text.address_names import is_ipv4
@@ -55,67 +54,31 @@ class BundleFit:
 
     content: Bundle
     clusters: tuple[str, ...]
-    notes: tuple[str, ...] = ()
 
 
-def check_against_plan(network: Network, plan: Plan, bundle: Bundle, agreed: str | None = None) -> BundleFit:
-    """Check a bundle against the plan. `agreed` is the ID of the plan that both operators should have.
+def check_against_plan(network: Network, plan: Plan, bundle: Bundle) -> BundleFit:
+    """Check a bundle against the preset and the plan, without comparing it with those that were received before.
 
     Raises BevelError(HANDOFF_REFUSED), listing every reason for the refusal.
     """
     check_bundle(bundle)
-    bundle = _select_shared_items(network, plan, bundle)
     reasons = list(_check_addressing(network, bundle))
     if reasons:
         raise bundle_error("The handoff bundle is not intended for you", *reasons)
-    _refuse_other_chain(network, bundle)
+    if bundle.signatures or network.consortium is not None:
+        return BundleFit(verify_bundle(network, bundle, ReceivedContent()), tuple(sorted(list_own_clusters(network))))
+    content = bundle.select_for(managed_organizations(network))
+    refuse_other_ledger(network, content, ReceivedContent(), ())
     clusters: set[str] = set()
     for check_content in (_check_items, _check_done_steps, _check_addresses):
-        clusters |= check_content(network, plan, bundle, reasons)
+        clusters |= check_content(network, plan, content, reasons)
     if reasons:
         raise bundle_error("The handoff bundle contains material that this operator's plan does not need", *reasons)
     if not clusters:
         raise bundle_error(
             "The handoff bundle contains nothing that you need", remedy="Ask the sender for a newer handoff bundle."
         )
-    notes = []
-    if agreed is not None and bundle.plan != agreed:
-        notes.append(
-            f"The sender's preset differs from yours (plan {bundle.plan}, yours {agreed}). Compare the two presets."
-        )
-    return BundleFit(bundle, tuple(sorted(clusters)), tuple(notes))
-
-
-def _refuse_other_chain(network: Network, bundle: Bundle) -> None:
-    stated_id = find_chain_id(network)
-    genesis_id = received_bundles.read_chain_id(bundle.items)
-    if stated_id and genesis_id and stated_id != genesis_id:
-        raise bundle_error(
-            "The handoff bundle is for another chain",
-            f"its genesis has chain ID {genesis_id}, but the preset has {stated_id}",
-            remedy=f"If the sender confirms that this is your chain, set `platform.chain_id: {genesis_id}` in the "
-            "preset, and import the bundle again.",
-        )
-
-
-def _select_shared_items(network: Network, plan: Plan, bundle: Bundle) -> Bundle:
-    """Reduce a bundle for another operator to the items that this one accepts (`HandoffStep.accepts_any_bundle`).
-
-    A bundle that is addressed to this operator, or has no such items, is returned unchanged.
-    """
-    own_names = tuple(managed_organizations(network))
-    if not set(own_names).isdisjoint(bundle.receivers):
-        return bundle
-    offered = {item.source.ref: item for item in bundle.items}
-    imports = (step for step in plan.steps if isinstance(step, HandoffStep) and step.crossing == "import")
-    items = tuple(
-        offered[step.source].model_copy(update={"handoff": step.id})
-        for step in imports
-        if step.accepts_any_bundle and step.source in offered
-    )
-    if not items:
-        return bundle
-    return bundle.model_copy(update={"receivers": own_names, "items": items, "done": (), "addresses": {}, "memory": {}})
+    return BundleFit(content, tuple(sorted(clusters)))
 
 
 def _check_addressing(network: Network, bundle: Bundle) -> Iterator[str]:
@@ -139,13 +102,10 @@ def _check_items(network: Network, plan: Plan, bundle: Bundle, reasons: list[str
     """Return the clusters that need the bundle's items, and append the reason for each refused item to `reasons`."""
     imports = {step.id: step for step in plan.steps if isinstance(step, HandoffStep) and step.crossing == "import"}
     clusters: set[str] = set()
-    seen_handoffs: set[str] = set()
     for item in bundle.items:
         step = imports.get(item.handoff)
         if step is None:
             reasons.append(f"{item.handoff}: the plan does not need this material from other operators")
-        elif item.handoff in seen_handoffs:
-            reasons.append(f"{item.handoff}: the handoff bundle contains it twice")
         elif owners_of(network, step).isdisjoint(bundle.senders):
             reasons.append(f"{item.handoff}: this material cannot come from {', '.join(bundle.senders)}")
         else:
@@ -153,7 +113,6 @@ def _check_items(network: Network, plan: Plan, bundle: Bundle, reasons: list[str
             if reason:
                 reasons.append(f"{item.handoff}: {reason}")
             clusters.update(list_required_clusters(step))
-        seen_handoffs.add(item.handoff)
     return clusters
 
 
@@ -162,11 +121,9 @@ def _check_done_steps(network: Network, plan: Plan, bundle: Bundle, reasons: lis
     waiting = awaited_steps(plan.steps)
     clusters: set[str] = set()
     for name in bundle.done:
-        is_senders = name in by_id and not owners_of(network, by_id[name]).isdisjoint(bundle.senders)
-        if is_senders and name in waiting:
-            clusters.update(cluster for step in waiting[name] for cluster in list_required_clusters(step))
-        else:
-            reasons.append(f"{name}: no step in your deployment needs it")
+        if name not in by_id or owners_of(network, by_id[name]).isdisjoint(bundle.senders):
+            reasons.append(f"{name}: {', '.join(bundle.senders)} has no such step in your plan")
+        clusters.update(cluster for step in waiting.get(name, ()) for cluster in list_required_clusters(step))
     return clusters
 
 
@@ -180,29 +137,10 @@ def _check_addresses(network: Network, plan: Plan, bundle: Bundle, reasons: list
         needing_clusters = {
             step.cluster for fact, steps in steps_by_fact.items() if fact.cluster == cluster for step in steps
         }
-        if not needing_clusters or not is_ipv4(address):
-            reasons.append(f"address of cluster {cluster}: your deployment does not need it, or it is not valid")
+        if cluster not in sender_clusters or not is_ipv4(address):
+            reasons.append(f"address of cluster {cluster}: it is not the sender's cluster, or the address is not valid")
         clusters |= needing_clusters
     return clusters
-
-
-def compare_genesis(network: Network, bundle: Bundle, received: received_bundles.ReceivedContent) -> list[Effect]:
-    """Return an effect for each genesis in the bundle that would replace a previously imported one.
-
-    The digest of a genesis identifies its ledger, so a different digest means a different ledger.
-    """
-    genesis_names = list_genesis_names(network)
-    return [
-        Effect(
-            action="import-bundle",
-            subject=f"{item.source.kind} {item.source.name}",
-            consents=frozenset({GENESIS}),
-            name=GENESIS,
-            facts=Fact.NONE if item.sha256 == received.items[item.handoff][1].sha256 else Fact.OTHER_CONTENT,
-        )
-        for item in bundle.items
-        if item.source.name in genesis_names and item.handoff in received.items
-    ]
 
 
 async def store_bundle(
@@ -211,7 +149,6 @@ async def store_bundle(
     bundle: Bundle,
     options: RunOptions | None = None,
     *,
-    agreed: str | None = None,
     parts: Backends | None = None,
 ) -> Taken:
     """Validate a bundle and store it in each of this operator's clusters that needs it, unblocking any waiting run.
@@ -219,20 +156,21 @@ async def store_bundle(
     No Lease is acquired, because the waiting run holds it. Raises BevelError, in which case nothing has been stored
     unless the error came from a cluster.
     """
-    fit = check_against_plan(network, plan, bundle, agreed)
+    fit = check_against_plan(network, plan, bundle)
     options = options or RunOptions()
     parts = parts or Backends()
 
     async def store_in(access: ConnectedCluster) -> bool:
         with explain_api_errors(access.client):
-            return await received_bundles.write(access.client, network.name, fit.content)
+            return await received_bundles.update(access.client, network.name, lambda stored: stored.add(fit.content))
 
     async with open_clusters(network, fit.clusters, options.kubeconfig, parts.connect) as clusters:
         with explain_api_errors(None):
             received = await received_bundles.read((access.client for access in clusters.values()), network.name)
-        loss_gate.enforce(
-            loss_gate.evaluate(compare_genesis(network, fit.content, received), options.allow_destructive)
-        )
+        if bundle.signatures:
+            verify_bundle(network, bundle, received.select_trusted(network), options.allow_destructive)
+        else:
+            refuse_other_ledger(network, fit.content, received, options.allow_destructive)
         new_flags = await gather_all(store_in(clusters[name]) for name in fit.clusters)
     changed_clusters = tuple(name for name, new in zip(fit.clusters, new_flags, strict=True) if new)
-    return Taken(fit.clusters, changed_clusters, fit.notes)
+    return Taken(fit.clusters, changed_clusters)

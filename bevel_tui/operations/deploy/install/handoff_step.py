@@ -7,9 +7,12 @@ from __future__ import annotations
 
 import json
 import re
+from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
+from bevel_tui.clusters.state.bundle_file import explain_item_mismatch
+from bevel_tui.clusters.state.received_bundles import ReceivedContent
 from bevel_tui.operations.deploy.install.object_steps import replace_data
 from bevel_tui.operations.deploy.install.wait_for_operators import wait_for_content
 from bevel_tui.operations.deploy.run.run_context import RunContext
@@ -20,14 +23,15 @@ from bevel_tui.plan.observed.step_objects import keep_ignored_data
 from bevel_tui.plan.ownership import senders
 from bevel_tui.plan.private_material_filter import Material, extract, recode_data
 from bevel_tui.plan.step_queries import find_producer, list_private_keys
-from bevel_tui.records.commands import kubectl, next_command
+from bevel_tui.records.commands import kubectl
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.events import HandoffMoved
+from bevel_tui.records.events import BUNDLE_REJECTED, HandoffMoved
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeObject, MutableObject, Object
 from bevel_tui.records.remedy import advise
 from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef, ReleaseStep
 from bevel_tui.text.enumerations import join_names
+from bevel_tui.text.printable import printable
 
 #: The maximum number of log lines to search for a handoff value.
 _LOG_LINES = 500
@@ -38,8 +42,8 @@ async def perform(ctx: RunContext, step: HandoffStep) -> Result:
     if _is_up_to_date(ctx, step):
         return Result("unchanged")
     if step.crossing == "export":
-        # The receiver is another operator, so there is nothing to copy. `handoff export` can now find the material.
-        return Result("unchanged", f"ready for {', '.join(step.receivers)}: {next_command('handoff export').spell()}")
+        # The receiver is another operator, so there is nothing to copy. A bundle can now carry the material.
+        return Result("unchanged", f"ready for {', '.join(step.receivers)}")
     received = await _get_material(ctx, step)
     if isinstance(received, Result):
         return received
@@ -127,12 +131,28 @@ async def _wait_for_bundle(
     ctx: RunContext, step: HandoffStep, private: tuple[str, ...]
 ) -> tuple[Material, str] | Result:
     """Wait for the sender's bundle and return its material, or the step's result if the run is stopped first."""
-    sender = join_names(senders(ctx.network, step), "or")
-    if unfinished := await wait_for_content(ctx, step, lambda received: received.source(step) is not None):
+    if unfinished := await wait_for_content(ctx, step, partial(_has_usable_material, ctx, step)):
         return unfinished
-    received = ctx.tools.inbox.received
-    origin = f"handoff bundle from {sender}, created {received.when(step)}"
-    return extract(step, received.source(step) or {}, private), origin
+    origin = f"handoff bundle from {join_names(senders(ctx.network, step), 'or')}"
+    return extract(step, ctx.tools.inbox.received.source(step) or {}, private), origin
+
+
+def _has_usable_material(ctx: RunContext, step: HandoffStep, received: ReceivedContent) -> bool:
+    """Return whether the material has arrived. A genesis is permanent, so it also needs the sender to be on our terms."""
+    item = received.find_item(step.id, senders(ctx.network, step))
+    if item is not None and (reason := explain_item_mismatch(step, item)):
+        text = f"Ignored {step.id} in the bundle of {step.organization}: {printable(reason)}."
+        if step.id not in ctx.handoffs.rejected_ids:
+            ctx.warn(step, text, code=BUNDLE_REJECTED)
+        ctx.handoffs.rejected_ids.add(step.id)
+    if received.source(step) is None:
+        return False
+    target = ctx.progress.steps.get(str(step.target_step))
+    agreement = ctx.proposal.agreement
+    if agreement is None or not isinstance(target, ReleaseStep) or not target.once or ctx.decisions[target.id].records:
+        return True
+    statement = received.signed.get(str(step.organization))
+    return statement is not None and statement.revision is not None and statement.revision.terms == agreement.own.terms
 
 
 async def source_object(access: ConnectedCluster, step: HandoffStep) -> MutableObject | None:

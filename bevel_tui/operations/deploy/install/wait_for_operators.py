@@ -9,23 +9,23 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Sequence
 
+from bevel_tui.clusters.exchange.inbox import POLL_SECONDS
 from bevel_tui.clusters.nodes.cluster_ledger import ClusterLedger
 from bevel_tui.clusters.object_watches import ObjectCache
 from bevel_tui.clusters.state.received_bundles import ReceivedContent
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, skip_for
+from bevel_tui.plan.decide.consortium import find_preset_wait
 from bevel_tui.plan.ownership import describe_awaited, senders
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable
 from bevel_tui.platforms.common.ledger_questions import LedgerQuestion
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.errors import BevelError
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.operator_waits import OperatorWait
-from bevel_tui.records.steps import Step
+from bevel_tui.records.steps import ReleaseStep, Step
 from bevel_tui.system.tasks import gather_or_stop, run_tasks
 
-#: Re-read the imported bundles after this many seconds, even if no watch has reported a change.
-_REFRESH_INTERVAL_SECONDS = 10.0
 #: No ledger can be watched for the results of steps.
 _QUESTION_PAUSE_SECONDS = 2.0
 #: How often the ledger must fail to answer before the dependent steps start without an answer.
@@ -40,7 +40,20 @@ async def perform(ctx: RunContext, step: Step) -> Result:
     question = platform(ctx.network.platform.type).checks().find_question(ctx.network, ctx.plan.steps, step)
     if question is not None:
         return await _wait_for_ledger(ctx, step, question)
-    return await wait_for_content(ctx, step, lambda received: step.id in received.done) or Result("unchanged")
+    owners = senders(ctx.network, step)
+    return await wait_for_content(ctx, step, lambda received: received.is_done(step.id, owners)) or Result("unchanged")
+
+
+def hold_vote(ctx: RunContext, step: ReleaseStep) -> Result | None:
+    """Return the result for a release that would sign for a preset which may be outdated, or None for any other."""
+    agreement = ctx.proposal.agreement
+    is_vote = platform(ctx.network.platform.type).history_hooks().is_vote(step)
+    if agreement is None or agreement.may_sign or not is_vote:
+        return None
+    wait = find_preset_wait(agreement)
+    if wait is None:
+        return Result.failed("Nothing is signed while the exchange cannot be read.", code=Code.EXCHANGE_UNAVAILABLE)
+    return ctx.await_operators(step, wait)
 
 
 async def _wait_for_ledger(ctx: RunContext, step: Step, question: LedgerQuestion) -> Result:
@@ -97,9 +110,7 @@ async def wait_for_content(ctx: RunContext, step: Step, is_present: Callable[[Re
 
 async def _wait_for_change(ctx: RunContext, object_caches: Sequence[ObjectCache], stamps: tuple[int, ...]) -> bool:
     """Wait for a cache to change. Return False if the run is stopped or the refresh interval passes first."""
-    changes = [
-        cache.changed(stamp, _REFRESH_INTERVAL_SECONDS) for cache, stamp in zip(object_caches, stamps, strict=True)
-    ]
+    changes = [cache.changed(stamp, POLL_SECONDS) for cache, stamp in zip(object_caches, stamps, strict=True)]
     async with run_tasks(*changes, ctx.cancel.stopping.wait()) as waits:
         await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
     return tuple(object_cache.stamp for object_cache in object_caches) != stamps

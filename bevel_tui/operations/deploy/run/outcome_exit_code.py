@@ -20,10 +20,8 @@ _CLIENT_FACING_ROLES = ("peer", "member", "node", "validator", "steward", "notar
 def evaluate_run(progress: Progress, *, interrupted: bool, expired: bool) -> tuple[RunOutcome, ExitCode]:
     """Return a run's outcome and exit code. A stop request after the last step does not affect them."""
     bad = {step: result.outcome for step, result in progress.results.items() if not _is_successful(result)}
-    if not bad and not progress.rolled_back:
-        return "ok", ExitCode.OK
-    if bad and not progress.rolled_back and all(map(progress.is_postponed, bad)):
-        return "waiting", ExitCode.WAITING
+    if not progress.rolled_back and all(map(progress.is_postponed, bad)):
+        return ("waiting", ExitCode.WAITING) if progress.waits else ("ok", ExitCode.OK)
     if interrupted or not bad:  # no failures means that a stop after the last step was rolled back
         return "interrupted", ExitCode.INTERRUPTED
     failed = [progress.steps[step] for step, outcome in bad.items() if outcome == "failed"]

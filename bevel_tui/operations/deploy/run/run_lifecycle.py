@@ -13,6 +13,7 @@ from typing import Any, NamedTuple, TypeVar, cast
 
 from bevel_tui.clusters.connect_clusters import close_connections, cluster_error, connect_all
 from bevel_tui.clusters.connected_cluster import ConnectedCluster, add_consents
+from bevel_tui.clusters.exchange.inbox import Inbox
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.options import IdleTimeout, RunOptions
@@ -35,7 +36,7 @@ from bevel_tui.operations.deploy.run.outcome_exit_code import (
 )
 from bevel_tui.operations.deploy.run.stall_watch import StallWatch
 from bevel_tui.operations.deploy.run.step_results import Progress
-from bevel_tui.operations.deploy.run.step_tools import StepTools, open_tools
+from bevel_tui.operations.deploy.run.step_tools import StepTools, open_inbox, open_tools
 from bevel_tui.operations.deploy.run.task_scheduler import ControlCallbacks, Result, Task
 from bevel_tui.plan.decide.command import Command
 from bevel_tui.plan.decide.proposal import Proposal, propose_plan
@@ -264,12 +265,16 @@ class Run:
         clusters = await connect_all(self.preset, names, self.options.kubeconfig, self.backends.connect)
         self.clusters = add_consents(clusters, self.command.allowed)
 
-    async def open_tools(self) -> None:
+    def open_inbox(self) -> Inbox:
+        """Return an inbox for the connected clusters, which can be used until `close`."""
+        return open_inbox(self.preset, self.clusters, self.options, self._open_tools)
+
+    async def open_tools(self, inbox: Inbox) -> None:
         """Set up Helm, the charts and the other tools for the proposal.
 
         They stay open until `close`. Raises BevelError.
         """
-        opening = open_tools(self.proposal, self.clusters, self.options, self.backends)
+        opening = open_tools(self.proposal, self.clusters, self.options, self.backends, inbox)
         self.tools = await self._open_tools.enter_async_context(opening)
         self.emit.hide(self.tools.secrets.values())
 

@@ -87,6 +87,11 @@ class Progress:
         while self.find_unfinished(steps):
             await self._new_result.wait()
 
+    async def wait_for_results(self, count: int) -> None:
+        """Wait until at least this many steps have finished."""
+        while len(self.results) < count:
+            await self._new_result.wait()
+
     async def wait_for_end(self, steps: Collection[str]) -> None:
         """Wait until all `steps` have finished, whatever their outcome."""
         while any(step not in self.results for step in steps):

@@ -12,12 +12,12 @@ from pathlib import Path
 from urllib.parse import quote
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.exchange.inbox import Inbox, open_place
 from bevel_tui.clusters.helm.driver import HelmDriver, HelmOperation, Verb
 from bevel_tui.clusters.interfaces import ChartProvider
 from bevel_tui.clusters.object_watches import Watcher
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets, read_secret
-from bevel_tui.clusters.state.received_bundles import Inbox
 from bevel_tui.network.model import Network
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
@@ -26,13 +26,12 @@ from bevel_tui.operations.deploy.run.workdir import workdir
 from bevel_tui.plan.build import list_sections
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.ownership import awaited_steps
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.release_steps import secret_reference
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.snapshot import ReleaseState
-from bevel_tui.records.steps import HandoffStep, ReleaseStep
+from bevel_tui.records.steps import ReleaseStep
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -81,11 +80,18 @@ def resolve_secrets(plan: Plan) -> Secrets:
 
 @contextlib.asynccontextmanager
 async def open_tools(
-    proposal: Proposal, clusters: Mapping[str, ConnectedCluster], options: RunOptions, backends: BackendFactories
+    proposal: Proposal,
+    clusters: Mapping[str, ConnectedCluster],
+    options: RunOptions,
+    backends: BackendFactories,
+    inbox: Inbox,
 ) -> AsyncIterator[StepTools]:
     """Set up and yield the tools for a proposal's plan. Raises BevelError."""
     network = proposal.network
     plan = proposal.plan
+    if not all(organization.managed for organization in network.organizations):
+        with explain_api_errors(next(iter(clusters.values())).client):
+            await inbox.read()
     watcher = Watcher(_group_own_releases(proposal))
     with workdir() as folder:
         try:
@@ -96,7 +102,7 @@ async def open_tools(
                 driver=await backends.driver(options, environment_without_secrets(plan.steps)),
                 charts=backends.charts(network, options, clusters),
                 reach=backends.reach(proposal.reachable_network, options),
-                inbox=await _open_inbox(plan, clusters),
+                inbox=inbox,
                 watcher=watcher,
                 folder=folder,
             )
@@ -116,11 +122,12 @@ def _group_own_releases(proposal: Proposal) -> dict[str, list[ReleaseState]]:
     return releases
 
 
-async def _open_inbox(plan: Plan, clusters: Mapping[str, ConnectedCluster]) -> Inbox:
-    """Create the inbox, reading the imported bundles only if the plan needs any."""
-    inbox = Inbox((access.client for access in clusters.values()), plan.network_name)
-    has_imports = any(isinstance(step, HandoffStep) and step.crossing == "import" for step in plan.steps)
-    if has_imports or awaited_steps(plan.steps):
-        with explain_api_errors(next(iter(clusters.values())).client):
-            await inbox.read()
-    return inbox
+def open_inbox(
+    network: Network,
+    clusters: Mapping[str, ConnectedCluster],
+    options: RunOptions,
+    resources: contextlib.AsyncExitStack,
+) -> Inbox:
+    """Return an inbox that has read nothing yet, and that can be used until `resources` is closed."""
+    place = open_place(network, lambda: resources.enter_context(workdir()))
+    return Inbox(network, (access.client for access in clusters.values()), place, options.allow_destructive)

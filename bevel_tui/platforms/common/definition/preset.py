@@ -100,10 +100,6 @@ class Sources(Protocol):
         """Return the network without the versions that `read_versions` adds."""
         ...
 
-    def forget_registries(self, network: Network) -> Network:
-        """Return the network with a placeholder for the registries of built images, which each operator may choose."""
-        ...
-
     def list_builds(self, network: Network) -> Sequence[ImageBuild]:
         """Return the images to build for this operator's pods, tagged with the versions in `network`."""
         ...

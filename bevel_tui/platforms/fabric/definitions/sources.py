@@ -37,7 +37,6 @@ from bevel_tui.system.locations import expand_home
 _NEEDED_HIDDEN = frozenset({".dockerignore", ".mvn"})
 #: the folder with local build output, keyed by the file that identifies the type of project
 _BUILD_RESULTS = {"pom.xml": "target", "build.gradle": "build", "build.gradle.kts": "build", "tsconfig.json": "dist"}
-_ANY_REGISTRY = "registry.invalid/operator"
 _MAX_BYTES = 256 << 20
 #: indexes are limited because the package and the network's record are stored in ConfigMaps
 _MAX_INDEXES = 200
@@ -64,19 +63,6 @@ def forget_versions(network: Network) -> Network:
         for one in network.platform.chaincodes
     )
     return network.model_copy(update={"platform": network.platform.model_copy(update={"chaincodes": plain})})
-
-
-def forget_registries(network: Network) -> Network:
-    """Return a copy of the network that is the same for operators whose registries and servers have different names."""
-    if not isinstance(network.platform, Fabric):
-        return network
-    shared = tuple(
-        one.model_copy(update={"registry": one.source and _ANY_REGISTRY, "versioned_server": False})
-        for one in network.platform.chaincodes
-    )
-    settings = network.platform.model_copy(update={"chaincodes": shared})
-    registry = None if any(one.source for one in shared) else network.registry
-    return network.model_copy(update={"platform": settings, "registry": registry})
 
 
 def _read_version(chaincode: Chaincode) -> Chaincode:

@@ -283,8 +283,7 @@ class Signatures(FabricView):
     ) -> HandoffStep:
         """Return the handoff that copies a new organization's definition to a signer."""
         name = f"{newcomer.name}-new-data"
-        handoff = self.copy_to_namespace("definition", newcomer, ("ConfigMap", name), signer, name, definition.id, name)
-        return replace(handoff, accepts_any_bundle=True)
+        return self.copy_to_namespace("definition", newcomer, ("ConfigMap", name), signer, name, definition.id, name)
 
     def _hand_over_update(self, update: Update, source: Organization, target: Organization, need: str) -> HandoffStep:
         """Return the handoff that copies the partly signed update to the next signer."""

@@ -44,11 +44,11 @@ def find_storage_class_owner(network: Network, organization: Organization, peer:
     """
     if uses_cluster_class(network, network.cluster(organization.cluster)):
         return None
-    key = cluster_key(network.cluster(organization.cluster))
+    key = cluster_key(network, network.cluster(organization.cluster))
     for earlier_organization in network.organizations:
         if earlier_organization.name == organization.name:
             return None
-        same = cluster_key(network.cluster(earlier_organization.cluster)) == key
+        same = cluster_key(network, network.cluster(earlier_organization.cluster)) == key
         if same and any(r.name == peer for r in releases(network, earlier_organization)):
             return earlier_organization
     return None
