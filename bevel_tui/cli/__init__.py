@@ -27,7 +27,7 @@ _EXIT_CODES = """\b
 Exit codes: 0 ok, 1 deployment failed, 2 usage or invalid preset, 3 a cluster
 cannot be used, 4 timed out, 5 deployed but not reachable, 6 plan --exit-code
 with changes pending, 7 diagnose found errors or a certificate expires soon,
-130 interrupted."""
+8 your part is done and other operators must act, 130 interrupted."""
 
 #: The kubectl options that bevel-tui also supports.
 _KUBECTL_OPTIONS = ("--kubeconfig", "--context", "-n", "--namespace")

@@ -153,7 +153,7 @@ def _print_prompt(snapshot: Snapshot, diagnosis: Diagnosis, kubeconfig: str | No
 
 
 def _print_json(snapshot: Snapshot, diagnosis: Diagnosis) -> None:
-    from bevel_tui.cli.output.diagnosis import to_json
+    from bevel_tui.cli.output.diagnosis import describe_open_work, to_json
     from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
     from bevel_tui.views.network_state import explain_networks
 
@@ -173,7 +173,9 @@ def _print_json(snapshot: Snapshot, diagnosis: Diagnosis) -> None:
         for name, context in contexts.items()
     ]
     explanation = explain_networks(snapshot, diagnosis)
-    sys.stdout.write(to_json(explanation, clusters=clusters, ledgers=list_ledger_lines(snapshot)) + "\n")
+    ledgers = list_ledger_lines(snapshot)
+    text = to_json(explanation, clusters=clusters, ledgers=ledgers, open_work=describe_open_work(snapshot))
+    sys.stdout.write(text + "\n")
 
 
 def exit_code(snapshot: Snapshot, diagnosis: Diagnosis) -> ExitCode:

@@ -69,7 +69,7 @@ def command(
             preview = print_preview(rollback.network, run_options, as_json=output == "jsonl", wide=output != "text")
             return decide_plan_exit_code(preview, exit_code=False)
         code = run_blocking(deploy_network(rollback.network, arguments, run_options))
-    if code in (ExitCode.OK, ExitCode.UNREACHABLE):
+    if code in (ExitCode.OK, ExitCode.UNREACHABLE, ExitCode.WAITING):
         _report_outdated_file(network.name)
     return code
 

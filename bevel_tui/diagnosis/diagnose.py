@@ -10,6 +10,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 from operator import is_
 
+from bevel_tui.diagnosis.causes.awaited_operators import drop_awaited_findings
 from bevel_tui.diagnosis.causes.change_symptoms import add_symptoms
 from bevel_tui.diagnosis.causes.circumstances import list_circumstance_finders
 from bevel_tui.diagnosis.causes.identical_changes import merge_identical_changes
@@ -93,7 +94,7 @@ def _apply_rules(snapshot: Snapshot) -> list[FindingDraft]:
     problems = _order(snapshot, [*explained, *others]) if others else explained
     for network in snapshot.networks:
         problems = _compare_siblings(snapshot, network, problems)
-    return problems
+    return drop_awaited_findings(snapshot, problems)
 
 
 def _compare_siblings(snapshot: Snapshot, network: NetworkFacts, findings: list[FindingDraft]) -> list[FindingDraft]:

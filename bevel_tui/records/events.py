@@ -58,7 +58,10 @@ class PlannedStep(BaseModel):
 
 
 class RunStarted(Event):
-    """The first event of a run. `keeps_data` is true if `destroy` only stops the network."""
+    """The first event of a run. `keeps_data` is true if `destroy` only stops the network.
+
+    `has_exchange` is true if the run itself sends bundles to other operators, and fetches theirs.
+    """
 
     type: Literal["run-started"] = "run-started"
     version: int = EVENT_VERSION
@@ -72,6 +75,7 @@ class RunStarted(Event):
     steps: tuple[PlannedStep, ...] = ()
     critical_path: tuple[str, ...] = ()
     keeps_data: bool = False
+    has_exchange: bool = False
 
 
 class ChangesPlanned(Event):
@@ -363,6 +367,8 @@ BUNDLE_PUBLISHED = "bundle-published"
 BUNDLE_READY = "bundle-ready"
 #: `StepFinished.code` of a skipped step: it needs other operators, and the run does not wait for them
 OPERATOR_AWAITED = "operator-awaited"
+#: `Notice.code`: a run that waits has something for another operator, who needs it in an exported bundle
+BUNDLE_READY = "bundle-ready"
 #: `Notice.code`: the run has ended with a node that a change has broken
 CHANGE_HELD = "change-held"
 #: `Notice.code`: a removal retained the volumes, keys and genesis

@@ -7,8 +7,9 @@ from typing import Literal, NamedTuple
 
 from pydantic import BaseModel, ConfigDict
 
-#: ``checks-failed``: every change was made, but a check failed. ``interrupted``: the run was stopped, or has not ended
-RevisionOutcome = Literal["succeeded", "checks-failed", "failed", "interrupted"]
+#: ``checks-failed``: every change was made, but a check failed. ``interrupted``: the run was stopped, or has not ended.
+#: ``waiting``: this operator's part is done, and the rest needs other operators
+RevisionOutcome = Literal["succeeded", "checks-failed", "failed", "waiting", "interrupted"]
 
 #: what a revision's preset has in place of a secret
 OMITTED_SECRET = "<secret not stored>"  # noqa: S105 - a placeholder

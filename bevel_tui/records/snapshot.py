@@ -30,6 +30,7 @@ from bevel_tui.records.objects import (
     WorkloadKind,
     view_object,
 )
+from bevel_tui.records.operator_waits import OpenWork
 
 #: unknown fields in a saved snapshot are errors
 _STRICT = ConfigDict(extra="forbid")
@@ -380,6 +381,8 @@ class NetworkFacts:
     is_closing_unfinished: bool = False
     removed_contracts: tuple[RemovedContract, ...] = ()
     failed_change: FailedChange | None = None
+    #: what the last deployment has left to do, for each of this operator's organizations that has something left
+    open_work: Mapping[str, OpenWork] = field(default_factory=dict)
 
     def list_endpoints(self, organization: str, release: str) -> list[PlannedEndpoint]:
         """Return the endpoints of one node."""

@@ -80,7 +80,7 @@ def choose_guide(
     if state in ("asking", "deploying"):
         is_repairing = state == "deploying" and progress.has_stopped_node
         return DemoGuide(step, "Repairing the network." if is_repairing else "Checking the network.", "show-dashboard")
-    if state in ("stopped", "removed", "absent", "unfinished", "waiting"):
+    if state in ("stopped", "removed", "absent", "unfinished", "waiting", "awaiting"):
         return DemoGuide(step, "Press Ctrl+N to deploy the network again.", "redeploy")
     if is_node_stopped:
         return DemoGuide(step, "A script scaled nodes to 0. Press a on a ✗ to undo it.", "redeploy")

@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
 from bevel_tui.diagnosis.catalogue import list_faults
+from bevel_tui.diagnosis.causes.awaited_operators import is_start_awaited
 from bevel_tui.diagnosis.explanation.explain import explain_diagnosis
 from bevel_tui.diagnosis.explanation.finding_subject import is_lost_organization
 from bevel_tui.diagnosis.explanation.groups import group_by_cause, summarize_cause
@@ -21,6 +22,7 @@ from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.refused_deployments import list_deploy_refusals
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.diagnosis.relations.network_presence import (
+    find_needed,
     has_claims,
     has_kept_volume,
     is_installed,
@@ -29,24 +31,29 @@ from bevel_tui.diagnosis.relations.network_presence import (
     list_observed_steps,
     may_be_deployed,
 )
+from bevel_tui.diagnosis.relations.open_work import find_open_work
 from bevel_tui.plan.observed.stored_records import FAILED_CHECKS, OWED
 from bevel_tui.records.events import DATA_KEPT
 from bevel_tui.records.network_record import HOME, inventory_name
 from bevel_tui.text.display.state_labels import plural
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import ledger
+from bevel_tui.views.other_operators import describe_waits
 from bevel_tui.views.run_parts import refused
 from bevel_tui.views.snapshots.one_network import select_network
 
 if TYPE_CHECKING:
     from bevel_tui.records.checks import CheckResult
     from bevel_tui.records.findings import Diagnosis
+    from bevel_tui.records.operator_waits import OperatorWait
     from bevel_tui.records.snapshot import NetworkFacts, Snapshot
     from bevel_tui.views.state import RunView
 
-#: ``absent`` means that nothing is installed, and there is no sign that the network ever was
+#: ``absent`` means that nothing is installed, and there is no sign that the network ever was. A ``waiting`` network needs
+#: DNS records from the user, and an ``awaiting`` one needs other operators.
 StateName = Literal[
-    "asking", "deploying", "waiting", "unfinished", "running", "degraded", "down", "stopped", "removed", "absent", "unknown"
+    "asking", "deploying", "waiting", "awaiting", "unfinished",
+    "running", "degraded", "down", "stopped", "removed", "absent", "unknown",
 ]  # fmt: skip
 
 
@@ -83,6 +90,7 @@ _APPEARANCES: dict[StateName, _Appearance] = {
     "asking": _Appearance("Asking", "waiting", "", WATCH),
     "deploying": _Appearance("In progress", "running", "", WATCH),
     "waiting": _Appearance("Waiting for you", "running", "cyan", RESUME),
+    "awaiting": _Appearance("Waiting for others", "waiting", "cyan", RESUME),
     "unfinished": _Appearance("Unfinished", "running", "cyan", RESUME),
     "running": _Appearance("Healthy", "ok", "green", CONNECT),
     "degraded": _Appearance("Degraded", "warning", "yellow", SHOW_CAUSE),
@@ -138,7 +146,7 @@ class NetworkState:
     @property
     def is_unfinished(self) -> bool:
         """Whether the last run has not finished."""
-        return self.name in ("waiting", "unfinished")
+        return self.name in ("waiting", "awaiting", "unfinished")
 
     @property
     def is_about_ledger(self) -> bool:
@@ -205,6 +213,8 @@ def _evaluate_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bo
     if not may_be_deployed(snapshot, network):
         return _REMOVED if was_seen else NetworkState("absent", f"No part of network {network.name} is installed")
     health = evaluate_health(snapshot, network)
+    if waits := find_open_work(snapshot, network).waits:
+        return _evaluate_awaiting(snapshot, diagnosis, health, waits)
     has_pending_releases = _has_pending_releases(snapshot, diagnosis, health)
     was_cut_short = has_unfinished_run(snapshot, network)
     if has_pending_releases or was_cut_short:
@@ -216,6 +226,18 @@ def _evaluate_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bo
     state = _evaluate_deployed(snapshot, diagnosis, health, is_asking=is_asking)
     # a fault takes priority, because its cause would also stop the next run
     return _describe_unfinished(health) if was_cut_short and state.name == "running" else state
+
+
+def _evaluate_awaiting(
+    snapshot: Snapshot, diagnosis: Diagnosis, health: Health, waits: Sequence[OperatorWait]
+) -> NetworkState:
+    """Return the state of a network whose deployment needs other operators. A fault takes priority over the wait."""
+    is_down = (health.is_down or bool(health.blocked)) and not is_start_awaited(snapshot, snapshot.networks[0])
+    if is_down or list_faults(diagnosis.roots):
+        return _evaluate_deployed(snapshot, diagnosis, health, is_asking=False)
+    if health.answer != "yes":
+        return NetworkState("awaiting", describe_waits("The deployment", waits))
+    return NetworkState("awaiting", f"Ledger {describe_answer(health)}, but {describe_waits('the deployment', waits)}")
 
 
 def _describe_stopped(snapshot: Snapshot, network: NetworkFacts) -> NetworkState:
@@ -292,6 +314,8 @@ def evaluate_run(view: RunView) -> NetworkState | None:
         failures = sum(check.status == "failed" for check in view.checks)
         error = f"{plural(failures, 'check')} failed" if failures else "its checks did not pass"
         return _evaluate_ledger(ledger(view.checks), "", error="" if finished.outcome == "ok" else error)
+    if finished.outcome == "waiting":
+        return NetworkState("awaiting", describe_waits("The deployment", finished.waits))
     if domains:
         return _describe_awaited_records(domains)
     return _UNFINISHED_CHANGE if finished.was_deployed else _UNFINISHED
@@ -309,7 +333,7 @@ def _list_clusters_awaiting_dns(snapshot: Snapshot, network: NetworkFacts) -> se
     if not has_unfinished_run(snapshot, network):
         return set()
     installed = {step.id for _, cluster, step in list_observed_steps(snapshot) if is_installed(cluster, step)}
-    finished = _find_needed(network, installed)
+    finished = find_needed(network, installed)
     pending = set()
     for step in network.steps:
         if any(need.endswith("/dns") and need not in finished for need in step.needs):
@@ -367,7 +391,7 @@ def _are_missing_releases_new(snapshot: Snapshot, health: Health) -> bool:
         else:
             missing.add(step.id)
     # an interrupted change to a working network may add new dependencies to installed releases
-    return health.answer == "yes" or missing.isdisjoint(_find_needed(snapshot.networks[0], installed))
+    return health.answer == "yes" or missing.isdisjoint(find_needed(snapshot.networks[0], installed))
 
 
 def _has_lost_nodes(snapshot: Snapshot, health: Health) -> bool:
@@ -378,18 +402,6 @@ def _has_lost_nodes(snapshot: Snapshot, health: Health) -> bool:
     return any(figures.height for figures in snapshot.ledgers) and any(
         one.state == "down" for one in health.failed_nodes
     )
-
-
-def _find_needed(network: NetworkFacts, step_ids: set[str]) -> set[str]:
-    """Return all direct and indirect dependencies of the given steps."""
-    needs = {step.id: step.needs for step in network.steps}
-    needed: set[str] = set()
-    waiting = list(step_ids)
-    while waiting:
-        earlier = set(needs.get(waiting.pop(), ())) - needed
-        needed |= earlier
-        waiting += earlier
-    return needed
 
 
 def _is_awaiting_responses(snapshot: Snapshot, health: Health) -> bool:

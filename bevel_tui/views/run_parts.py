@@ -13,6 +13,7 @@ from bevel_tui.records import events
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import ExitCode
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.operator_waits import OperatorWait
 from bevel_tui.text.display.state_labels import OBJECT_DISPLAY_STATES, word
 
 StepState = Literal["planned", "running", "ok", "unchanged", "failed", "timed-out", "skipped", "cancelled"]
@@ -99,6 +100,10 @@ class StepView:
     waiting_since: float | None = None
     #: The nodes behind the first entries of `waiting_for`, if the step is waiting for them to catch up.
     awaited_nodes: tuple[events.NodeProgress, ...] = ()
+    #: what the step awaits from other operators, or did until it ended
+    operators: OperatorWait | None = None
+    #: whether the step was left for a later run, because it or one that it needs waits for other operators
+    is_postponed: bool = False
     applied: events.ReleaseApplied | None = None
     resources: dict[tuple[str, str | None, str], ResourceView] = field(default_factory=dict)
     findings: list[Finding] = field(default_factory=list)
@@ -156,6 +161,7 @@ class StepView:
         self.attempt = event.attempt
         self.budget = event.budget
         self.awaited_nodes = ()
+        self.operators = None
         self.waiting_for = ()
         self.reason = None
         self.remedy = None
@@ -165,6 +171,7 @@ class StepView:
     def wait(self, event: events.StepWaiting) -> None:
         """Record what the step is waiting for. `waiting_since` is only reset if that has changed."""
         self.awaited_nodes = event.nodes
+        self.operators = event.operators
         if len(event.waiting_for) < len(self.waiting_for):
             self._advanced_at = event.time
             self.stall = self.stall if self.stall and (self.stall.causes or self.stall.is_holding) else None
@@ -187,6 +194,7 @@ class StepView:
     def requeue(self) -> None:
         """Reset the step for a retry, clearing its earlier problems."""
         self.state = "planned"
+        self.is_postponed = False
         self.finished = None
         self.duration = 0.0
         self.reason = None

@@ -16,6 +16,7 @@ from bevel_tui.records.change_rows import ChangeRow
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import AnyEvent
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.operator_waits import OperatorWait, merge_waits
 from bevel_tui.views.run_parts import (
     BAD,
     DONE,
@@ -68,6 +69,8 @@ class RunView:
     keeps_data: bool = False
     #: the cluster of each organization that another operator runs, which the events don't tell; see `add_operators`
     others: dict[str, str] = field(default_factory=dict, kw_only=True)
+    #: whether the run itself sends and fetches bundles
+    has_exchange: bool = field(default=False, kw_only=True)
     #: what a deployment set out to change
     changes: tuple[ChangeRow, ...] = field(default=(), kw_only=True)
     #: the number of steps for each (cluster, label), and the total number of steps when that was last counted
@@ -203,22 +206,26 @@ class RunView:
         return [finding for step in steps for finding in step.findings if finding.severity == "error"]
 
     def list_stalled_steps(self) -> list[StepView]:
-        """Return the running steps that make no progress. Neither a link test nor a wait for a bundle counts."""
+        """Return the running steps that make no progress. Neither a link test nor a wait for an operator counts."""
         steps = [step for step in self.list_steps("running") if step.stall is not None and step.kind != "links"]
-        return [step for step in steps if not self.find_operator(step)]
+        return [step for step in steps if not self.is_external(step)]
 
     def add_operators(self, network: Network | None) -> None:
         """Record which organizations other operators run."""
         self.others = {one.name: one.cluster for one in network.organizations if not one.managed} if network else {}
 
-    def find_operator(self, step: StepView) -> str:
-        """Return whose bundle a step needs, or "" if this run performs the step itself."""
-        if step.organization is not None or not self.others:
-            return step.organization if step.organization in self.others else ""
+    def is_external(self, step: StepView) -> bool:
+        """Return whether a step belongs to another operator, or has waited for one."""
+        if step.operators is not None or step.organization is not None:
+            return step.operators is not None or step.organization in self.others
         residents = filter(None, self.clusters[step.cluster].organizations)
-        if any(name not in self.others for name in residents):
-            return ""
-        return next((name for name, cluster in self.others.items() if cluster == step.cluster), "")
+        return step.cluster in self.others.values() and all(name in self.others for name in residents)
+
+    def list_operator_waits(self) -> tuple[OperatorWait, ...]:
+        """Return what the run awaits from other operators, or did when it ended."""
+        if self.finished is not None:
+            return self.finished.waits
+        return merge_waits(step.operators for step in self.list_steps("running") if step.operators)
 
     @property
     def endpoints(self) -> tuple[events.EndpointSummary, ...]:
@@ -353,8 +360,18 @@ class RunView:
                 self._ensure_step(event.step, cluster=event.cluster).requeue()
                 self.findings = [(step, finding) for step, finding in self.findings if step != event.step]
 
+    def _is_postponed(self, step: StepView) -> bool:
+        """Return whether other operators are the only reason why a step was skipped."""
+        if step.code is not None or self.interrupted:
+            return step.code == events.OPERATOR_AWAITED
+        # A question to the ledger also waits for steps that are not among its needs.
+        obstacles = self.list_needs(step) if self.list_steps(*BAD) else list(self.steps.values())
+        return any(one.is_postponed for one in obstacles) and all(one.state not in BAD for one in obstacles)
+
     def _annotate_step(self, event: AnyEvent) -> None:
         match event:
+            case events.StepFinished(outcome="skipped"):
+                self.steps[event.step].is_postponed = self._is_postponed(self.steps[event.step])
             case events.HandoffMoved():
                 self._record_handoff(event)
             case events.Notice(step=str(step)):
@@ -367,6 +384,7 @@ class RunView:
     def _start_run(self, event: events.RunStarted) -> None:
         self.command = event.command
         self.keeps_data = event.keeps_data
+        self.has_exchange = event.has_exchange
         self.network = event.network
         self.platform = event.platform
         self.plan = event.plan
@@ -440,7 +458,8 @@ def _is_unpredictable(step: StepView, now: float, pace: float) -> bool:
         return step.state in BAD
     # checks start early and then wait for the nodes
     is_overdue = step.kind != "check" and step.elapsed(now) > 3 * step.estimate * pace + _GRACE_SECONDS
-    return is_overdue or step.has_findings or step.stall is not None or step.kind == "image"
+    is_held_up = step.has_findings or step.stall is not None or step.operators is not None
+    return is_overdue or is_held_up or step.kind == "image"
 
 
 def _identify_check(result: CheckResult) -> tuple[str, ...]:

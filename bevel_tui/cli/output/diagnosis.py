@@ -16,9 +16,11 @@ from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.diagnosis.explanation.finding_subject import locate_subject, name_cause
 from bevel_tui.diagnosis.explanation.groups import describe_locations, group_by_cause, list_consequences
 from bevel_tui.diagnosis.explanation.model import CauseList, ExplainedCause
+from bevel_tui.diagnosis.relations.open_work import find_open_work
 from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.checks import CheckResult, name_connection
 from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import Span, few, plural
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.text.enumerations import join_names
@@ -34,7 +36,11 @@ _INDENT = 5
 
 
 def to_json(
-    explanation: CauseList, *, clusters: Sequence[Mapping[str, object]], ledgers: Sequence[CheckResult] = ()
+    explanation: CauseList,
+    *,
+    clusters: Sequence[Mapping[str, object]],
+    ledgers: Sequence[CheckResult] = (),
+    open_work: Sequence[Mapping[str, object]] = (),
 ) -> str:
     """Return a JSON document with the clusters that were read, the causes, and all findings with a short `summary`."""
     diagnosis = explanation.diagnosis
@@ -49,7 +55,8 @@ def to_json(
     ]
     roots = [finding.id for finding in diagnosis.roots]
     document = {"clusters": clusters, "ledgers": describe_ledgers(ledgers), "roots": roots, "findings": findings}
-    return json.dumps({**document, "causes": describe_causes(explanation)}, indent=1, ensure_ascii=False)
+    document |= {"causes": describe_causes(explanation), "open_work": open_work}
+    return json.dumps(document, indent=1, ensure_ascii=False)
 
 
 def describe_causes(explanation: CauseList) -> list[dict[str, object]]:
@@ -82,6 +89,16 @@ def draw_number(printer: TextStream, number: int, cause: ExplainedCause) -> Span
     """Return a cause's mark and number as they are on the board, such as ``✗ 1``, and the gap after them."""
     sign, kind = printer.sign({"cause": "error", "suspect": "warning"}.get(cause.role, cause.finding.severity))
     return f"{sign}{number:<2} ", kind
+
+
+def describe_open_work(snapshot: Snapshot) -> list[dict[str, object]]:
+    """Return a JSON object for each network whose last deployment has left something to do."""
+    entries: list[dict[str, object]] = []
+    for network in snapshot.networks:
+        work = find_open_work(snapshot, network)
+        if work.waits or work.unsent:
+            entries.append({"network": network.name, **work.model_dump(mode="json")})
+    return entries
 
 
 def print_causes(printer: TextStream, explanation: CauseList, *, wide: bool = False) -> None:

@@ -17,7 +17,7 @@ _HEADERS = ("REVISION", "DEPLOYED (UTC)", "OUTCOME", "USER", "CHANGES")
 _UNKNOWN = "unknown"
 _LISTED_CHANGES = 3
 _MIN_CHANGES_WIDTH = 36
-_OUTCOME_STYLES = {"succeeded": "", "checks-failed": "yellow", "interrupted": "yellow", "failed": "red"}
+_OUTCOME_STYLES = {"succeeded": "", "checks-failed": "yellow", "waiting": "", "interrupted": "yellow", "failed": "red"}
 _DIFF_STYLES = {"+": "green", "-": "red"}
 
 
@@ -57,7 +57,10 @@ def print_list(printer: TextStream, network: str, revisions: Sequence[Revision])
         printer.write_unwrapped((lead.rstrip(), style))
         if row is not _HEADERS:
             printer.line((" " * widths[0] + row[-1], style), hang=widths[0])
-    if has_unfinished_change(revisions):
+    if revisions and revisions[-1].outcome == "waiting":
+        printer.line("")
+        printer.line(f"To see whom the deployment waits for: {bevel_tui_command(network, 'status').spell()}")
+    elif has_unfinished_change(revisions):
         printer.line("")
         printer.line(f"To undo the unfinished change: {bevel_tui_command(network, 'rollback').spell()}")
 

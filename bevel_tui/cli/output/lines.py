@@ -22,12 +22,12 @@ from bevel_tui.text.display.state_labels import Span, few, plural, strip_styles,
 from bevel_tui.text.display.time_formats import duration, time_of_day
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import about
-from bevel_tui.views.deployment.bundle_waits import describe_bundle_wait, list_bundle_waits
 from bevel_tui.views.deployment.run_problems import list_wrong_records
 from bevel_tui.views.deployment.run_results import ADDRESS_DOUBTED, merge_shared_notices
 from bevel_tui.views.deployment.run_stalls import HOLD_NOTE, IGNORE_OPTION
 from bevel_tui.views.findings.problems import spell_advice
 from bevel_tui.views.hosts.host_rows import HERE, name_origin
+from bevel_tui.views.other_operators import describe_live_wait
 from bevel_tui.views.run_parts import BAD, DONE, StepView, describe_purpose
 from bevel_tui.views.state import RunView
 from bevel_tui.views.trace import draw_hops
@@ -50,7 +50,7 @@ _RUN = ("run", "bold")
 class LineRenderer(Renderer):
     """Prints events to `stderr`, with timestamps in the time zone `zone` (by default, local time).
 
-    With `is_brief`, a deployment omits its routine. The `network` tells which steps wait for another operator's bundle.
+    With `is_brief`, a deployment omits its routine. The `network` tells which steps belong to other operators.
     """
 
     def __init__(
@@ -65,7 +65,7 @@ class LineRenderer(Renderer):
         self._is_brief = is_brief
         self._omits_routine = False
         self._is_first_deployment = False
-        self._printed_bundles: dict[str, set[str]] = {}
+        self._printed_parties: set[tuple[tuple[str, ...], str]] = set()
         #: warnings that are held back for a moment, because other clusters may have the same
         self._warnings: list[events.Notice] = []
         self._printer = TextStream(stderr, colour)
@@ -116,8 +116,8 @@ class LineRenderer(Renderer):
         self.view.apply(event)
         if not isinstance(event, events.Notice):
             self._print_warnings()
-        if isinstance(event, events.StepFinished) and event.outcome == "ok":  # the next wait is for a new bundle
-            self._printed_bundles.pop(self._find_finished_operator(event), None)
+        if isinstance(event, events.StepFinished):  # the party's next wait gets a new line
+            self._print_operator_waits(event.time)
         if not (self._omits_routine and self._is_routine(event)):
             self._printers[type(event)](event)
 
@@ -126,7 +126,7 @@ class LineRenderer(Renderer):
         match event:
             case events.StepStarted():
                 is_new = event.release and not self.view.steps[event.step].existed and not self._is_first_deployment
-                return event.attempt == 1 and not (is_new and not self.view.find_operator(self.view.steps[event.step]))
+                return event.attempt == 1 and not (is_new and not self.view.is_external(self.view.steps[event.step]))
             case events.StepFinished():
                 return self._is_routine_end(event)
             case events.ReleaseApplied() | events.HandoffMoved():
@@ -147,20 +147,15 @@ class LineRenderer(Renderer):
     def _is_routine_end(self, event: events.StepFinished) -> bool:
         step = self.view.steps[event.step]
         if step.state not in DONE:
-            return event.outcome == "skipped" and bool(self.view.find_operator(step))
+            return event.outcome == "skipped" and (step.is_postponed or self.view.is_external(step))
         if step.id in self._printed_waits or self._has_recovered(step):
             return False
         is_minor = not step.is_node if self._is_first_deployment else step.kind == "check"
-        return is_minor or event.outcome == "unchanged" or bool(self.view.find_operator(step))
+        return is_minor or event.outcome == "unchanged" or self.view.is_external(step)
 
     def _has_recovered(self, step: StepView) -> bool:
         """Return whether a step's success ends its printed problems. A link test also ends if a link stays blocked."""
         return step.kind != "links" and any(key[0] == step.id for key in self._printed_findings)
-
-    def _find_finished_operator(self, event: events.StepFinished) -> str:
-        """Return the operator whose last awaited bundle the event confirms, or ""."""
-        operator = self.view.find_operator(self.view.steps[event.step])
-        return "" if operator in map(self.view.find_operator, self.view.list_steps("running")) else operator
 
     def tick(self, now: float) -> None:
         """Print any rate-limited lines that are now due, and a heartbeat if needed."""
@@ -170,14 +165,14 @@ class LineRenderer(Renderer):
         self._print_waits(now)
         if now - self._last_output_time >= (BRIEF_HEARTBEAT if self._omits_routine else HEARTBEAT):
             running = self.view.list_steps("running")
-            waits = list(dict.fromkeys(map(self._describe_wait, running)))
+            own_steps = [step for step in running if not self.view.is_external(step)]
+            waits = [f"waiting for {wait}" for wait in self.view.list_operator_waits()]
+            waits += dict.fromkeys(map(self._describe_wait, own_steps))
             more = f"; and {len(waits) - 3} more" if len(waits) > 3 else ""
-            text = f"{plural(len(running), 'step')} running: {'; '.join(waits[:3])}{more}" if running else "in progress"
+            text = f"{plural(len(running), 'step')} running: {'; '.join(waits[:3])}{more}" if waits else "in progress"
             self._print_line(now, "", ("still", ""), text)
 
     def _describe_wait(self, step: StepView) -> str:
-        if self._omits_routine and (operator := self.view.find_operator(step)):
-            return f"waiting for a bundle from {operator}"
         return f"{self._name_step(step.id)}: {few(step.waiting_for) or 'in progress'}"
 
     # ------------------------------------------------------------ layout
@@ -236,10 +231,9 @@ class LineRenderer(Renderer):
         self._report(event, (verb, ""), text)
 
     def _print_waits(self, now: float) -> None:
-        if self._omits_routine:
-            self._print_bundle_waits(now)
+        self._print_operator_waits(now)
         for step in self.view.list_steps("running"):
-            if self._omits_routine and self.view.find_operator(step):
+            if step.operators is not None:
                 continue
             is_ordinary = self._is_first_deployment and not step.awaited_nodes
             if self._omits_routine and (is_ordinary or step.elapsed(now) < WAITING_LINE_INTERVAL):
@@ -253,13 +247,15 @@ class LineRenderer(Renderer):
                 text = f"{self._name_step(step.id)} is waiting for: {few(step.waiting_for)}"
                 self._print_line(now, step.cluster, ("waiting", style("waiting")), text)
 
-    def _print_bundle_waits(self, now: float) -> None:
-        """Print one line for all that is awaited from an operator, and another if they come to need our bundle first."""
-        for operator, requests in list_bundle_waits(self.view).items():
-            if operator not in self._printed_bundles or not self._printed_bundles[operator].issuperset(requests):
-                self._printed_bundles.setdefault(operator, set()).update(requests)
-                text = describe_bundle_wait(operator, requests)
-                self._print_line(now, self.view.others[operator], ("waiting", style("waiting")), text)
+    def _print_operator_waits(self, now: float) -> None:
+        """Print one line for each awaited party, however many steps wait for it. The heartbeat has later subjects."""
+        waits = {(wait.organizations, wait.source): wait for wait in self.view.list_operator_waits()}
+        for party, wait in waits.items():
+            if party not in self._printed_parties:
+                text = describe_live_wait(wait, self.view.network, has_exchange=self.view.has_exchange)
+                cluster = self.view.others.get(wait.organizations[0], "") if len(wait.organizations) == 1 else ""
+                self._print_line(now, cluster, ("waiting", style("waiting")), text)
+        self._printed_parties = set(waits)
 
     def _print_notice(self, event: events.Notice) -> None:
         if self._omits_routine and event.level == "warning" and event.cluster:
@@ -283,7 +279,7 @@ class LineRenderer(Renderer):
                 self._report(event, ("cleared", style("ok")), f"{name} is no longer held up")
             return
         step = self.view.steps[event.step]
-        if step.stall is None or (self._omits_routine and not event.causes and self.view.find_operator(step)):
+        if step.stall is None or (not event.causes and self.view.is_external(step)):
             return
         printed_at, had_causes = self._printed_stalls.get(event.step, (float("-inf"), False))
         if self._omits_routine and not event.causes:  # steps that stall together share a line, and the heartbeat
@@ -339,6 +335,8 @@ class LineRenderer(Renderer):
             self._report(event, self._format_state(event.outcome), f"{self._name_step(step.id)}{took}{note}")
             return
         if event.code == events.CLUSTER_ABSENT:  # a notice says so once for all of these steps
+            return
+        if step.is_postponed and event.code != events.OPERATOR_AWAITED:  # the last line counts them
             return
         if self._is_brief and self.view.command == "deploy" and event.outcome == "skipped":
             if event.reason in self._printed_skips:  # the last line counts the skipped steps
@@ -494,10 +492,11 @@ class LineRenderer(Renderer):
         self._report(event, self._format_state("cancelled"), text)
 
     def _print_run_finished(self, event: events.RunFinished) -> None:
-        state = "ok" if event.exit_code == 0 else "failed"
+        state = event.outcome if event.outcome in ("ok", "waiting") else "failed"
         counts = ", ".join(f"{count} {word(name)}" for name, count in event.steps.items() if count)
         steps = f" ({counts})" if counts else ""
-        self._report(event, ("finished", style(state)), f"{event.outcome} in {duration(event.duration)}{steps}")
+        outcome = "your part" if event.outcome == "waiting" else event.outcome
+        self._report(event, ("finished", style(state)), f"{outcome} in {duration(event.duration)}{steps}")
 
 
 def _introduce_dns_records(event: events.DnsWaiting, simulated: bool) -> str:

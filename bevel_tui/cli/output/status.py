@@ -10,7 +10,14 @@ import json
 from collections.abc import Iterator, Sequence
 
 from bevel_tui.cli.output.board import print_board
-from bevel_tui.cli.output.diagnosis import describe_causes, draw_number, print_causes, print_fixes, print_outlook
+from bevel_tui.cli.output.diagnosis import (
+    describe_causes,
+    describe_open_work,
+    draw_number,
+    print_causes,
+    print_fixes,
+    print_outlook,
+)
 from bevel_tui.cli.output.ledger_line import describe_ledgers
 from bevel_tui.cli.output.status_details import print_details
 from bevel_tui.cli.output.status_notes import StatusNote, describe_ledger, list_notes, list_reasons
@@ -19,6 +26,7 @@ from bevel_tui.diagnosis.explanation.model import CauseList
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.node_losses import list_node_losses
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
+from bevel_tui.diagnosis.relations.open_work import find_open_work, has_exchange
 from bevel_tui.platforms.common.versions.version_facts import describe_advisories, list_advisories
 from bevel_tui.records.commands import CHECK, DEPLOY, CommandAccess, bevel_tui_command
 from bevel_tui.records.findings import Diagnosis
@@ -33,6 +41,13 @@ from bevel_tui.views.board.running_network import build_board
 from bevel_tui.views.findings.brief_cause import shorten_cause
 from bevel_tui.views.findings.problems import list_difference_paragraphs
 from bevel_tui.views.network_state import NextAction, evaluate_networks, explain_networks, has_failed_checks
+from bevel_tui.views.other_operators import (
+    describe_age,
+    describe_continuation,
+    describe_waits,
+    list_bundle_tasks,
+    list_parties_ahead,
+)
 from bevel_tui.views.situation.evaluate import evaluate_situations
 from bevel_tui.views.situation.model import Situation
 from bevel_tui.views.snapshots.one_network import select_network
@@ -164,7 +179,9 @@ def _list_updates(snapshot: Snapshot) -> Iterator[StatusNote]:
 def _print_next_steps(printer: TextStream, snapshot: Snapshot, situation: Situation, kubeconfig: str | None) -> None:
     """Print the commands for a network that is not fully deployed, or whose last checks have failed."""
     state = situation.state
-    actions = [] if state.is_about_ledger else [state.action]
+    if not situation.is_changing:
+        _print_open_work(printer, snapshot, situation, kubeconfig)
+    actions = [] if state.is_about_ledger or state.name == "awaiting" else [state.action]
     if state.name == "running" and has_failed_checks(snapshot, snapshot.networks[0]):
         actions.append(_REPEAT_CHECKS)
     elif state.name == "waiting":
@@ -183,6 +200,29 @@ def _print_next_steps(printer: TextStream, snapshot: Snapshot, situation: Situat
         command = bevel_tui_command("" if uses_file else situation.network, action.verb)
         command = command.bind(CommandAccess("", shared_kubeconfig=kubeconfig))
         printer.line(f"{action.purpose}: ", (command.spell(), "cyan"))
+
+
+def _print_open_work(printer: TextStream, snapshot: Snapshot, situation: Situation, kubeconfig: str | None) -> None:
+    """Print whom the last deployment waits for and since when, the bundles to carry, and how to continue."""
+    network = snapshot.networks[0]
+    work = find_open_work(snapshot, network)
+    tasks = list_bundle_tasks(network.name, work.waits, work.unsent, has_exchange=has_exchange(network))
+    if not work.waits and not tasks:
+        return
+    printer.start_section(printer.sign("waiting"), f"Your last deployment ended {describe_age(work, snapshot.taken)}.")
+    if work.waits and situation.state.name != "awaiting":  # otherwise, the verdict says so
+        printer.line(f"  {describe_waits('It', work.waits)}.", hang=2)
+    steps = [(task.purpose, task.command) for task in tasks]
+    if work.waits:
+        invocation = get_invocation()
+        command = bevel_tui_command("" if invocation.preset else network.name)
+        if list_parties_ahead(work.waits) and (invocation.is_name or not invocation.preset):
+            command = DEPLOY.without("--preset")
+        command = command.bind(CommandAccess("", shared_kubeconfig=kubeconfig))
+        steps.append((describe_continuation(work.waits), command.spell()))
+    for purpose, line in steps:
+        printer.line(f"  {purpose}:", hang=2)
+        printer.write_unwrapped((f"    {line}", "cyan"))
 
 
 def _describe_coverage(snapshot: Snapshot) -> str:
@@ -204,7 +244,7 @@ def to_json(overview: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> str
     """Return the status as a JSON document.
 
     Its keys are `version`, `state`, `networks`, `network_states`, `clusters` (with `organizations`), `ledgers`,
-    `causes`, `drift`, `fatal_losses`, `corrections`, `advisories` and `problems` (a count).
+    `causes`, `drift`, `fatal_losses`, `corrections`, `advisories`, `open_work` and `problems` (a count).
     """
     problems = sum(finding.severity == "error" for finding in diagnosis.roots)
     document = {"version": JSON_VERSION, "state": overview.state, **dataclasses.asdict(overview), "problems": problems}
@@ -237,6 +277,7 @@ def to_json(overview: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> str
         for network in _parse_networks(snapshot)
         for name in list_advisories(network)
     ]
+    document["open_work"] = describe_open_work(snapshot)
     return json.dumps(document, indent=2)
 
 

@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from bevel_tui.diagnosis.causes.awaited_operators import is_start_awaited
 from bevel_tui.diagnosis.explanation.model import CauseList
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.node_losses import list_node_losses
 from bevel_tui.diagnosis.health.summary import describe_next_failure
+from bevel_tui.diagnosis.relations.open_work import is_first_deployment_open
 from bevel_tui.network.ledger.fatal_losses import FatalLoss, describe_losses
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.enumerations import join_names
@@ -33,6 +35,9 @@ class StatusNote(NamedTuple):
 def describe_ledger(snapshot: Snapshot, explanation: CauseList) -> StatusNote:
     """Return the long form of the verdict of a snapshot's one network, with its reason."""
     (line,) = list_ledger_lines(snapshot)
+    network = snapshot.networks[0]
+    if line.facts["answer"] == "no" and not explanation.faults and is_start_awaited(snapshot, network):
+        return StatusNote("waiting", f"Until the others have deployed, {evaluate_health(snapshot, network).reason}")
     summary = (line.facts["answer"] == "no" and explanation.ledger_summary) or line.summary
     return StatusNote(choose_ledger_state(line), phrase_ledger(line.model_copy(update={"summary": summary})))
 
@@ -51,6 +56,8 @@ def list_reasons(snapshot: Snapshot, situation: Situation, board: Board) -> Iter
             yield StatusNote(ledger.sign, health.reason)
         elif ledger.sign != "ok":
             yield ledger
+    if situation.state.name == "awaiting" and health.is_down:
+        yield ledger
     if health.note:
         yield StatusNote("info", health.note)
 
@@ -59,6 +66,8 @@ def list_notes(snapshot: Snapshot, situation: Situation, board: Board, *, wide: 
     """Yield the risks, the harmless changes, and what is unknown or untested, for a snapshot's one network."""
     network = snapshot.networks[0]
     health = evaluate_health(snapshot, network)
+    if situation.state.name == "awaiting" and is_first_deployment_open(snapshot, network) and not wide:
+        return  # the wait explains why the ledger cannot be tested yet
     next_failure = describe_next_failure(health)
     losses = _describe_node_losses(list_node_losses(snapshot, network), wide=wide) if wide or not next_failure else ""
     for risk in filter(None, (next_failure.replace("losing", "Losing", 1), losses)):

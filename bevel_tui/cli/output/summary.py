@@ -13,8 +13,9 @@ from bevel_tui.cli.output.board import print_board
 from bevel_tui.cli.output.changes import make_canvas
 from bevel_tui.cli.output.summary_details import print_details
 from bevel_tui.cli.output.text_stream import TextStream
-from bevel_tui.records.commands import STATUS
+from bevel_tui.records.commands import STATUS, retry_command
 from bevel_tui.records.events import RunFinished
+from bevel_tui.records.invocation import RETRY_OPTIONS, get_invocation
 from bevel_tui.records.open_items import OpenAction
 from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas, wrap_for_terminal
@@ -26,9 +27,16 @@ from bevel_tui.views.board.run_verdict import judge_run
 from bevel_tui.views.deployment.addresses import ADDRESS
 from bevel_tui.views.deployment.next_steps import NextStep
 from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes, has_surprises
-from bevel_tui.views.deployment.run_outcome import count_releases, describe_repairs, list_facts, list_risks
+from bevel_tui.views.deployment.run_outcome import (
+    count_releases,
+    describe_repairs,
+    list_facts,
+    list_risks,
+    list_run_bundle_tasks,
+)
 from bevel_tui.views.deployment.run_results import collect_results
 from bevel_tui.views.findings.problems import from_run
+from bevel_tui.views.other_operators import describe_continuation
 from bevel_tui.views.run_parts import refused
 from bevel_tui.views.state import RunView
 
@@ -87,6 +95,9 @@ def write(
         for line in _wrap(printer, state, text)
     ]
     _print_block(printer, [*risks, *_draw_open_items(printer, finished, open_steps)])
+    _print_block(printer, _draw_bundle_tasks(view))
+    if finished.outcome == "waiting" and not steps and get_invocation().subcommand in RETRY_OPTIONS:
+        steps = [NextStep(describe_continuation(finished.waits), retry_command().spell(), needs_purpose=True)]
     _print_block(printer, _draw_next_steps(steps, has_choice=is_wide or view.command == "destroy"))
 
 
@@ -157,6 +168,14 @@ def _draw_open_items(printer: TextStream, finished: RunFinished, steps: OpenStep
             yield from (*lines, advice)
         else:
             yield from (*lines[:-1], (*lines[-1], *advice))
+
+
+def _draw_bundle_tasks(view: RunView) -> list[Line]:
+    """Draw each command on one line, so that it can be pasted."""
+    lines: list[Line] = []
+    for task in list_run_bundle_tasks(view):
+        lines += [((f"  {task.purpose}:", ""),), ((f"    {task.command}", "cyan"),)]
+    return lines
 
 
 def _draw_next_steps(steps: Sequence[NextStep], *, has_choice: bool) -> list[Line]:

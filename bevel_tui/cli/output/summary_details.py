@@ -56,7 +56,10 @@ def _print_failed_steps(printer: TextStream, view: RunView, finished: RunFinishe
     if finished.exit_code:
         unfinished = view.list_steps("skipped", "cancelled")
         if unfinished:
-            printer.start_section(f"  not started or not finished: {plural(len(unfinished), 'step')}")
+            label = (
+                "left for others or for a later run" if finished.outcome == "waiting" else "not started or not finished"
+            )
+            printer.start_section(f"  {label}: {plural(len(unfinished), 'step')}")
 
 
 def _print_endpoints(printer: TextStream, view: RunView, finished: RunFinished) -> None:

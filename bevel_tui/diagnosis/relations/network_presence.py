@@ -91,6 +91,18 @@ def list_planned_releases(network: NetworkFacts, cluster: ClusterSnapshot) -> li
     return [step for step in network.steps if step.release and step.managed and step.cluster == cluster.cluster]
 
 
+def find_needed(network: NetworkFacts, step_ids: set[str]) -> set[str]:
+    """Return all direct and indirect dependencies of the given steps."""
+    needs = {step.id: step.needs for step in network.steps}
+    needed: set[str] = set()
+    waiting = list(step_ids)
+    while waiting:
+        earlier = set(needs.get(waiting.pop(), ())) - needed
+        needed |= earlier
+        waiting += earlier
+    return needed
+
+
 def has_inventory(snapshot: Snapshot, network: str) -> bool:
     """Return whether any cluster has a network's inventory, which exists from the first change until `destroy`."""
     return any(cluster.find("ConfigMap", HOME, inventory_name(network)) is not None for cluster in snapshot.clusters)

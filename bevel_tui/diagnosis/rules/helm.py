@@ -27,6 +27,7 @@ from bevel_tui.diagnosis.refused_deployments import (
 from bevel_tui.diagnosis.relations.network_presence import (
     find_deployed,
     find_lost_organizations,
+    find_needed,
     find_organizations_with_keys,
     has_claims,
     has_inventory,
@@ -42,6 +43,7 @@ from bevel_tui.diagnosis.relations.network_presence import (
     list_rendered,
     shows_releases,
 )
+from bevel_tui.diagnosis.relations.open_work import find_open_work, is_first_deployment_open
 from bevel_tui.diagnosis.rules.dependencies import list_missing, locate_release
 from bevel_tui.diagnosis.rules.drift_remedies import advise_on_release, advise_repair
 from bevel_tui.diagnosis.rules.newer_images import advise_on_newer_image
@@ -49,6 +51,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.commands import ShellCommand, bevel_tui_command, build_rollback, kubectl, repair_command
 from bevel_tui.records.findings import Facts, FindingDraft
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.operator_waits import OperatorWait
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, ReleaseState, Snapshot, SnapshotStep
 from bevel_tui.text.enumerations import join_names
 
@@ -191,6 +194,10 @@ def _report_missing_steps(
     had_keys = find_organizations_with_keys(snapshot, network.name).intersection(organizations)
     has_stopped = any(_has_no_release(snapshot, network, name) for name in had_keys)
     was_removed = any(has_claims(cluster, step) for step in missing)
+    waits = find_open_work(snapshot, network).waits
+    has_run = was_removed or (bool(has_stopped or vanished) and not is_first_deployment_open(snapshot, network))
+    if waits and not (lost or has_run) and _are_postponed(snapshot, network, missing):
+        return _report_postponed_steps(network, cluster, missing, waits)
     remedy = "Deploy again to resume the deployment."
     command = bevel_tui_command(network.name)
     if was_removed:
@@ -214,6 +221,32 @@ def _report_missing_steps(
         command=command,
         evidence=(abbreviate([str(step.release) for step in missing], 5),),
         severity="error" if has_stopped or was_removed or not has_releases(snapshot, network) else None,
+    )
+
+
+def _are_postponed(snapshot: Snapshot, network: NetworkFacts, missing: Sequence[SnapshotStep]) -> bool:
+    """Return whether a wait for other operators can be the reason why none of these releases is installed.
+
+    That is not so for one that needs no other operator, or that is missing although the last deployment was complete.
+    """
+    if is_fully_applied(snapshot, network.name):
+        return False
+    own_ids = {step.id for step in network.steps if step.managed and step.kind != "handoff"}
+    return not any(find_needed(network, {step.id}) <= own_ids for step in missing)
+
+
+def _report_postponed_steps(
+    network: NetworkFacts, cluster: ClusterSnapshot, missing: Sequence[SnapshotStep], waits: Sequence[OperatorWait]
+) -> FindingDraft:
+    parties = join_names(dict.fromkeys(name for wait in waits for name in wait.organizations))
+    is_behind = any(wait.source == "preset" for wait in waits)
+    return locate_release(missing[0]).report(
+        "HELM-MISSING",
+        f"{len(missing)} of {len(list_planned_releases(network, cluster))} releases in network {network.name} are not "
+        f"installed in cluster {cluster.cluster} yet, because the deployment waits for {parties}.",
+        "Get their newer preset, and deploy it." if is_behind else "Deploy again when they have done their part.",
+        evidence=(abbreviate([str(step.release) for step in missing], 5),),
+        severity="info",
     )
 
 

@@ -48,6 +48,7 @@ from bevel_tui.records.labels import HOME
 from bevel_tui.records.measurements import Measurements
 from bevel_tui.records.node_traits import PodReading, RevisionImage
 from bevel_tui.records.objects import KubeObject, MutableObject, Object, Pod, Workload
+from bevel_tui.records.operator_waits import OPEN_WORK_KEY, OpenWork, read_open_work
 from bevel_tui.records.snapshot import (
     Access,
     CertificateFacts,
@@ -121,6 +122,8 @@ class ClusterFeed:
         self._list_limit = asyncio.Semaphore(_LISTS_AT_ONCE)
         self._changed = changed
         self._inventory = inventory
+        #: by the name of the ConfigMap, and then by organization
+        self.open_work: dict[str, dict[str, OpenWork]] = {}
         self._objects: dict[str, dict[tuple[str, str], Object]] = {}
         #: The kinds whose first list is incomplete. Snapshots omit them, or their objects would seem to be missing.
         self._unlisted: set[str] = set()
@@ -362,6 +365,8 @@ class ClusterFeed:
             config_maps = []
             if error.status == 403:
                 self.silent = f"you do not have permission to list its networks (ConfigMaps in namespace {HOME})"
+        views = map(KubeObject, config_maps)
+        self.open_work = {view.name: read_open_work(view.data) for view in views if OPEN_WORK_KEY in view.data}
         self._inventory(group_records(config_maps))
         self.environment = await read_environment(client)
 

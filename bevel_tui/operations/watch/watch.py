@@ -25,6 +25,7 @@ from bevel_tui.clusters.kube.contexts import ContextChoice, explain_missing_cont
 from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.clusters.nodes.node_queries import NodeAnswers
 from bevel_tui.clusters.shared_connections import end_observation, share_connections
+from bevel_tui.clusters.state import received_bundles
 from bevel_tui.clusters.stop_pause_retry import limit_time
 from bevel_tui.debugging.bug_reports import report_task_failure
 from bevel_tui.diagnosis.relations.merged_metrics import merge_metrics
@@ -70,6 +71,7 @@ from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import IgnoredField
 from bevel_tui.records.objects import MutableObject, get_mutable
+from bevel_tui.records.operator_waits import OpenWork
 from bevel_tui.records.snapshot import LedgerMetrics, ListedVoters, NetworkFacts, Snapshot
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.system.tasks import gather_or_stop, run_tasks, stop_tasks
@@ -658,6 +660,8 @@ class Watching:
         names = self.names(network)
         known_network = self._documents.get(network)
         feeds = self._match_feeds(known_network) if known_network else {}
+        if known_network and (open_work := _select_open_work(known_network, feeds.values())):
+            original = replace(original, open_work=open_work)
         sources = (original, names, {cluster: feed.context for cluster, feed in feeds.items()})
         if network not in self._shown_facts or self._shown_facts[network][0] != sources:
             self._shown_facts[network] = (sources, rename_clusters(*sources))
@@ -670,6 +674,15 @@ def _explain_failed_read(subject: str) -> Iterator[None]:
         yield
     except ApiError as error:
         raise BevelError(Code.CLUSTER_UNREACHABLE, f"{subject} cannot be read: {error.message}") from None
+
+
+def _select_open_work(network: Network, feeds: Iterable[ClusterFeed]) -> dict[str, OpenWork]:
+    """Return what is left to do for this operator's organizations. A cluster that missed a run has an outdated copy."""
+    config_map = received_bundles.ref(network.name).name
+    copies = (entry for feed in feeds for entry in feed.open_work.get(config_map, {}).items())
+    latest = dict(sorted(copies, key=lambda entry: entry[1].time))
+    own_names = {organization.name for organization in network.organizations if organization.managed}
+    return {name: work for name, work in latest.items() if name in own_names and (work.waits or work.unsent)}
 
 
 def _select_namespaces(facts: NetworkFacts, cluster: str, wanted: frozenset[str]) -> set[str]:

@@ -55,7 +55,7 @@ from bevel_tui.views.board.model import BLANK, CLIENTS, CLUSTER, DNS, GATEWAY, L
 from bevel_tui.views.board.unknown_cells import explain_unknown_cells
 from bevel_tui.views.dashboard.cause_lines import draw_cause_label
 from bevel_tui.views.dashboard.repair_outcome import draw_outcome
-from bevel_tui.views.dashboard.state_lines import date_verdict, draw_notes
+from bevel_tui.views.dashboard.state_lines import date_verdict, draw_notes, draw_open_work
 from bevel_tui.views.dashboard.topics import BoardTopic
 from bevel_tui.views.deployment.open_items import draw_open_line
 from bevel_tui.views.snapshots.objects import ScreenSubject
@@ -215,6 +215,8 @@ class DashboardScreen(NetworkScreen):
         # An incident has the manual changes in its causes, and the list lags behind a repair.
         elif source.snapshot is not None and source.has_nodes and not source.has_incident:
             lines += draw_notes(source.snapshot, source.diagnosis, canvas)
+        if source.snapshot is not None and (situation := source.situations.get(self.cursor.network)):
+            lines += draw_open_work(source.snapshot, situation, source.now, canvas)
         lines += self._draw_doubts(canvas)
         lines += draw_open_line(source.list_open_items(self.cursor.network), list_verb_keys(self), canvas)
         return self._draw_causes_without_cell(canvas) + [ClickableLine(line) for line in lines]

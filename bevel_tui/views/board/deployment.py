@@ -17,7 +17,6 @@ from bevel_tui.views.board.model import (
     ORGANIZATION,
     Board,
     BoardColumn,
-    Cell,
     CellAddress,
     Mark,
     MarkState,
@@ -30,6 +29,7 @@ from bevel_tui.views.board.run_verdict import state_verdict
 from bevel_tui.views.board.step_columns import CHANNELS, SETUP, assign_columns, find_role, title_run_roles
 from bevel_tui.views.checks import CELL
 from bevel_tui.views.deployment.run_problems import list_open_domains, list_wrong_records
+from bevel_tui.views.other_operators import label_external_row
 from bevel_tui.views.run_parts import BAD, DONE, StepView
 
 if TYPE_CHECKING:
@@ -38,7 +38,6 @@ if TYPE_CHECKING:
 
 #: the columns that all organizations in a cluster share
 _SHARED = (CLUSTER, GATEWAY, DNS, LINKS)
-_THEIRS = Cell(words="(theirs)")
 
 
 def build_run_board(view: RunView, network: Network | None = None, now: float | None = None) -> Board:
@@ -54,12 +53,12 @@ def build_run_board(view: RunView, network: Network | None = None, now: float | 
         for title in marker.titles:
             marks = marker.mark_cell(cluster, organization, title, is_external=is_external)
             if is_external:  # a step that we have yet to hear of may have been done
-                marks = tuple(mark for mark in marks if mark.state != "planned")
+                marks = tuple(mark for mark in marks if mark.state not in ("planned", "running"))
             cells[title] = cells.get(title, BLANK)._replace(marks=marks)
         rows.append(Row(cluster, organization or cluster, cells, is_external))
     titles = [title for title in marker.titles if any(row.cells[title] != BLANK for row in rows)]
     if titles and titles[-1] not in (*_SHARED, ORGANIZATION):
-        rows = [_label_external_row(row, titles[-1]) if row.is_external else row for row in rows]
+        rows = [_add_label(view, row, titles[-1]) if row.is_external else row for row in rows]
     verdict = state_verdict(view, view.now if now is None else now)
     return Board(view.network, verdict, tuple(map(BoardColumn, titles)), tuple(rows))
 
@@ -77,6 +76,9 @@ def mark_step(view: RunView, step: StepView) -> MarkState:
     is_untouched = step.started is None or (step.state == "running" and step.applied is None and not step.waiting_for)
     if step.state in BAD:
         return "affected"
+    if step.is_postponed and not (step.existed and step.is_node):
+        is_settled = step.existed and all(step.id not in row.steps for row in view.changes)
+        return "ok" if is_settled else "planned"
     if step.state in DONE and step.kept_by is None:
         return "ok" if not is_removal else "stopped" if view.keeps_data else "planned"
     if step.state == "running" and (is_removal or not (step.existed and is_untouched)):
@@ -102,8 +104,9 @@ def _list_owners(view: RunView, network: Network | None) -> list[tuple[str, str,
     return owners
 
 
-def _label_external_row(row: Row, title: str) -> Row:
-    return Row(row.cluster, row.organization, {**row.cells, title: _THEIRS}, is_external=True)
+def _add_label(view: RunView, row: Row, title: str) -> Row:
+    label = label_external_row(row.organization, view.list_operator_waits())
+    return Row(row.cluster, row.organization, {**row.cells, title: label}, is_external=True)
 
 
 class _RunMarker:
@@ -133,6 +136,8 @@ class _RunMarker:
     def mark_cell(self, cluster: str, organization: str, title: str, *, is_external: bool) -> tuple[Mark, ...]:
         """Return a mark for each node in a cell, or else for its causes, or else one mark for all of its steps."""
         steps = self.list_steps(cluster, organization, title)
+        if is_external:
+            steps = [step for step in steps if step.state != "skipped"]
         nodes = {step.label: step for step in steps if find_role(step)}  # a rollback's step replaces the original
         if nodes:
             return tuple(self._mark_step(step)._replace(release=step.label) for step in nodes.values())
@@ -154,6 +159,8 @@ class _RunMarker:
     def _combine_steps(self, steps: Sequence[StepView]) -> MarkState | None:
         states = {self._mark_step(step).state for step in steps}
         if "ok" in states and states <= {"ok", "planned", "stopped"} and len(states) > 1:
+            if self._view.finished is not None and self._view.finished.outcome == "waiting":
+                return "planned"
             return "running" if self._view.finished is None and not self._view.held else "stopped"
         return find_worst_state(states)
 
@@ -181,5 +188,7 @@ class _RunMarker:
         if is_external or not others or self._view.command == "destroy":
             return None
         if self._view.finished is not None:
+            if self._view.finished.outcome == "waiting":  # the final checks are left for a later run
+                return "planned"
             return "unknown" if statuses or state == "ok" else state
         return "running" if state == "ok" else state or "planned"

@@ -9,6 +9,7 @@ from bevel_tui.records.events import RunFinished
 from bevel_tui.views.board.deployment import build_run_board
 from bevel_tui.views.board.model import CLUSTER, ORGANIZATION, Board, BoardColumn, Cell
 from bevel_tui.views.deployment.addresses import ADDRESS, find_addresses
+from bevel_tui.views.other_operators import label_external_row
 from bevel_tui.views.state import RunView
 
 if TYPE_CHECKING:
@@ -31,7 +32,8 @@ def build_result_board(view: RunView, finished: RunFinished, network: Network | 
     for row in board.rows:
         nodes = tuple(mark for cell in row.cells.values() for mark in cell.marks if mark.release)
         faulty.update(title for title, cell in row.cells.items() if any(m.cause and not m.release for m in cell.marks))
-        cells = {NODES: Cell(words="(theirs)") if row.is_external else Cell(nodes)}
+        label = label_external_row(row.organization, finished.waits)
+        cells = {NODES: label if row.is_external else Cell(nodes)}
         cells[ADDRESS] = Cell(words=addresses.get(row.organization, ""))
         rows.append(replace(row, cells={**row.cells, **cells}))
     columns = [*(column for column in board.columns if column.title in faulty), BoardColumn(NODES)]

@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
+from bevel_tui.records.events import BUNDLE_READY
 from bevel_tui.text.display.state_labels import Line
 from bevel_tui.text.display.text_width import Canvas, wrap
 from bevel_tui.views.board.run_activity import draw_slow_step
 from bevel_tui.views.board.run_cause_lines import draw_causes
 from bevel_tui.views.board.run_causes import list_run_causes
 from bevel_tui.views.checks import choose_ledger_state, ledger
-from bevel_tui.views.deployment.bundle_waits import describe_bundle_wait, list_bundle_waits
 from bevel_tui.views.deployment.run_problems import draw_open_records
 from bevel_tui.views.deployment.run_progress import draw_bar
 from bevel_tui.views.deployment.run_stalls import draw_unexplained_stalls
 from bevel_tui.views.deployment.step_names import qualify_step_name
+from bevel_tui.views.other_operators import describe_live_wait
 from bevel_tui.views.run_parts import BAD
 from bevel_tui.views.state import RunView
 
@@ -31,11 +32,20 @@ def draw_action_items(view: RunView, canvas: Canvas, now: float = 0.0) -> list[L
     causes = list_run_causes(view)
     lines = [*_draw_impact(view, canvas), *draw_causes(view, canvas)]
     lines += draw_open_records(view, canvas, now)
-    for operator, requests in list_bundle_waits(view).items():
-        lines += wrap(canvas, canvas.sign("waiting"), f"Waiting {describe_bundle_wait(operator, requests)}", hang=2)
+    lines += _draw_operator_waits(view, canvas)
     if all(cause.problem.severity != "error" for cause in causes):
         return lines + draw_unexplained_stalls(view, canvas, now)
     return lines + _draw_failed_log(view, canvas)
+
+
+def _draw_operator_waits(view: RunView, canvas: Canvas) -> list[Line]:
+    """Draw whom a run is waiting for, and the bundles that they may need first. A finished run has these in its result."""
+    waits = view.list_operator_waits()
+    if view.finished is not None or not waits:
+        return []
+    sentences = [notice.text for notice in view.notices if notice.code == BUNDLE_READY]
+    sentences += (f"Waiting {describe_live_wait(wait, view.network, has_exchange=view.has_exchange)}" for wait in waits)
+    return [line for text in dict.fromkeys(sentences) for line in wrap(canvas, canvas.sign("waiting"), text, hang=2)]
 
 
 def _draw_impact(view: RunView, canvas: Canvas) -> list[Line]:

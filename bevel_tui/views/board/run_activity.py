@@ -53,7 +53,7 @@ _MAX_PANEL_STEPS = 4
 
 def draw_slow_step(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     """Draw the step that has been running longest, with what it waits for, unless another text describes that wait."""
-    steps = [step for step in view.list_steps("running") if not _is_queued(view, step) and not view.find_operator(step)]
+    steps = [step for step in view.list_steps("running") if not _is_queued(view, step) and not view.is_external(step)]
     # A link test only runs alongside the steps that take the time.
     step = max(steps, key=lambda step: (step.kind not in ("links", "check"), step.elapsed(now)), default=None)
     if step is None or step.elapsed(now) < _SLOW_SECONDS or view.list_stalled_steps() or view.list_awaited_domains():
@@ -84,6 +84,7 @@ def draw_cluster_panels(view: RunView, now: float, canvas: Canvas) -> list[Line]
 
 def _draw_panel(view: RunView, cluster: ClusterProgress, now: float, inner: Canvas) -> list[Line]:
     steps = [step for step in cluster.steps if step.started is not None and not _is_queued(view, step)]
+    steps = [step for step in steps if not step.is_postponed]
     steps = [
         step for step in steps if step.kind != "handoff" or step.state not in DONE
     ]  # they would crowd out the rest

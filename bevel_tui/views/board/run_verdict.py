@@ -5,10 +5,10 @@ from __future__ import annotations
 from bevel_tui.records.effects import CHANGES_PENDING
 from bevel_tui.records.events import CLUSTER_ABSENT, RunFinished
 from bevel_tui.text.display.time_formats import clock, duration
+from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.board.model import DNS, GATEWAY, LINKS, BoardVerdict
 from bevel_tui.views.board.step_columns import CHANNELS, assign_columns, find_role
 from bevel_tui.views.checks import choose_ledger_state, ledger
-from bevel_tui.views.deployment.bundle_waits import list_bundle_waits
 from bevel_tui.views.deployment.run_progress import summarize_result
 from bevel_tui.views.run_parts import BAD
 from bevel_tui.views.state import RunView
@@ -74,7 +74,7 @@ def _describe_obstacle(view: RunView) -> tuple[str, str] | None:
 
 
 def _describe_work(view: RunView) -> str:
-    running = [step for step in view.list_steps("running") if not view.find_operator(step)]
+    running = [step for step in view.list_steps("running") if not view.is_external(step)]
     kinds = {step.kind for step in running}
     if work := next((words for kind, words in _WORK_BY_KIND.items() if kind in kinds), ""):
         return work
@@ -82,8 +82,9 @@ def _describe_work(view: RunView) -> str:
         return "connecting to the clusters"
     if all(step.started is None for step in view.steps.values()):
         return "reading the clusters and the charts"
-    if kinds <= {"check", "links"} and list_bundle_waits(view):
-        return "waiting for the other operators"
+    if kinds <= {"check", "links"} and (waits := view.list_operator_waits()):
+        parties = dict.fromkeys(name for wait in waits for name in wait.organizations)
+        return f"waiting for {join_names(parties, most=3)}"
     if kinds == {"check"} or view.command == "check":
         return "checking whether it is reachable"
     has_nodes = any(map(find_role, running))

@@ -13,6 +13,7 @@ from bevel_tui.diagnosis.explanation.model import CauseLocation, ExplainedCause
 from bevel_tui.diagnosis.health.evaluate import EARLIER_STATUS_FACT, evaluate_health
 from bevel_tui.diagnosis.health.model import VOTER_ROLES, Answer, Health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
+from bevel_tui.diagnosis.relations.open_work import find_open_work
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.link_faults import locate_fault
@@ -38,6 +39,7 @@ from bevel_tui.views.board.model import (
 from bevel_tui.views.board.role_columns import title_roles
 from bevel_tui.views.network_state import describe_answer
 from bevel_tui.views.node_roles import name_role
+from bevel_tui.views.other_operators import label_external_row
 from bevel_tui.views.situation.model import MarkedNode, Situation
 from bevel_tui.views.snapshots.one_network import select_network
 from bevel_tui.views.snapshots.overview import summarize_metrics
@@ -73,6 +75,7 @@ def build_board(snapshot: Snapshot, situation: Situation, *, keeps_untested: boo
     nodes = marker.mark_nodes()
     titles = title_roles([role for _, role, _ in nodes], {state.node.role for state in health.nodes})
     rows = []
+    waits = find_open_work(snapshot, network).waits
     shape = read_shape(network.document)  # a saved snapshot has its mappings in alphabetical order
     order = {one.name: index for index, one in enumerate(shape.network.organizations if shape else ())}
     for organization in sorted(network.organizations, key=lambda name: order.get(name, 0)):
@@ -83,7 +86,7 @@ def build_board(snapshot: Snapshot, situation: Situation, *, keeps_untested: boo
             cells[title] = Cell(tuple(marks))
         is_external = marker.is_external(organization)
         if is_external:
-            cells[CLIENTS] = Cell(words="(theirs)")
+            cells[CLIENTS] = label_external_row(organization, waits)
         elif organization in situation.clients:
             cells[CLIENTS] = _CLIENT_CELLS[situation.clients[organization]]
         rows.append(Row(cluster, organization, cells, is_external))
@@ -223,6 +226,8 @@ class _Marker:
                 return _mark_cause(number, cause)._replace(release=release)
         if state in self._health.missed_nodes:
             number = next((number for number, cause in self._causes if cause.finding.kind == "Ledger"), 0)
+            if not number and self._situation.state.name == "awaiting":  # its operator has yet to deploy
+                return None
             return Mark("cause" if state in self._health.failed_nodes else "warning", number, release)
         answer = self._health.verdict.find(state.node).answer
         if answer == "unknown":

@@ -3,15 +3,23 @@
 from __future__ import annotations
 
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.relations.open_work import find_open_work, has_exchange
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.text.display.state_labels import Line, plural
-from bevel_tui.text.display.text_width import Canvas, measure
+from bevel_tui.text.display.text_width import Canvas, measure, wrap
 from bevel_tui.text.display.time_formats import format_period
 from bevel_tui.views.board.model import BoardVerdict
 from bevel_tui.views.checks import list_exposures
 from bevel_tui.views.findings.unreported_drift import describe_harmless_changes
 from bevel_tui.views.network_state import RESUME
+from bevel_tui.views.other_operators import (
+    describe_age,
+    describe_continuation,
+    describe_waits,
+    draw_bundle_tasks,
+    list_bundle_tasks,
+)
 from bevel_tui.views.situation.model import Situation
 
 
@@ -43,6 +51,22 @@ def draw_rule(title: str, canvas: Canvas, note: str = "") -> Line:
     room = canvas.width - measure(start)
     end = f" {note}" if note and len(note) + 3 <= room else ""
     return canvas.fit(*start, (end.rjust(room, "─"), "dim"))
+
+
+def draw_open_work(snapshot: Snapshot, situation: Situation, now: float, canvas: Canvas) -> list[Line]:
+    """Draw the age of what a network's last deployment has left to do, and the bundles to carry."""
+    network = next((one for one in snapshot.networks if one.name == situation.network), None)
+    if network is None or situation.is_changing:
+        return []
+    work = find_open_work(snapshot, network)
+    tasks = list_bundle_tasks(network.name, work.waits, work.unsent, has_exchange=has_exchange(network))
+    if not work.waits and not tasks:
+        return []
+    sentences = [f"Your last deployment ended {describe_age(work, now)}."]
+    if work.waits:
+        is_in_verdict = situation.state.name == "awaiting"
+        sentences.append(f"{describe_continuation(work.waits) if is_in_verdict else describe_waits('It', work.waits)}.")
+    return [*wrap(canvas, canvas.sign("waiting"), " ".join(sentences), hang=2), *draw_bundle_tasks(tasks, canvas)]
 
 
 def draw_notes(snapshot: Snapshot, diagnosis: Diagnosis, canvas: Canvas) -> list[Line]:

@@ -10,13 +10,14 @@ from typing import TYPE_CHECKING, NamedTuple
 from bevel_tui.api.contracts import has_contracts
 from bevel_tui.clusters.local_networks import find_local_network, is_local, locate_kubeconfig
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.commands import ANY_PRESET, bevel_tui_command, next_command
+from bevel_tui.records.commands import ANY_PRESET, DEPLOY, bevel_tui_command, next_command
 from bevel_tui.records.errors import Code, ExitCode
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.invocation import SELECTION, Invocation, get_invocation
 from bevel_tui.records.open_items import OpenAction
 from bevel_tui.text.shell import quoted
 from bevel_tui.views.checks import is_closable
+from bevel_tui.views.other_operators import describe_continuation, list_parties_ahead
 from bevel_tui.views.run_parts import refused
 
 if TYPE_CHECKING:
@@ -67,6 +68,8 @@ def after(
         steps = list(_after_deployment(options))
     elif finished.exit_code == ExitCode.UNREACHABLE:
         steps = list(_after_failed_checks(options))
+    elif finished.exit_code == ExitCode.WAITING:
+        steps = list(_after_own_part(finished, options))
     elif is_change_held:
         steps = list(_after_held_change(options))
     else:
@@ -182,6 +185,16 @@ def _after_failure(finished: RunFinished, options: _Options, *, records_missing:
     is_stored = options.running and not refused(finished)  # the clusters have the wizard's answers
     if options.invocation.preset or is_stored:
         yield NextStep(purpose, options.for_retry(), is_main=True)
+
+
+def _after_own_part(finished: RunFinished, options: _Options) -> Iterator[NextStep]:
+    command = options.for_retry()
+    if list_parties_ahead(finished.waits):  # neither the stored preset nor this run's consents apply to the newer one
+        is_file = options.has_file and not _needs_no_file(options.invocation)
+        command = (DEPLOY if is_file else DEPLOY.without("--preset")).complete(options.invocation).render()
+    yield NextStep(describe_continuation(finished.waits), command, is_main=True, needs_purpose=True)
+    if options.running:
+        yield NextStep("See whom the deployment waits for", options.for_running("status"))
 
 
 def _after_held_change(options: _Options) -> Iterator[NextStep]:

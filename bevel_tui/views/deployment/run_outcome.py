@@ -17,6 +17,7 @@ from bevel_tui.views.deployment.run_results import REPORT_NOT_SAVED, collect_res
 from bevel_tui.views.deployment.run_stalls import IGNORE_OPTION
 from bevel_tui.views.hosts.link_details import summarize_grid
 from bevel_tui.views.hosts.link_grid import build_run_grid
+from bevel_tui.views.other_operators import BundleTask, describe_waits, list_bundle_tasks
 from bevel_tui.views.state import RunView
 
 _ACTIONS = {
@@ -56,9 +57,18 @@ def list_facts(view: RunView, finished: RunFinished, *, is_wide: bool = False) -
             yield from (item.text for item in finished.open_items if item.state == "ok")
         elif is_first_deployment(finished) or count_releases(view):
             yield from filter(None, [describe_access(endpoint for endpoint in view.endpoints if endpoint.is_main)])
+    if finished.waits and finished.outcome != "waiting":  # otherwise, the verdict says so
+        yield f"{describe_waits(view.network, finished.waits)}."
     if view.simulated and (is_wide or (view.command == "deploy" and not finished.exit_code)):
         has_placeholders = any(step.applied is not None and step.applied.stand_in for step in view.steps.values())
         yield f"Simulated clusters{' and placeholder charts' if has_placeholders else ''}: no containers were started."
+
+
+def list_run_bundle_tasks(view: RunView) -> list[BundleTask]:
+    """Return the bundles to export and to import after a run, however it has ended."""
+    if view.finished is None:
+        return []
+    return list_bundle_tasks(view.network, view.finished.waits, view.finished.unsent, has_exchange=view.has_exchange)
 
 
 def _list_ledger_proofs(view: RunView) -> list[str]:
@@ -87,6 +97,8 @@ def list_risks(
             *([] if is_wide or omits_checks else _list_check_warnings(view)),
             *results.warnings,
         ]
+    elif finished.outcome == "waiting":  # the announced effects may not have happened yet
+        warnings = [*list_open_access(view), *collect_results(view).warnings]
     else:
         warnings = [*list_open_access(view), *(one.text for one in view.notices if one.code == REPORT_NOT_SAVED)]
     if view.list_holding_steps():

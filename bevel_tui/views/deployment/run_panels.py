@@ -19,10 +19,11 @@ from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.checks import choose_ledger_state
 from bevel_tui.views.deployment.addresses import ADDRESS, find_addresses
 from bevel_tui.views.deployment.run_changes import SHORT_LIST, draw_run_changes
-from bevel_tui.views.deployment.run_outcome import list_facts, list_risks
+from bevel_tui.views.deployment.run_outcome import list_facts, list_risks, list_run_bundle_tasks
 from bevel_tui.views.deployment.run_problems import list_step_problems
 from bevel_tui.views.deployment.run_results import collect_results
 from bevel_tui.views.findings.problems import draw_problem
+from bevel_tui.views.other_operators import describe_continuation, draw_bundle_tasks
 from bevel_tui.views.run_parts import BAD, ClusterProgress, StepView, refused
 from bevel_tui.views.state import RunView
 
@@ -45,7 +46,10 @@ def draw_result(view: RunView, canvas: Canvas, *, example: str = "", open_items:
     risks = list_risks(view, finished, has_shown_plan=True, omits_checks=True)
     warnings = [line for state, text in risks for line in wrap(canvas, canvas.sign(state), text)]
     addresses = [] if finished.exit_code else _draw_addresses(view, canvas)
-    blocks = (changes, facts, [*warnings, *open_items], addresses, _draw_example(example, canvas))
+    tasks = draw_bundle_tasks(list_run_bundle_tasks(view), canvas)
+    if finished.outcome == "waiting":
+        tasks += wrap(canvas, f"  {describe_continuation(finished.waits)}.", hang=2)
+    blocks = (tasks, changes, facts, [*warnings, *open_items], addresses, _draw_example(example, canvas))
     return [line for block in blocks if block for line in ((), *block)][1:]
 
 

@@ -9,6 +9,7 @@ from bevel_tui.text.display.state_labels import Line, plural
 from bevel_tui.text.display.text_width import Canvas
 from bevel_tui.text.display.time_formats import duration
 from bevel_tui.text.enumerations import join_names
+from bevel_tui.views.other_operators import describe_waits, list_parties_ahead
 from bevel_tui.views.run_parts import DONE, refused
 from bevel_tui.views.state import RunView
 
@@ -18,6 +19,10 @@ _REASONS = {"failed": "the run failed", "timed-out": "the time limit was reached
 
 def summarize_result(view: RunView, finished: RunFinished) -> tuple[str, str]:
     """Return the state of a finished run and the first sentence of its summary."""
+    if finished.outcome == "waiting":
+        waits = describe_waits(view.network or "The network", finished.waits)
+        is_behind = bool(list_parties_ahead(finished.waits))
+        return "waiting", f"{waits}. This run signed nothing." if is_behind else f"Your part is done. {waits}."
     subject = _name_subject(view)
     done = "stopped" if view.keeps_data else _DONE.get(view.command, "done")
     if finished.exit_code == 0:

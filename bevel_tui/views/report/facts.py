@@ -50,6 +50,8 @@ def of(view: RunView) -> dict[str, object]:
         "finished": _format_time(finished.time) if finished else None,
         "duration": round(view.elapsed(), 2),
         **_describe_outcome(finished),
+        "waits": [wait.model_dump(mode="json") for wait in view.list_operator_waits()],
+        "unsent": list(finished.unsent) if finished else [],
         "ledger": {"status": ledger_check.status, "summary": ledger_check.summary} if ledger_check else None,
         "counts": dict(sorted(view.counts().items())),
         "clusters": [_describe_cluster(cluster) for cluster in view.clusters.values() if cluster.name],

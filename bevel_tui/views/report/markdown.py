@@ -6,10 +6,13 @@ import re
 from collections.abc import Iterable, Mapping
 
 from bevel_tui.records.objects import JsonView
+from bevel_tui.records.operator_waits import OperatorWait
 from bevel_tui.text.display.state_labels import clean, word
 from bevel_tui.text.display.time_formats import duration
+from bevel_tui.text.enumerations import join_names
 from bevel_tui.views.deployment.address_access import describe_reported_access
 from bevel_tui.views.findings.problems import format_problem
+from bevel_tui.views.other_operators import describe_waits
 from bevel_tui.views.report.stored_problems import load_problem
 
 #: characters that have a special meaning in Markdown
@@ -21,6 +24,7 @@ OUTCOMES = {
     "unusable": "could not start",
     "timed-out": "timed out",
     "unreachable": "finished, but some checks failed",
+    "waiting": "waits for other operators",
     "interrupted": "was cancelled",
     "unfinished": "has not finished",
 }
@@ -30,6 +34,7 @@ def render(facts: Mapping[str, object]) -> str:
     """Render the whole report as Markdown, with a trailing newline."""
     report = JsonView(facts)
     sections = {
+        "Other operators": "\n".join(f"- {text(sentence)}" for sentence in list_open_work(report)),
         "Problems": _list_problems(report),
         "Resolved during the run": _list_resolved(report),
         "Changes": table(CHANGE_COLUMNS, list_change_cells(report)),
@@ -64,6 +69,15 @@ def describe_domain(domain: JsonView, prefix: str = "") -> str:
     if domain["ready"] is None:
         return "does not resolve to the gateway yet"
     return prefix + ", ".join(domain.texts("ready"))
+
+
+def list_open_work(report: JsonView) -> list[str]:
+    """Return a sentence for each party that the run has waited for, and for those that need a bundle from it."""
+    waits = [OperatorWait.model_validate(wait) for wait in report.get("waits") or ()]
+    sentences = [f"{describe_waits(report.text('network'), [wait])}." for wait in waits]
+    if unsent := report.texts("unsent"):
+        sentences.append(f"A bundle has to be sent to {join_names(unsent)}.")
+    return sentences
 
 
 def _write_head(report: JsonView) -> str:

@@ -16,7 +16,14 @@ from bevel_tui.text.display.tally import count_outcomes
 from bevel_tui.text.display.time_formats import duration
 from bevel_tui.views.deployment.address_access import describe_reported_access
 from bevel_tui.views.findings.problems import format_problem
-from bevel_tui.views.report.markdown import CHANGE_COLUMNS, OUTCOMES, describe_domain, list_change_cells, name_source
+from bevel_tui.views.report.markdown import (
+    CHANGE_COLUMNS,
+    OUTCOMES,
+    describe_domain,
+    list_change_cells,
+    list_open_work,
+    name_source,
+)
 from bevel_tui.views.report.stored_problems import load_problem
 
 _STYLE = """
@@ -71,7 +78,7 @@ def render(run_facts: Mapping[str, object]) -> str:
     report = JsonView(run_facts)
     name = report["network"] or report["run"]
     headline = f"{_COMMANDS.get(report['command'], 'Run')} {OUTCOMES[report['outcome']]}"
-    colour = {"ok": "ok", "unfinished": "busy", "interrupted": "warn"}.get(report["outcome"], "bad")
+    colour = {"ok": "ok", "unfinished": "busy", "waiting": "busy", "interrupted": "warn"}.get(report["outcome"], "bad")
     when = report.text("started").replace("T", " ").replace("+00:00", " UTC")
     platform = f"{report['platform'].capitalize()} network" if report["platform"] else ""
     facts = [platform, when, duration(report["duration"])]
@@ -84,6 +91,7 @@ def render(run_facts: Mapping[str, object]) -> str:
     if ledger_check:
         state = f'<b class="{_choose_state_colour(ledger_check["status"])}">{word(ledger_check["status"])}</b>'
         parts.append(f"<p><b>Ledger</b> {state}: {escape_text(ledger_check['summary'])}</p>")
+    parts += (f"<p>{escape_text(sentence)}</p>" for sentence in list_open_work(report))
     if report["simulated"]:
         note = f"Simulated clusters: {escape_text(', '.join(report['simulated']))}. No containers were started."
         parts.append(f'<div class="card"><b>Rehearsal.</b> {note}</div>')

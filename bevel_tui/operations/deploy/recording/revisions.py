@@ -8,6 +8,7 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.read_username import read_username
 from bevel_tui.clusters.state import recorded_state_store
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
+from bevel_tui.operations.deploy.run.outcome_exit_code import evaluate_run
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import DONE
@@ -47,6 +48,8 @@ def end(run: Run, ctx: RunContext, begun: tuple[Revision, ...], *, is_complete: 
         outcome = "checks-failed" if _list_failed_ids(run) else "succeeded"
     elif failed_ids := _list_culprit_ids(run, ctx):
         outcome = "failed"
+    elif evaluate_run(run.progress, interrupted=False, expired=run.cancel.expired)[0] == "waiting":
+        outcome = "waiting"
     else:
         outcome = "failed" if run.cancel.expired else "interrupted"
         done_ids = {name for name, result in run.progress.results.items() if result.outcome in DONE}
