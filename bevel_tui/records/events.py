@@ -367,8 +367,6 @@ BUNDLE_PUBLISHED = "bundle-published"
 BUNDLE_READY = "bundle-ready"
 #: `StepFinished.code` of a skipped step: it needs other operators, and the run does not wait for them
 OPERATOR_AWAITED = "operator-awaited"
-#: `Notice.code`: a run that waits has something for another operator, who needs it in an exported bundle
-BUNDLE_READY = "bundle-ready"
 #: `Notice.code`: the run has ended with a node that a change has broken
 CHANGE_HELD = "change-held"
 #: `Notice.code`: a removal retained the volumes, keys and genesis

@@ -58,10 +58,10 @@ def describe_continuation(waits: Iterable[OperatorWait]) -> str:
     return "When the others have done their part, deploy again"
 
 
-def describe_live_wait(wait: OperatorWait, network: str, *, has_exchange: bool) -> str:
+def describe_live_wait(wait: OperatorWait) -> str:
     """Return the words that follow "waiting" while a run waits."""
-    if wait.source == "bundle" and not has_exchange:
-        return f"for a bundle from {wait}: {_spell_handoff(network, 'import FILE')}"
+    if wait.source == "bundle":
+        return f"for a bundle from {wait}"
     return f"for {join_names(wait.organizations)} to deploy ({wait.subject})"
 
 
@@ -84,7 +84,10 @@ def list_bundle_tasks(
 
 def draw_bundle_tasks(tasks: Iterable[BundleTask], canvas: Canvas) -> list[Line]:
     """Draw each command below its purpose."""
-    return [line for task in tasks for line in (*wrap(canvas, f"  {task.purpose}:"), *command(canvas, task.command))]
+    lines: list[Line] = []
+    for task in tasks:
+        lines += (*wrap(canvas, f"  {task.purpose}:", hang=2), *command(canvas, task.command, indent=4))
+    return lines
 
 
 def label_external_row(organization: str, waits: Sequence[OperatorWait]) -> Cell:

@@ -27,7 +27,7 @@ from bevel_tui.views.deployment.run_results import ADDRESS_DOUBTED, merge_shared
 from bevel_tui.views.deployment.run_stalls import HOLD_NOTE, IGNORE_OPTION
 from bevel_tui.views.findings.problems import spell_advice
 from bevel_tui.views.hosts.host_rows import HERE, name_origin
-from bevel_tui.views.other_operators import describe_live_wait
+from bevel_tui.views.other_operators import describe_live_wait, list_bundle_tasks
 from bevel_tui.views.run_parts import BAD, DONE, StepView, describe_purpose
 from bevel_tui.views.state import RunView
 from bevel_tui.views.trace import draw_hops
@@ -252,7 +252,8 @@ class LineRenderer(Renderer):
         waits = {(wait.organizations, wait.source): wait for wait in self.view.list_operator_waits()}
         for party, wait in waits.items():
             if party not in self._printed_parties:
-                text = describe_live_wait(wait, self.view.network, has_exchange=self.view.has_exchange)
+                tasks = list_bundle_tasks(self.view.network, [wait], (), has_exchange=self.view.has_exchange)
+                text = ": ".join((describe_live_wait(wait), *(task.command for task in tasks)))
                 cluster = self.view.others.get(wait.organizations[0], "") if len(wait.organizations) == 1 else ""
                 self._print_line(now, cluster, ("waiting", style("waiting")), text)
         self._printed_parties = set(waits)

@@ -27,7 +27,7 @@ def find_open_work(snapshot: Snapshot, network: NetworkFacts) -> OpenWork:
 def has_exchange(network: NetworkFacts) -> bool:
     """Return whether `deploy` sends and fetches the network's bundles."""
     shape = read_shape(network.document)
-    return shape is not None and bool(getattr(shape.network, "has_exchange", False))
+    return shape is not None and shape.network.has_exchange
 
 
 def is_first_deployment_open(snapshot: Snapshot, network: NetworkFacts) -> bool:

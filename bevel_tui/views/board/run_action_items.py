@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bevel_tui.records.events import BUNDLE_READY
 from bevel_tui.text.display.state_labels import Line
-from bevel_tui.text.display.text_width import Canvas, wrap
+from bevel_tui.text.display.text_width import Canvas, command, wrap
 from bevel_tui.views.board.run_activity import draw_slow_step
 from bevel_tui.views.board.run_cause_lines import draw_causes
 from bevel_tui.views.board.run_causes import list_run_causes
@@ -13,7 +13,7 @@ from bevel_tui.views.deployment.run_problems import draw_open_records
 from bevel_tui.views.deployment.run_progress import draw_bar
 from bevel_tui.views.deployment.run_stalls import draw_unexplained_stalls
 from bevel_tui.views.deployment.step_names import qualify_step_name
-from bevel_tui.views.other_operators import describe_live_wait
+from bevel_tui.views.other_operators import describe_live_wait, draw_bundle_tasks, list_bundle_tasks
 from bevel_tui.views.run_parts import BAD
 from bevel_tui.views.state import RunView
 
@@ -43,9 +43,12 @@ def _draw_operator_waits(view: RunView, canvas: Canvas) -> list[Line]:
     waits = view.list_operator_waits()
     if view.finished is not None or not waits:
         return []
-    sentences = [notice.text for notice in view.notices if notice.code == BUNDLE_READY]
-    sentences += (f"Waiting {describe_live_wait(wait, view.network, has_exchange=view.has_exchange)}" for wait in waits)
-    return [line for text in dict.fromkeys(sentences) for line in wrap(canvas, canvas.sign("waiting"), text, hang=2)]
+    lines: list[Line] = []
+    for wait in waits:
+        lines += wrap(canvas, canvas.sign("waiting"), f"Waiting {describe_live_wait(wait)}", hang=2)
+    for text in dict.fromkeys(notice.text for notice in view.notices if notice.code == BUNDLE_READY):
+        lines += command(canvas, text)  # it ends with one, which has to stay pasteable
+    return lines + draw_bundle_tasks(list_bundle_tasks(view.network, waits, (), has_exchange=view.has_exchange), canvas)
 
 
 def _draw_impact(view: RunView, canvas: Canvas) -> list[Line]:

@@ -100,16 +100,18 @@ async def test_a_wait_for_bundles_is_one_line_for_each_operator(tmp_path: Path) 
         await exchange_bundles(preset, *operators, tmp_path / "bundle.yaml")
     for operator, other in (operators, operators[::-1]):
         run = [events.EVENTS.validate_python(event) for event in operator.events]
-        awaited = {one.step for one in run if one.type == "step-waiting" and "handoff import" in one.waiting_for[0]}
+        awaited = {one.step for one in run if one.type == "step-waiting" and one.operators}
         first_arrival = next(n for n, one in enumerate(run) if one.type == "step-finished" and one.step in awaited)
         network = seen_by(api.load(preset), operator.organizations)
         waits = [line for line in print_lines(*run[:first_arrival], network=network) if "bundle from" in line]
         assert len(waits) == len(other.organizations), waits
-        assert f"waiting for a bundle from {other.organizations[0]}: bevel-tui handoff import FILE" in waits[0]
+        assert re.search(
+            rf"waiting for a bundle from {other.organizations[0]} \(.+\): bevel-tui handoff import", waits[0]
+        )
         view = RunView.of(run[:first_arrival])
         view.add_operators(network)
         live = "\n".join(map(strip_styles, frame(view, view.now, Canvas(200, 40), network)))
-        assert (live.count("Waiting for a bundle from"), live.count("(theirs)")) == (len(waits), len(waits)), live
+        assert (live.count("Waiting for a bundle from"), live.count("(awaited)")) == (len(waits), len(waits)), live
         assert "No progress" not in live
 
 
