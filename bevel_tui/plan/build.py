@@ -257,18 +257,21 @@ def plan_checks(network: Network, steps: Iterable[Step], endpoints: dict[str, li
 
     A check depends on all steps of its cluster, including DNS. It does not wait for other clusters, because a probe
     connects to one component at a time, and each component responds as soon as its release is ready. The exception is
-    the allowlist of a founder that has another operator, because new nodes get no blocks until they are on it.
+    the allowlist of a founder that has another operator, because new nodes get no blocks until they are on it,
+    and what `Checks.list_awaited_ids` names.
     """
     # an outgoing handoff only affects the cluster that receives it
     local_steps = [step for step in steps if not isinstance(step, HandoffStep)]
     own_clusters = list_own_clusters(network)
-    admission_ids = _list_awaited_admissions(network, local_steps)
+    awaited_ids = _list_awaited_admissions(network, local_steps)
+    if not all(organization.managed for organization in network.organizations):
+        awaited_ids += platform(network.platform.type).checks().list_awaited_ids(network, local_steps)
     return [
         CheckStep(
             id=check_step_id(cluster.name),
             cluster=cluster.name,
             managed=cluster.name in own_clusters,
-            needs=_list_last_ids(local_steps, cluster.name, admission_ids if cluster.name in own_clusters else ()),
+            needs=_list_last_ids(local_steps, cluster.name, awaited_ids if cluster.name in own_clusters else ()),
             estimate=CHECK_SECONDS,
             endpoints=tuple(endpoints[cluster.name]),
             domain=cluster.domain if network.gateway.type != "none" else None,

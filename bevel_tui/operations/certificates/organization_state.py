@@ -42,6 +42,8 @@ class OrganizationRenewal(OrganizationCertificates, RenewalSite):
     leads: dict[str, int] = field(default_factory=dict)
     #: the nodes that were down when the renewal started and have not recovered
     down: set[str] = field(default_factory=set)
+    #: the channels that other operators have yet to create or open, which get the revocation lists in a later run
+    pending_channels: frozenset[str] = frozenset()
 
     @classmethod
     def begin(cls, decided: OrganizationCertificates, clusters: Mapping[str, ConnectedCluster]) -> OrganizationRenewal:

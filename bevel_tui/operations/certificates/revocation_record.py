@@ -52,12 +52,13 @@ async def publish_lists(org: OrganizationRenewal, record: RevocationRecord) -> N
 
     Raises BevelError or ApiError.
     """
-    channels = set(org.own.changeable_channels(org.network, org.organization))
+    channels = set(org.own.changeable_channels(org.network, org.organization)) - org.pending_channels
+    change = CertificateChange("revoke", skipped_channels=org.pending_channels)
     record.channels = set()
     for _ in range(_ROUNDS):
         await write_record(org, record)
         present: dict[str, set[str]] = {channel: set() for channel in channels}
-        for kind, details in read_reports(await change_ledger(org, CertificateChange("revoke"))):
+        for kind, details in read_reports(await change_ledger(org, change)):
             if kind == "list":
                 channel, _, text = details.partition(" ")
                 present[channel].add(text)

@@ -5,6 +5,7 @@ If there is nothing to change and the records are up to date, no Lease is acquir
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import replace
@@ -37,7 +38,7 @@ from bevel_tui.operations.deploy.recording.moved_clusters import retire_predeces
 from bevel_tui.operations.deploy.remove.confirm_departures import confirm_departures
 from bevel_tui.operations.deploy.remove.destroy import Removal, read_installed_releases
 from bevel_tui.operations.deploy.remove.rollback import roll_back
-from bevel_tui.operations.deploy.revoke_users import apply_revocations, mark_revocations_pending
+from bevel_tui.operations.deploy.revoke_users import apply_revocations, mark_revocations_pending, revoke_during_wait
 from bevel_tui.operations.deploy.run.neighbour_runs import refuse_neighbour_runs
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.network_records import (
@@ -212,13 +213,16 @@ async def _change_clusters(
         is_complete = False
         try:
             await mark_revocations_pending(run)
-            async with run_tasks(keep_gateway_nodes(ctx)):
+            has_ended = asyncio.Event()
+            async with run_tasks(keep_gateway_nodes(ctx)), run_tasks(revoke_during_wait(run, has_ended)) as (revoking,):
                 await _apply_changes(run, ctx, record_ledger)
+                has_ended.set()
+                is_revoked = await revoking
             await mark_damage.mark_emptied_stores(run, emptied_stores)
             if _has_succeeded(run, checks=False):
                 await _give_new_claims(run, ctx)
                 await _finish_catch_ups(run, ctx)
-                await _finish_revocations(run)
+            await _finish_revocations(run, is_repeat=is_revoked)
             is_complete = _is_complete(run)
             if is_complete:
                 await mark_caught_up(ctx)
@@ -288,14 +292,16 @@ async def _finish_catch_ups(run: Run, ctx: RunContext) -> None:
         raise BevelError(code, "Stopped while peers were catching up.", remedy="Run the same command again.")
 
 
-async def _finish_revocations(run: Run) -> None:
-    """Apply the pending revocations. Raises BevelError.
+async def _finish_revocations(run: Run, *, is_repeat: bool) -> None:
+    """Apply the pending revocations unless a change has failed, also if steps wait for other operators. Raises BevelError.
 
     The error is also raised if the run is stopped before they are complete. No step has failed in that case, so the run
     would otherwise be reported as successful.
     """
+    if _has_failed(run, checks=False):
+        return
     if not run.cancel.stopping.is_set():
-        await run.cancel.unless_stopped(apply_revocations(run))
+        await run.cancel.unless_stopped(apply_revocations(run, is_repeat=is_repeat))
     if run.cancel.stopping.is_set() and run.proposal.nodes.revoking and not (run.control and run.control.rollback):
         code = Code.TIMEOUT if run.cancel.expired else Code.INTERRUPTED
         raise BevelError(code, "Stopped before the revocations were complete.", remedy="Run the same command again.")
@@ -377,7 +383,11 @@ def _has_succeeded(run: Run, *, checks: bool = True) -> bool:
 
     Pass `checks=False` to ignore failed checks, which should not block a removal.
     """
-    return not run.progress.waits and all(
+    return not run.progress.waits and not _has_failed(run, checks=checks)
+
+
+def _has_failed(run: Run, *, checks: bool) -> bool:
+    return not all(
         result.outcome in {"ok", "unchanged", "skipped"}
         or (not checks and isinstance(run.progress.steps[name], CheckStep))
         for name, result in run.progress.results.items()

@@ -36,6 +36,7 @@ from bevel_tui.plan.decide.proposal import NOT_DEPLOYED, DraftProposal, LastDepl
 from bevel_tui.plan.decide.recovery.second_ledger import list_lost_channels
 from bevel_tui.plan.decide.single_node_clusters import choose_small_sizes
 from bevel_tui.plan.decide.steps.repair_only import select_stored_preset
+from bevel_tui.plan.decide.steps.revocations import drop_finished_revocations
 from bevel_tui.plan.empty_lists import report_empty_lists
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed.genesis_chain_id import correct_chain_id, find_genesis_chain_id
@@ -265,6 +266,8 @@ def _list_replaced(proposal: DraftProposal, last: LastDeployment) -> list[Effect
 
 def _list_effects(proposal: DraftProposal, last: LastDeployment, recorded_state: RecordedState) -> tuple[Effect, ...]:
     effects = list_effects(recorded_state, proposal.network)
+    if not recorded_state.is_complete:
+        effects = drop_finished_revocations(proposal, effects)
     if not proposal.running.has_records and not any(effect.code.startswith("rpc-") for effect in effects):
         effects += tuple(list_rpc_effects(None, proposal.network))  # there is no record of who had access before
     if GENESIS in proposal.command.allowed:

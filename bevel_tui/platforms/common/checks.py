@@ -20,7 +20,7 @@ from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import LedgerMetrics
-from bevel_tui.records.steps import Endpoint
+from bevel_tui.records.steps import Endpoint, Step
 
 if TYPE_CHECKING:
     from bevel_tui.platforms.common.access.ledger_access import NodeAccess
@@ -259,6 +259,8 @@ class Checks:
     """Replaces `transaction` if the gateways do not expose an interface for it (``exposure.rpc: none``)."""
     no_transaction: str = ""
     """The reason why no transaction can be sent, for platforms with neither `transaction` nor `pod_transaction`."""
+    list_awaited_ids: Callable[[Network, Sequence[Step]], Sequence[str]] = lambda network, steps: ()
+    """Other operators' steps without which our nodes fail their checks, although none of our releases needs them."""
     read_job_wait: JobWaitReader = lambda network, step, line: None
     """Tells whether a Job with `ReleaseStep.waits_up_to` is waiting for other operators."""
     find_question: QuestionFinder = lambda network, steps, step: None

@@ -58,10 +58,14 @@ class Turns:
     def seen_by(self, name):
         return seen_by(parse(yaml.safe_dump(self.document)), [name])
 
-    async def deploy(self, name, **more):
+    async def deploy(self, name, *, waits_for_others=False, **more):
         """Deploy as one organization, and return the events."""
         options = RunOptions(
-            kubeconfig=self.kubeconfig, journal=False, helm_processes=HELM_PROCESSES, waits_for_others=False, **more
+            kubeconfig=self.kubeconfig,
+            journal=False,
+            helm_processes=HELM_PROCESSES,
+            waits_for_others=waits_for_others,
+            **more,
         )
         events = [event async for event in api.deploy(self.seen_by(name), options)]
         assert events[-1].exit_code in (ExitCode.OK, ExitCode.WAITING), (name, *read_outcome(events))

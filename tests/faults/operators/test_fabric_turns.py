@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import asyncio
 import itertools
 
 import pytest
 
+from bevel_tui import api
+from bevel_tui.records.errors import ExitCode
 from bevel_tui.records.objects import Workload
 from tests.faults.operators.fabric_turns import NAMES, add_organization, pair_with, start_turns
 from tests.virtual_clock import run_in_virtual_time
@@ -67,3 +70,57 @@ def test_operators_admit_a_fourth_organization(tmp_path, order, orderers):
             assert (len(orders.consenters), len(orders.peers)) == (3 + orderers, 4)
 
     run_in_virtual_time(admit())
+
+
+@pytest.mark.repeated
+@pytest.mark.parametrize("participants", [NAMES, NAMES[1:]], ids=["member", "orderer-only"])
+def test_own_changes_need_nobody_while_a_new_channel_waits(tmp_path, participants):
+    async def operate():
+        async with start_turns(tmp_path) as turns:
+            maker = turns.document["organizations"][0]["fabric"]
+            maker["users"].append({"name": "till"})
+            await turns.deploy_in_turns(NAMES[::-1], 3, WITH_FOUNDER)
+            orders = turns.channels["orders"]
+            turns.document["platform"]["chaincodes"][0]["channel"] = "orders"
+            turns.document["platform"]["channels"].append({"name": "finance", "participants": list(participants)})
+            maker |= {"peers": 2, "users": [{"name": "till"}, {"name": "audit"}]}
+            events = await turns.deploy("maker", allow_destructive=("user/maker/app",))
+            assert events[-1].exit_code == ExitCode.WAITING
+            assert (len(orders.revocations["makerMSP"]), len(orders.peers)) == (1, 4)
+            assert "audit-msp" in {
+                one["metadata"]["name"] for one in turns.world.sites["bevel-east"].view.all("Secret")
+            }
+            renewals = [
+                one async for one in api.renew(turns.seen_by("maker"), 400 * 86400.0, kubeconfig=turns.kubeconfig)
+            ]
+            assert renewals
+
+            maker["users"] = [{"name": "audit"}]
+            waiting = asyncio.create_task(
+                turns.deploy("maker", waits_for_others=True, allow_destructive=("user/maker/till",))
+            )
+            async with asyncio.timeout(300):
+                while len(orders.revocations["makerMSP"]) < 2 and not waiting.done():
+                    await asyncio.sleep(1)
+            assert not waiting.done(), waiting.exception()
+            waiting.cancel()
+            await asyncio.wait([waiting])
+
+            await turns.deploy_in_turns(NAMES[::-1], 3, WITH_FOUNDER)
+            assert turns.channels["finance"].revocations["makerMSP"] == orders.revocations["makerMSP"]
+
+    run_in_virtual_time(operate())
+
+
+@pytest.mark.repeated
+def test_batch_settings_return_to_those_of_the_genesis_block(tmp_path):
+    async def edit():
+        async with start_turns(tmp_path) as turns:
+            turns.document["platform"]["chaincodes"] = []
+            await turns.deploy_in_turns(NAMES[::-1], 3, WITH_FOUNDER)
+            for timeout in ("1s", "500ms"):
+                turns.document["platform"]["channels"][0]["batch"]["timeout"] = timeout
+                await turns.deploy_in_turns(NAMES, 2, [("maker", "carrier")])
+                assert turns.channels["orders"].batch["timeout"] == timeout
+
+    run_in_virtual_time(edit())

@@ -10,12 +10,13 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from bevel_tui.plan.decide.proposal import Additions, DecidedProposal, NodeWork
+from bevel_tui.plan.decide.proposal import Additions, DecidedProposal, DraftProposal, NodeWork
 from bevel_tui.plan.decide.steps.repair_only import is_beside_unfinished_change
 from bevel_tui.plan.observed import user_states
 from bevel_tui.plan.observed.observed_state import pair_each
 from bevel_tui.plan.observed.organization_certificates import OrganizationCertificates, list_own_organizations
 from bevel_tui.plan.observed.user_states import RevocationRecord, is_published
+from bevel_tui.platforms.common.certificates.enrolment_records import REPLACED, REVOKED
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.commands import bevel_tui_command
 from bevel_tui.records.effects import CERTIFICATE, IDENTITY, USER, USER_STAYS, Effect, make_effect
@@ -47,6 +48,19 @@ def plan_revocations(proposal: DecidedProposal) -> Additions:
         if is_revoking or _may_be_missing_lists(proposal, org, record):
             revoking[org.organization.name] = org.organization.cluster
     return Additions(effects=all_effects, nodes=NodeWork(revoking=revoking))
+
+
+def drop_finished_revocations(proposal: DraftProposal, effects: tuple[Effect, ...]) -> tuple[Effect, ...]:
+    """Drop the revocations that an unfinished deployment has made, so that they need no second consent."""
+    if not any(effect.code == "user-revoked" for effect in effects):
+        return effects
+    finished: set[str] = set()
+    for org in list_own_organizations(proposal.network, proposal.running):
+        deviations = user_states.list_deviations(org)
+        for name, user in user_states.find_users(org).items():
+            if user.state in (REVOKED, REPLACED) and name not in deviations:
+                finished.add(f"{org.organization.name}/{name}")
+    return tuple(effect for effect in effects if effect.code != "user-revoked" or effect.subject not in finished)
 
 
 def _refuse_malformed_revocations(proposal: DecidedProposal, names: list[str]) -> None:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Literal, Protocol
 
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.renewal import Role
+from bevel_tui.records.steps import Step
 
 if TYPE_CHECKING:
     from cryptography.x509 import Certificate
@@ -314,6 +315,8 @@ class CertificateChange:
     old: bytes = b""
     new: bytes = b""
     signed_before: bool = False
+    #: the channels to leave out
+    skipped_channels: frozenset[str] = frozenset()
 
 
 @dataclass(frozen=True, slots=True)
@@ -380,6 +383,12 @@ class EnrolmentModule(Protocol):
 
     def locate_password(self, enrolment: str) -> tuple[str, str]:
         """Return the Secret and key that hold an identity's password. Open organizations do not have this Secret."""
+        ...
+
+    def list_pending_channels(
+        self, network: Network, organization: Organization, steps: Sequence[Step], pending_ids: Container[str]
+    ) -> frozenset[str]:
+        """Return the channels that the organization cannot change until the steps in `pending_ids` are done."""
         ...
 
     def changeable_channels(self, network: Network, organization: Organization) -> tuple[str, ...]:

@@ -16,7 +16,12 @@ from bevel_tui.platforms.common.certificates.enrolment_records import (
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.fabric import chart_names
 from bevel_tui.platforms.fabric.certificates.identities import CA_SECRET, read_identities
-from bevel_tui.platforms.fabric.certificates.renewal_channels import build_ledger_job, changeable_channels, read_ledger
+from bevel_tui.platforms.fabric.certificates.renewal_channels import (
+    build_ledger_job,
+    changeable_channels,
+    list_pending_channels,
+    read_ledger,
+)
 from bevel_tui.platforms.fabric.certificates.renewal_job import build_renewal_job, build_revocation_job, read_results
 from bevel_tui.platforms.fabric.certificates.users import locate_password, name_user, read_attributes
 from bevel_tui.platforms.fabric.exposure.password_names import ca_admin_name
@@ -38,6 +43,7 @@ __all__ = [
     "ca_admin_name",
     "changeable_channels",
     "is_administrator_in_ledger",
+    "list_pending_channels",
     "list_users",
     "locate_password",
     "name_ca_host",

@@ -8,7 +8,7 @@ Admins). The Job uses Fabric's own tools to fetch, compare and submit the config
 from __future__ import annotations
 
 import base64
-from collections.abc import Iterable
+from collections.abc import Container, Iterable, Sequence
 
 from bevel_tui.kubernetes_objects.restricted_job import JobVolume, read_reports
 from bevel_tui.platforms.common.certificates.enrolment_records import BEFORE, LISTS_KEY, REVOCATIONS, CertificateChange
@@ -17,8 +17,10 @@ from bevel_tui.platforms.fabric import charts
 from bevel_tui.platforms.fabric.charts.chart_facts import list_admin_msp_items
 from bevel_tui.platforms.fabric.images import choose_tools_image
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
+from bevel_tui.platforms.fabric.steps.channel_updates import CREATION_CHARTS
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.steps import ReleaseStep, Step
 from bevel_tui.text.shell import read_script
 
 #: the timeout per channel
@@ -48,9 +50,28 @@ def changeable_channels(network: Network, organization: Organization) -> tuple[s
     return (*channel_names, _SYSTEM_CHANNEL) if has_orderers and has_system_channel(network) else tuple(channel_names)
 
 
+def list_pending_channels(
+    network: Network, organization: Organization, steps: Sequence[Step], pending_ids: Container[str]
+) -> frozenset[str]:
+    """Return the channels that none of the organization's peers has joined, and that none of its orderers serves yet."""
+    view = FabricView(network)
+    creations = [step for step in steps if isinstance(step, ReleaseStep) and step.chart in CREATION_CHARTS]
+    joins = (
+        join for join in view.of_role(organization, "join") if view.step_id(organization, join.name) not in pending_ids
+    )
+    pending = {channel.name for channel in channels(network)} - {join.channel for join in joins}
+    if fabric_roles(organization).orderers:
+        pending &= {step.release for step in creations if step.id in pending_ids}
+    if len(pending) == len(channels(network)):
+        pending.add(_SYSTEM_CHANNEL)
+    return frozenset(pending)
+
+
 def build_ledger_job(network: Network, organization: Organization, change: CertificateChange) -> ScriptJob | None:
     """Build the Job that applies a certificate change to the organization's channels, or return None if it has none."""
-    channel_names = changeable_channels(network, organization)
+    channel_names = tuple(
+        name for name in changeable_channels(network, organization) if name not in change.skipped_channels
+    )
     if not channel_names:
         return None
     view = FabricView(network)

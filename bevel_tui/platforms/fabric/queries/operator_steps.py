@@ -59,6 +59,16 @@ def find_question(network: Network, steps: Sequence[Step], step: Step) -> Ledger
     return LedgerQuestion(partial(ask, network, reader, step), _list_prerequisites(steps, step, reader, channel))
 
 
+def list_awaited_ids(network: Network, steps: Sequence[Step]) -> list[str]:
+    """Return the other operators' shares in creating the channels that our orderers serve, but our peers don't join."""
+    own = [organization for organization in network.organizations if organization.managed]
+    if not any(fabric_roles(organization).orderers for organization in own):
+        return []
+    creations = (step for step in steps if isinstance(step, ReleaseStep) and step.chart in CREATION_CHARTS)
+    foreign = (step for step in creations if all(step.organization != one.name for one in own))
+    return [step.id for step in foreign if not any(_is_participant(network, one, step.release) for one in own)]
+
+
 def _choose_reader(network: Network, channel: str) -> Organization | None:
     """Return one of our organizations that may read the channel, at least once it is admitted."""
     own = [organization for organization in network.organizations if organization.managed]
@@ -110,6 +120,8 @@ async def _ask_about_creation(
         if any(response.has_leader for response in responses):
             return None
         states = [response.state for response in responses]
+        if "stalled" in states:
+            raise LedgerUnreadable(f"channel {step.release} exists, but has lost its leader")
         if has_system_channel(network) and "absent" in states:  # one transaction creates it on all orderers
             return _wait_for([str(step.organization)], f"the creation of channel {step.release}")
         can_elect = len(states) - states.count("absent") >= quorum and "leaderless" in states

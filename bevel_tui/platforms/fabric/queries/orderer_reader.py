@@ -37,8 +37,9 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.system.tasks import gather_or_stop
 
-#: ``absent``: it has not joined the channel, or only follows it. ``forbidden``: it has a leader, but refuses us
-OrdererState = Literal["delivers", "forbidden", "leaderless", "absent", "unknown"]
+#: ``absent``: it has not joined the channel, or only follows it. ``forbidden``: it has a leader, but refuses us.
+#: ``leaderless``: it is not known to have had a leader. ``stalled``: it has none, but its blocks show that it had one
+OrdererState = Literal["delivers", "forbidden", "leaderless", "stalled", "absent", "unknown"]
 
 _STATES: dict[int, OrdererState] = {403: "forbidden", 404: "absent", 503: "leaderless"}
 _FAILURES = (ProbeError, GrpcError, LedgerUnreadable, BevelError, OSError)
@@ -82,7 +83,12 @@ class OrdererReader:
         response = await self._deliver(connection, None)
         newest = read_bytes(response, 2)
         if not newest:
-            return OrdererResponse(_STATES.get(read_number(response, 1), "unknown"))
+            state = _STATES.get(read_number(response, 1), "unknown")
+            if state == "leaderless" and read_number(
+                await self._deliver(connection, None, needs_leader=False), 2, 1, 1
+            ):
+                state = "stalled"
+            return OrdererResponse(state)
         if not with_config:
             return OrdererResponse("delivers")
         block = read_config_block(newest)
@@ -90,8 +96,8 @@ class OrdererReader:
             block = read_config_block(read_bytes(await self._deliver(connection, read_last_config(newest)), 2))
         return OrdererResponse("delivers", block.config) if block else OrdererResponse("unknown")
 
-    async def _deliver(self, connection: GrpcConnection, number: int | None) -> bytes:
-        request = make_seek_request(self.channel, number, self.signer, needs_leader=True)
+    async def _deliver(self, connection: GrpcConnection, number: int | None, *, needs_leader: bool = True) -> bytes:
+        request = make_seek_request(self.channel, number, self.signer, needs_leader=needs_leader)
         return await connection.call(DELIVER["orderer"], request, self.network.probe.timeout)
 
     @asynccontextmanager

@@ -175,6 +175,14 @@ def test_a_commit_without_other_operators_gives_up(tmp_path):
     )
 
 
+def test_a_waiting_commit_logs_each_attempt(tmp_path):
+    assert run(tmp_path, COMMIT, approved_by("a")) == (
+        WAITS,
+        [],
+        "Attempt 3: Version 2 of assets needs more approvals on channel all. Not approved by: b, c.",
+    )
+
+
 def test_a_commit_ends_when_all_own_peers_have_its_block(tmp_path):
     assert run(tmp_path, COMMIT, SECOND, OWN_PEERS="a=a:7051 b=late:7051")[0] == 0
     assert (tmp_path / "asked").read_text().split().count("late:7051") == 3
