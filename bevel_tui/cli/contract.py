@@ -23,7 +23,7 @@ from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.cli.common.transient_data import read_transient_data
 from bevel_tui.cli.output.text_stream import TextStream, print_text
 from bevel_tui.records.contracts import ContractCall, ContractSource
-from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
@@ -148,7 +148,8 @@ def contract_deploy(**given: Any) -> None:
         source = replace(source, default_registry=local.registry)
     preset_text = None
     run_fields = {
-        name: given[name] for name in ("kubeconfig", "charts", "gateway_charts", "timeout", "allow_destructive")
+        name: given[name]
+        for name in ("kubeconfig", "charts", "gateway_charts", "timeout", "allow_destructive", "waits_for_others")
     }
     run_options = api.RunOptions(**run_fields, left_alone=options.get_left_alone())
     # `deploy --local NAME` deploys the stored preset, so a local network retains the contract without a file.
@@ -285,7 +286,7 @@ async def _deploy_contract(
 
     async def show(events: AsyncIterator[AnyEvent]) -> None:
         code, view = await show_run(edit.write_at_start(events), "text", given["color"])
-        if code and given["output"] == "text":
+        if code not in (ExitCode.OK, ExitCode.WAITING) and given["output"] == "text":
             write_summary(view, given["color"], is_wide=True)
 
     # There is no run to handle a cancellation here, so Ctrl+C must exit the command.

@@ -129,6 +129,10 @@ async def _deploy_network(
         async for _ in record_events():
             pass
     finished = next(event for event in reversed(seen) if isinstance(event, RunFinished))
+    if finished.outcome == "waiting":
+        details = tuple(f"waiting for {wait}" for wait in finished.waits)
+        message = "Your part is done, but the deployment needs other operators."
+        raise BevelError(Code.OPERATOR_AWAITED, message, details=details)
     if finished.outcome not in ("ok", "unreachable"):  # the contract is deployed even if a check failed
         code = Code(finished.code) if finished.code else _OUTCOME_CODES.get(finished.outcome, Code.STEP_FAILED)
         details = tuple((finished.error or "").splitlines())

@@ -59,6 +59,7 @@ class Code(StrEnum):
     SIGNING_KEY = "signing-key"
     TERMS_DIFFER = "terms-differ"
     TERMS_OUTDATED = "terms-outdated"
+    OPERATOR_AWAITED = "operator-awaited"
     READONLY = "read-only"
     SNAPSHOT = "snapshot-unreadable"
     NEWER_FORMAT = "newer-format"
@@ -108,6 +109,7 @@ EXIT: dict[Code, ExitCode] = {
     Code.SIGNING_KEY: ExitCode.USAGE,
     Code.TERMS_DIFFER: ExitCode.USAGE,
     Code.TERMS_OUTDATED: ExitCode.USAGE,
+    Code.OPERATOR_AWAITED: ExitCode.WAITING,
     Code.READONLY: ExitCode.USAGE,
     Code.SNAPSHOT: ExitCode.USAGE,
     Code.NEWER_FORMAT: ExitCode.USAGE,
@@ -164,6 +166,7 @@ ADVICE: dict[Code, str | Remedy] = {
     Code.SIGNING_KEY: "Put the key that `bevel-tui handoff key` prints into the preset, and agree on it with the other operators.",
     Code.TERMS_DIFFER: "Agree on one preset with the other operators, and deploy that.",
     Code.TERMS_OUTDATED: "Get the newest preset from the other operators, and deploy that.",
+    Code.OPERATOR_AWAITED: "Send the preset to the other operators. When they have deployed it, run the same command again.",
     Code.READONLY: "Start bevel-tui without --readonly, or run the command shown.",
     Code.SNAPSHOT: "Use a file created by `diagnose --save` or `bundle`.",
     Code.NEWER_FORMAT: "Upgrade bevel-tui on this machine (docs/upgrade.md), then run the same command again.",

@@ -53,3 +53,4 @@ def test_run_for_a_chaincode_leaves_other_organizations_alone(tmp_path: Path, mo
     network, run_options = deploy_as_carrier("fabric-one-cluster", tmp_path, monkeypatch)
     assert managed_organizations(network) == ("supplychain", "carrier")
     assert run_options.left_alone == ("supplychain",)
+    assert not run_options.waits_for_others

@@ -2,10 +2,15 @@
 
 import asyncio
 from contextlib import asynccontextmanager
+from dataclasses import replace
 
 import pytest
 
+from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.network.ownership import seen_by
+from bevel_tui.records.contracts import ContractSource
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject, Workload
 from bevel_tui.records.steps import ObjectRef
 from tests.deployed import with_deployed_copy
@@ -82,6 +87,18 @@ async def test_an_operator_abandons_an_upgrade_that_the_others_have_not_approved
         await deploy_together(clients, deployed.network, "carrier")
         assert (clients.read_definition(), clients.read_votes()) == (("1", 1, EVERYONE), {"carrier": "1"})
         assert clients.list_servers() == {name: {"cc-assets"} for name in EVERYONE}
+
+
+@with_deployed_copy(TRADE)
+async def test_deploying_a_contract_names_the_missing_approvals_if_it_may_not_wait(deployed, tmp_path):
+    write_preset(tmp_path, GO)
+    source = ContractSource(path=tmp_path / "code", name="stock", registry="carrier.example.test/trade")
+    options = replace(deployed.options, waits_for_others=False)
+    async with separate_operators(deployed):
+        with pytest.raises(BevelError) as raised:
+            await api.deploy_contract(seen_by(deployed.network, ["carrier"]), source, options)
+    assert raised.value.code == Code.OPERATOR_AWAITED
+    assert raised.value.details == ("waiting for bank and maker (approval of chaincode stock)",)
 
 
 @with_deployed_copy(TRADE)
