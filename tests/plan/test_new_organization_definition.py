@@ -4,11 +4,10 @@ import json
 
 import pytest
 
-from bevel_tui.clusters.state.bundle_file import Bundle, Item, creation_time
+from bevel_tui.clusters.state.bundle_file import Bundle, Item, creation_time, dump, pack_items, parse_bundle
 from bevel_tui.clusters.state.received_bundles import ReceivedContent
 from bevel_tui.network.changes.history import RecordedState, of_data, to_data
 from bevel_tui.network.ownership import seen_by
-from bevel_tui.operations.deploy.handoff.bundle_export import make_bundle
 from bevel_tui.operations.deploy.handoff.bundle_import import check_against_plan
 from bevel_tui.plan.build import build
 from bevel_tui.records.errors import BevelError
@@ -42,38 +41,29 @@ def test_an_admission_in_an_older_record_gets_no_new_steps():
     assert list_receivers(unshare_definitions(data)) == {"supplychain-net"}
 
 
-async def test_a_newcomer_with_an_older_record_is_told_which_bundle_to_send():
-    data = to_data(record_admission())
-    own = seen_by(GROWN, ["broker"])
-    plan = build(own, of_data(unshare_definitions(data), GROWN).after(GROWN))
-    with pytest.raises(BevelError) as raised:
-        await make_bundle(own, plan, ["carrier"])
-    assert raised.value.remedy == (
-        "`bevel-tui plan --as ORG` shows what material each organization is waiting for. "
-        "If it is waiting for broker-new-data, export with --for supplychain and send it that file."
-    )
-
-
-def import_first_signers_bundle(own_names, sender):
+def import_bundle_for_both_signers(own_names, sender):
     own = seen_by(GROWN, own_names)
     plan = build(own, record_admission())
-    second, first = sorted(list_definitions(plan), key=lambda step: step.id)
-    item = Item.of(first.id, first.source, {first.source.name: b"{}"})
+    steps = list_definitions(plan)
+    exports = list_definitions(build(seen_by(GROWN, ["broker"]), record_admission()))
+    deliveries = [(Item.of(step.id, step.source, {step.source.name: b"{}"}), step.receivers) for step in exports]
     header = {"network": own.name, "platform": "fabric", "plan": plan.id, "created": creation_time()}
-    bundle = Bundle.model_validate({**header, "from": [sender], "for": ["supplychain"], "items": [item.model_dump()]})
+    content = {"from": [sender], "for": ["carrier", "supplychain"], "items": pack_items(deliveries)}
+    bundle = parse_bundle(dump(Bundle.model_validate(header | content).sealed()).encode())
+    assert len(bundle.items) == 1
     received = ReceivedContent()
-    received.add(check_against_plan(own, plan, bundle.sealed()).content)
-    return received.source(second)
+    received.add(check_against_plan(own, plan, bundle).content)
+    return [received.source(step)["data"] for step in steps if step.crossing == "import"]
 
 
-@pytest.mark.parametrize("own_names", [["carrier"], ["supplychain", "carrier"]])
-def test_the_bundle_for_the_first_signer_also_serves_the_second(own_names):
-    assert import_first_signers_bundle(own_names, "broker")["data"] == {"broker-new-data": "{}"}
+@pytest.mark.parametrize("own_names", [["carrier"], ["supplychain"], ["supplychain", "carrier"]])
+def test_one_bundle_serves_several_receivers(own_names):
+    assert import_bundle_for_both_signers(own_names, "broker") == [{"broker-new-data": "{}"}] * len(own_names)
 
 
 def test_another_signer_cannot_supply_the_definition():
     with pytest.raises(BevelError) as raised:
-        import_first_signers_bundle(["carrier"], "supplychain")
+        import_bundle_for_both_signers(["carrier"], "supplychain")
     assert raised.value.details == (
         "handoff/definition/broker->carrier/broker-new-data: this material cannot come from supplychain",
     )

@@ -17,8 +17,9 @@ from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.ownership import (
     awaited_steps,
     facts_of,
+    list_owed_steps,
     list_required_clusters,
-    owed_steps,
+    needs_report,
     owners_of,
     run_needs,
     senders,
@@ -68,7 +69,8 @@ def test_what_one_side_waits_for_is_what_the_other_owes(network: Network) -> Non
                 for name in awaited_steps(plan.steps)
                 if set(senders(one, plan.step(name))) & set(managed_organizations(other))
             }
-            assert waits == set(owed_steps(theirs.steps))
+            reported = {name for name in waits if needs_report(one, plan.steps, plan.step(name))}
+            assert reported == set(list_owed_steps(other, theirs.steps))
 
 
 def test_a_side_acts_in_its_own_cluster_only(network: Network) -> None:
@@ -160,12 +162,12 @@ def test_a_note_about_a_bundle_gets_the_options_of_the_command_line_when_it_is_p
 def test_a_plan_says_who_waits_for_whom() -> None:
     carrier = " ".join(text(build(seen_by(load("fabric-two-clusters"), ["carrier"]))).split())
     for words in (
-        "This side waits for a bundle from supplychain (orderer-ca, east/supplychain-net/allchannel to finish)",
+        "This side waits for a bundle from supplychain (orderer-ca)",
         "supplychain waits for a bundle from this side (msp, msp-config): bevel-tui handoff export --for supplychain",
         "Organization supplychain (by supplychain's owner)",
         "Gateway (by its owner)",
-        "(from a bundle: handoff import)",
-        "(handoff export --for supplychain)",
+        "(from a bundle)",
+        "(in the bundle for supplychain)",
     ):
         assert words in carrier
 

@@ -62,7 +62,7 @@ class ReceivedContent:
     signed: dict[str, Bundle] = field(default_factory=dict)
     #: by this operator's organization
     open_work: dict[str, OpenWork] = field(default_factory=dict)
-    #: by receiving organization, the IDs of the steps that no exported bundle has covered yet
+    #: by receiving organization, the IDs of the steps that no exported bundle has covered yet; empty if it has all
     unexported: dict[str, list[str]] = field(default_factory=dict)
     #: the senders that `select_trusted` has left out; not stored
     former_senders: frozenset[str] = frozenset()
@@ -164,7 +164,7 @@ class ReceivedContent:
             "addresses.json": {k: {"created": stamp, "address": a} for k, (stamp, a) in self.addresses.items()},
             "memory.json": self.memory[1] and {"created": self.memory[0], "memory": self.memory[1]},
             "signed.json": self._dump_signed(),
-            "unexported.json": {name: step_ids for name, step_ids in self.unexported.items() if step_ids},
+            "unexported.json": self.unexported,
             OPEN_WORK_KEY: {name: work.model_dump(mode="json") for name, work in self.open_work.items()},
         }
         return {key: json.dumps(part, sort_keys=True) for key, part in parts.items() if part}

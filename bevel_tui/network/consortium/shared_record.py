@@ -9,13 +9,11 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
-import yaml
-
 from bevel_tui.network.consortium.terms import list_own_fields, replace_fields
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump_tree, to_tree
 from bevel_tui.text.json_trees import map_leaves
-from bevel_tui.text.strict_yaml_parser import read
+from bevel_tui.text.strict_yaml_parser import YamlSyntaxError, read
 
 #: the presets that founded the ledger and that the sender runs now
 FOUNDING_PRESET = "founding-preset.yaml"
@@ -43,7 +41,7 @@ def _replace_own_settings(data: Mapping[str, str], network: Network, donor: Mapp
         for key in data.keys() & {FOUNDING_PRESET, RUNNING_PRESET}:
             replaced[key] = dump_tree(replace_in(map_leaves(read(data[key]).data, lambda leaf: leaf)))
         joined = replace_in({"organizations": list(json.loads(data.get(_JOINED) or "{}").values())})
-    except (AttributeError, yaml.YAMLError) as error:
+    except (AttributeError, YamlSyntaxError) as error:
         raise ValueError(f"a preset has an unexpected form: {error}") from None
     organizations = {entry["name"]: entry for entry in joined["organizations"]}
     return replaced | {_JOINED: json.dumps(organizations, indent=1, sort_keys=True)}

@@ -175,11 +175,13 @@ def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[Chan
     present = names | list_partners(network).keys()
     msp_ids = {name: msp for name, msp in facts.msp_ids.items() if name not in present} | list_custom_msp_ids(network)
     outside_changes = compare_with_ledger(recorded_state, network)
+    # An operator who has deployed these terms has planned the newcomers' admission, and `facts` has its updates.
+    newcomers = set() if recorded_state.shared else names - list_organizations_with_keys(recorded_state)
     planner = UpdatePlanner(
         network,
         _drop_departed_signers(_settle_by_ledger(recorded_state, facts), names),
         leaving={organization.name for organization, _ in recorded_state.leaving},
-        returning=names - list_organizations_with_keys(recorded_state),
+        returning=newcomers,
         used_numbers=facts.used_numbers,
         manual_changes=find_manual_changes(recorded_state, network),
         msp_ids=msp_ids,

@@ -16,15 +16,19 @@ from bevel_tui.plan.step_queries import find_producer
 from bevel_tui.records.steps import HandoffStep, Step
 
 
-def list_new_material(proposal: Proposal) -> dict[str, set[str]]:
-    """Return, by receiving organization, the IDs of the steps whose material or completion is news to it."""
+def list_new_material(proposal: Proposal, noted: Collection[str]) -> dict[str, set[str]]:
+    """Return, by receiving organization, the IDs of the steps whose material or completion is news to it.
+
+    `noted` are the receivers for which an earlier run has stored this result.
+    """
     former_state = proposal.former_state
     steps = {step.id: step for step in proposal.plan.steps}
-    known: set[tuple[str, str]] = set()
+    deliveries = list(_list_deliveries(proposal.network, proposal.plan.steps))
+    known = {(receiver, step_id) for receiver, step_id in deliveries if receiver in noted}
     if former_state is not None and proposal.running.has_records:
         known = set(_list_deliveries(former_state.applied, proposal.former_steps))
     new_material: dict[str, set[str]] = {}
-    for receiver, step_id in _list_deliveries(proposal.network, proposal.plan.steps):
+    for receiver, step_id in deliveries:
         if (receiver, step_id) not in known or _is_made_again(proposal, steps[step_id]):
             new_material.setdefault(receiver, set()).add(step_id)
     return new_material

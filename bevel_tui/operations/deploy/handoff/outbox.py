@@ -62,7 +62,7 @@ class Outbox:
         if network.consortium is not None and proposal.agreement is not None:
             keys = await read_signing_keys(network, self._ctx.clusters, self._needed)
             self._signer = Signer(network.consortium.id, proposal.agreement.own, keys)
-        new_material = {} if network.has_exchange else list_new_material(proposal)
+        new_material = {} if network.has_exchange else list_new_material(proposal, self._inbox.received.unexported)
 
         def note_material(content: ReceivedContent) -> None:
             for name, step_ids in new_material.items():

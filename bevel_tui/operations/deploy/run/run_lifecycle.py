@@ -253,6 +253,7 @@ class Run:
                 steps=tuple(to_planned_step(step, existed=step.id in existing_ids) for step in chosen),
                 critical_path=self.plan.critical_path() if self.command.name == "deploy" else (),
                 keeps_data=self.command.name == "destroy" and not self.options.purge_data,
+                has_exchange=self.network.has_exchange,
             )
         )
         for access in self.clusters.values():

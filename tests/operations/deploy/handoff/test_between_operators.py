@@ -16,10 +16,10 @@ from bevel_tui.clusters.state.received_bundles import read, ref
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.operations.deploy.handoff.bundle_export import make_bundle
 from bevel_tui.operations.deploy.handoff.bundle_import import store_bundle
-from bevel_tui.operations.deploy.run.handoffs import Rounds
 from bevel_tui.plan.graph import sort_steps
 from bevel_tui.plan.ownership import assign_operators
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.operator_waits import OperatorWait
 from bevel_tui.records.steps import ClusterFact, HandoffStep, ObjectRef, ReleaseStep
 
 pytestmark = pytest.mark.looptime(start=0)
@@ -81,6 +81,7 @@ async def test_the_founder_runs_its_part_and_says_what_is_ready(harness: Any) ->
     }  # fmt: skip
     (ready,) = [n.text for n in of(events, "notice") if "handoff export" in n.text]
     assert ready.endswith("bevel-tui handoff export --for beta")
+    await exported(harness)
     again = await east(harness).run()
     assert not [n for n in of(again, "notice") if "handoff export" in n.text]
 
@@ -96,8 +97,8 @@ async def test_run_continues_when_the_bundle_is_imported(harness: Any) -> None:
     events = await running
     assert events[-1].exit_code == 0
     waits = of(events, "step-waiting")
-    words = next(w.waiting_for[0] for w in waits if w.step == GENESIS)
-    assert "alpha" in words and "besu-genesis" in words and words.endswith("bevel-tui handoff import FILE")
+    awaited = next(w.operators for w in waits if w.step == GENESIS)
+    assert awaited == OperatorWait(organizations=("alpha",), subject="genesis", source="bundle")
     moved = of(events, "handoff-moved")
     assert {m.step for m in moved} == {GENESIS, PEERS}
     assert all("bundle" in m.source and "alpha" in m.source for m in moved)
@@ -196,10 +197,8 @@ async def test_bundle_completes_the_steps_of_other_operators(harness: Any) -> No
     await taken(harness, bundle)
     events = await running
     assert events[-1].exit_code == 0
-    assert outcomes(events)["east/alpha/validator-1"] == "ok"
-    waiting = [w.waiting_for[0] for w in of(events, "step-waiting") if w.step == "east/alpha/validator-1"]
-    (words,) = waiting
-    assert "east/alpha/validator-1" in words and words.endswith("bevel-tui handoff import FILE")
+    (awaited,) = [w.operators for w in of(events, "step-waiting") if w.step == "east/alpha/validator-1"]
+    assert awaited == OperatorWait(organizations=("alpha",), subject="release validator-1", source="bundle")
     assert outcomes(await west(harness).run())["east/alpha/validator-1"] == "unchanged"
 
 
@@ -225,8 +224,8 @@ async def test_an_address_that_a_release_needs_comes_with_the_bundle(harness: An
         ({"receivers": ("gamma",)}, "it is for gamma; you are beta"),
         ({"senders": ("beta",)}, "comes from beta, which you deploy yourself"),
         ({"senders": ("gamma",)}, "gamma, which is not an organization"),
-        ({"done": ("east/alpha/genesis",)}, "no step in your deployment needs it"),
-        ({"addresses": {"east": "192.0.2.1"}}, "your deployment does not need it"),
+        ({"done": ("west/beta/genesis",)}, "alpha has no such step in your plan"),
+        ({"addresses": {"west": "192.0.2.1"}}, "it is not the sender's cluster"),
         ({"items": ()}, "contains nothing"),
     ],
 )
@@ -277,13 +276,6 @@ async def test_bundles_add_to_one_another_and_the_later_one_counts(harness: Any)
     assert received.items[GENESIS][1] == other != genesis
 
 
-async def test_presets_that_differ_are_told(harness: Any) -> None:
-    await east(harness).run()
-    bundle = await exported(harness)
-    (note,) = (await taken(harness, bundle, agreed="another-plan")).notes
-    assert bundle.plan in note and "another-plan" in note
-
-
 async def test_who_needs_nothing_is_told_so(harness: Any) -> None:
     west(harness)
     with pytest.raises(BevelError, match="alpha needs no material from you"):
@@ -305,13 +297,25 @@ async def test_what_was_taken_in_goes_with_the_data_only(harness: Any) -> None:
     assert await harness.clusters["west"].get(ref("supply")) is None
 
 
-def test_each_organization_is_told_once_per_round(harness: Any) -> None:
-    east(harness)
-    rounds = Rounds.of(harness.network, harness.plan.steps)
-    assert rounds.finished(GENESIS) == ()
-    assert rounds.finished("east/alpha/genesis") == ()
-    assert rounds.finished(PEERS) == ("beta",)
-    assert rounds.finished(PEERS) == ()
+async def test_a_run_names_the_bundle_to_send_until_it_is_exported(harness: Any) -> None:
+    for _ in range(2):
+        events = await east(harness).run(waits_for_others=False)
+        assert (events[-1].exit_code, events[-1].unsent) == (0, ("beta",))
+    await exported(harness)
+    assert (await east(harness).run(waits_for_others=False))[-1].unsent == ()
+
+
+async def test_a_run_that_does_not_wait_ends_when_its_part_is_done(harness: Any) -> None:
+    events = await west(harness).run(waits_for_others=False)
+    assert (events[-1].outcome, events[-1].exit_code) == ("waiting", 8)
+    assert [(wait.organizations, wait.source) for wait in events[-1].waits] == [(("alpha",), "bundle")]
+    assert (outcomes(events)["west/beta"], outcomes(events)["west/beta/member"]) == ("ok", "skipped")
+    assert (await read([harness.clusters["west"]], "supply")).open_work["beta"].waits == events[-1].waits
+
+    await east(harness).run()
+    await taken(harness, await exported(harness))
+    assert (await west(harness).run(waits_for_others=False))[-1].exit_code == 0
+    assert (await read([harness.clusters["west"]], "supply")).open_work == {}
 
 
 def test_small_plan_has_the_expected_operators(harness: Any) -> None:

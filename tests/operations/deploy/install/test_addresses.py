@@ -12,7 +12,7 @@ from bevel_tui.clusters import endpoint_addresses
 from bevel_tui.clusters.cluster_values import fill_cluster_values
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.state.received_bundles import Inbox
+from bevel_tui.clusters.state.received_bundles import ReceivedContent
 from bevel_tui.operations.deploy.dns import addresses
 from bevel_tui.operations.deploy.run.outcome_exit_code import list_endpoints
 from bevel_tui.operations.deploy.run.run_context import RunContext
@@ -118,7 +118,12 @@ async def test_values_get_the_addresses_of_all_clusters() -> None:
         "east": SimpleNamespace(client=World({"ip": "192.0.2.1"})),
         "west": SimpleNamespace(client=World({"ip": "192.0.2.2"})),
     }
-    ctx = cast("RunContext", SimpleNamespace(clusters=clusters, plan=PLAN, tools=SimpleNamespace(inbox=Inbox())))
+    ctx = cast(
+        "RunContext",
+        SimpleNamespace(
+            clusters=clusters, plan=PLAN, tools=SimpleNamespace(inbox=SimpleNamespace(received=ReceivedContent()))
+        ),
+    )
     tree = {"stewards": [{"publicIp": GATEWAY}, {"publicIp": ClusterFact("gateway-address", cluster="west")}]}
     east = client(clusters["east"].client)
     assert await fill_cluster_values(tree, east, addresses.make_address_lookup(ctx, "east")) == {

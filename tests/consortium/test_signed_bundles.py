@@ -1,0 +1,155 @@
+"""What an inbox accepts from the exchange. Each rejected file is named, and leaves the earlier bundle in force."""
+
+from dataclasses import dataclass, replace
+from datetime import timedelta
+from pathlib import Path
+
+import pytest
+import yaml
+
+from bevel_tui.clusters.exchange.inbox import Inbox
+from bevel_tui.clusters.exchange.shared_folder import SharedFolder
+from bevel_tui.clusters.state.bundle_file import Bundle, Item, creation_time, dump, pack_items
+from bevel_tui.clusters.state.received_bundles import parse_config_map
+from bevel_tui.network.consortium.agreement import TermsRevision
+from bevel_tui.network.consortium.signatures import SigningKey
+from bevel_tui.network.load import parse
+from bevel_tui.network.ownership import seen_by
+from bevel_tui.operations.deploy.handoff.bundle_content import Signer
+from bevel_tui.records.steps import HandoffStep, ObjectRef
+from tests.consortium.operators import ID, MEMBERS, describe_fabric
+
+OTHER_ID = ID[:-1] + "0"
+START = creation_time()
+SOURCE = ObjectRef("v1", "ConfigMap", "orderer-tls-cacert", "maker-net")
+HANDOFF = HandoffStep(
+    id="handoff/orderer-ca/maker->bank", cluster="east", organization="maker", source=SOURCE, key="cacert", target_cluster="north"
+)  # fmt: skip
+
+
+class OneConfigMap:
+    """A cluster that only has the ConfigMap of received bundles."""
+
+    def __init__(self):
+        self.stored = {"metadata": {}, "data": {}}
+
+    async def get(self, ref):
+        return dict(self.stored)
+
+    async def replace(self, obj):
+        self.stored = obj
+
+
+@dataclass
+class Receiver:
+    """bank's operator. `keys` are the agreed ones."""
+
+    folder: Path
+    keys: dict
+    cluster: OneConfigMap
+
+    def sign(self, text="ca", *, sender="maker", key=None, seconds=0, consortium=ID, source=SOURCE, **fields):
+        items = pack_items([(Item.of(HANDOFF.id, source, {"cacert": text.encode()}), ["bank"])])
+        content = {"network": "trade", "platform": "fabric", "plan": "-", "from": [sender], "for": ["bank", "carrier"]}
+        bundle = Bundle.model_validate(
+            content | {"created": START + timedelta(seconds=seconds), "items": items} | fields
+        )
+        signer = Signer(consortium, TermsRevision(terms={"founder": "maker"}), {sender: key or self.keys[sender]})
+        return signer.sign(bundle)
+
+    async def receive(self, content, name="maker", members=MEMBERS):
+        """Put a file into the exchange, and return the material that counts afterwards and the warnings."""
+        (self.folder / f"{name}.{ID}.yaml").write_text(content if isinstance(content, str) else dump(content))
+        document = describe_fabric(members) | {"consortium": {"id": ID}}
+        for organization in document["organizations"]:
+            organization["signing_key"] = self.keys[organization["name"]].public_keys[-1]
+        inbox = Inbox(seen_by(parse(yaml.safe_dump(document)), ["bank"]), [self.cluster], SharedFolder(self.folder))
+        await inbox.read()
+        await inbox.store()
+        material = inbox.received.source(HANDOFF)
+        return material and material["data"]["cacert"], [notice.text for notice in inbox.rejections]
+
+
+@pytest.fixture
+async def bank(tmp_path):
+    receiver = Receiver(tmp_path, {name: SigningKey.generate() for name in MEMBERS}, OneConfigMap())
+    assert await receiver.receive(receiver.sign("first")) == ("first", [])
+    return receiver
+
+
+def alter(bundle, **changes):
+    return bundle.model_copy(update=changes).sealed()
+
+
+BAD_FILES = {
+    "it is not signed": lambda bank: alter(bank.sign(seconds=1), signatures={}),
+    "has been modified": lambda bank: dump(bank.sign("good", seconds=1)).replace("good", "evil"),
+    "not signed with the key that your preset has for maker": lambda bank: alter(bank.sign(seconds=1), done=("east/dns",)),
+    "not signed with the key": lambda bank: bank.sign(seconds=1, key=SigningKey.generate()),
+    "key that your preset has": lambda bank: bank.sign(seconds=1, key=bank.keys["carrier"]),
+    "another network or ledger": lambda bank: bank.sign(seconds=1, consortium=OTHER_ID),
+    "another network": lambda bank: bank.sign(seconds=1, network="test"),
+    "it is older than": lambda bank: bank.sign(seconds=-1),
+    "is not the bundle of maker": lambda bank: bank.sign(seconds=1, sender="carrier"),
+    "speaks for another organization: handoff/": lambda bank: bank.sign(seconds=1, source=replace(SOURCE, namespace="carrier-net")),
+    "speaks for another organization: west/": lambda bank: bank.sign(seconds=1, done=["west/carrier-net/orders"]),
+    "another organization's cluster": lambda bank: bank.sign(seconds=1, addresses={"west": "192.0.2.1"}),
+    "recorded state in the handoff bundle cannot be read": lambda bank: bank.sign(seconds=1, memory={"running.yaml": "["}),
+    "not a YAML document": lambda bank: "",
+    "is not a YAML document": lambda bank: "<<<<<<< HEAD\na: [\n",
+}  # fmt: skip
+
+
+@pytest.mark.parametrize("reason", BAD_FILES)
+async def test_a_bad_file_is_named_and_changes_nothing(bank, reason):
+    stored = bank.cluster.stored
+    material, (warning,) = await bank.receive(BAD_FILES[reason](bank))
+    assert warning.startswith(f"Ignored maker.{ID}.yaml in the exchange.") and reason in warning
+    assert (material, bank.cluster.stored) == ("first", stored)
+
+
+async def test_a_newer_bundle_replaces_the_earlier_one_also_with_other_line_endings(bank):
+    assert await bank.receive(dump(bank.sign("second", seconds=1)).replace("\n", "\r\n")) == ("second", [])
+
+
+async def test_a_member_cannot_supply_the_material_of_another(bank):
+    forged = bank.sign("forged", sender="carrier", seconds=1, source=replace(SOURCE, namespace="carrier-net"))
+    assert (await bank.receive(forged, "carrier"))[0] == "first"
+
+
+async def test_a_key_counts_if_its_predecessor_has_signed_it_and_then_retires_that_one(bank):
+    agreed = bank.keys["maker"]
+    third = agreed.rotate(ID, "maker").rotate(ID, "maker")
+    assert await bank.receive(bank.sign("rotated", key=third, seconds=1)) == ("rotated", [])
+    reordered = replace(agreed, chain=(third.chain[-1], *agreed.chain))
+    for key in (agreed, agreed.rotate(ID, "maker"), reordered):
+        material, (warning,) = await bank.receive(bank.sign(key=key, seconds=2))
+        assert (material, "signed with a key that maker has replaced" in warning) == ("rotated", True)
+
+
+@pytest.mark.parametrize("purpose", [(OTHER_ID, "maker"), (ID, "carrier")])
+async def test_a_successor_for_another_network_or_organization_does_not_count(bank, purpose):
+    material, warnings = await bank.receive(bank.sign(key=bank.keys["maker"].rotate(*purpose), seconds=1))
+    assert (material, len(warnings)) == ("first", 1)
+
+
+async def test_a_key_cannot_attach_itself_to_the_agreed_one(bank):
+    stranger = SigningKey.generate().rotate(ID, "maker")
+    attached = replace(stranger, chain=(*bank.keys["maker"].chain, stranger.chain[-1]))
+    material, warnings = await bank.receive(bank.sign(key=attached, seconds=1))
+    assert (material, len(warnings)) == ("first", 1)
+
+
+async def test_after_a_new_agreement_nothing_of_the_old_key_counts(bank):
+    dated_ahead = bank.sign("leaked", seconds=10**6)
+    await bank.receive(dated_ahead)
+    bank.keys["maker"] = SigningKey.generate()
+    assert (await bank.receive(dated_ahead))[0] is None
+    assert await bank.receive(bank.sign("new", seconds=1)) == ("new", [])
+    assert parse_config_map(bank.cluster.stored).source(HANDOFF)["data"] == {"cacert": "new"}
+
+
+async def test_a_removed_member_stops_counting_and_a_stranger_is_named(bank):
+    assert await bank.receive(bank.sign("later", seconds=1), members=("carrier", "bank")) == (None, [])
+    _, (warning,) = await bank.receive("anything", "stranger", members=("carrier", "bank"))
+    assert warning.startswith(f"Ignored stranger.{ID}.yaml in the exchange.")
