@@ -452,6 +452,8 @@ class LedgerMetrics:
     is_search_incomplete: bool = False
     #: whether a Fabric peer's current process has built the channel's CouchDB state from the first block on
     has_new_state: bool = False
+    #: whether a Fabric peer's current process has joined the channel, and therefore follows the changes of its orderers
+    has_joined_since_start: bool = False
     #: whether the latest block is ahead of the node's own clock, which is only read if it is ahead of the clusters' clocks
     has_future_block: bool = False
 

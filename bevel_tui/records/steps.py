@@ -447,6 +447,8 @@ class ReleaseStep(Step):
     #: Steps that must finish before the installed release is upgraded. They may depend on this step, because that
     #: dependency only holds for an installation.
     upgrades_after: tuple[str, ...] = ()
+    #: Peers that are tested before this release is installed, and restarted if they still use a removed orderer.
+    tests_peers: tuple[str, ...] = ()
     #: Releases whose results this release's Job waits for. A run starts the Job without them, but tools that install in
     #: waves must order it after them, or else its wave would never end.
     finishes_after: tuple[str, ...] = ()

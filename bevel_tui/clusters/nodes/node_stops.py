@@ -145,6 +145,8 @@ class NodeStops:
         self._known_peers: asyncio.Task[dict[tuple[LedgerNode, str], int]] | None = None
         #: the event loop time at which a peer last came back up
         self._peer_returned_at: float | None = None
+        #: held during a restart that the run's order of steps does not keep apart from the others
+        self.unordered_turn = asyncio.Lock()
 
     def guard_services(self, services: Sequence[Service]) -> None:
         """Protect these services instead of the network's, during a run that may add and remove nodes.

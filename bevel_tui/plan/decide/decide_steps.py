@@ -10,6 +10,7 @@ from bevel_tui.kubernetes_objects.permit import Permit
 from bevel_tui.plan.decide.absence.missed_changes import warn_about_old_secrets
 from bevel_tui.plan.decide.absence.missing_nodes import check_missing_nodes, exempt_upgrades_in_place
 from bevel_tui.plan.decide.absence.needed_organizations import require_step_needs, require_useful_run
+from bevel_tui.plan.decide.departures.running_orderers import check_running_orderers
 from bevel_tui.plan.decide.effects.drift_refusals import check_drift
 from bevel_tui.plan.decide.effects.permanence.way_back import announce_permanent_changes
 from bevel_tui.plan.decide.effects.step_effects import describe_steps
@@ -55,6 +56,7 @@ _NODE_RULES: tuple[Rule, ...] = (
     plan_revocations,
     check_broken_nodes,
     check_missing_nodes,
+    check_running_orderers,
     exempt_upgrades_in_place,
 )
 #: Whether the clusters would accept the steps, and what is left to do. An execution that is already refused skips both.

@@ -24,6 +24,7 @@ ModuleName = Literal[
     "members",
     "member_reader",
     "peer_reader",
+    "orderer_trial",
     "hash_reader",
     "private_data_reader",
     "peer_lists",

@@ -217,6 +217,7 @@ PLATFORM = Platform(
         "names": "bevel_tui.platforms.fabric.names",
         "rules": "bevel_tui.platforms.fabric.rules.preset_rules",
         "members": "bevel_tui.platforms.fabric.members",
+        "orderer_trial": "bevel_tui.platforms.fabric.health.orderer_trial",
         "hash_reader": "bevel_tui.platforms.fabric.queries.block_hashes",
         "private_data_reader": "bevel_tui.platforms.fabric.queries.private_blocks",
         "member_reader": "bevel_tui.platforms.fabric.queries.member_reader",

@@ -67,7 +67,8 @@ class Update:
     partner: str = ""
     #: whether the organization joins or leaves the Orderer group, at a time when it has no consenter
     group: bool = False
-    #: the orderers whose endpoints the organization lists afterwards, if the update only changes those
+    #: The orderers whose endpoints the organization lists afterwards, if the update only changes those. It is also set,
+    #: and empty, for a consenter's removal that `tests_peers`.
     endpoints: tuple[str, ...] | None = None
     #: whether the peers restart afterwards, to learn the endpoints; False for the updates that older versions planned
     restarts_peers: bool = False
@@ -90,6 +91,11 @@ class Update:
         if self.endpoints is not None:
             return "endpoints"
         return "group" if self.group else "member"
+
+    @property
+    def tests_peers(self) -> bool:
+        """Whether a consenter leaves with its endpoint still listed, and only the peers that go on using it restart."""
+        return bool(self.orderer) and self.endpoints is not None
 
     @property
     def release(self) -> str:
@@ -226,8 +232,8 @@ def list_endpoints(channel: str, owner: str, made: NamesByChannel, updates: Sequ
     for update in sorted(updates, key=lambda update: update.number):
         if (update.channel, update.organization) != (channel, owner):
             continue
-        if update.endpoints is not None:
-            listed = set(update.endpoints)
+        if update.kind == "endpoints" and not update.joins:
+            listed = set(update.endpoints or ())
         elif update.orderer and update.joins:
             listed.add(update.orderer)
     return listed & names
@@ -353,11 +359,14 @@ class UpdatePlanner:
             if channel.name in made:
                 members = members_of_channel(channel.name, participants, self.updates)
                 self._plan_channel_orderers(channel.name, made, members)
+        for update in tuple(self.updates):  # including those that another operator has planned
+            self._keep_last_restart(update)
 
     def _plan_channel_orderers(self, channel: str, made: NamesByChannel, members: Collection[str]) -> None:
         """Plan the admissions, the additions, the withdrawal of endpoints and the removals, in this order.
 
         The peers restart before the removals, because they never retry after a removed orderer has rejected a request.
+        An organization that no longer signs cannot withdraw its endpoints, so the peers are dealt with afterwards.
         """
         present = consenters_of_channel(channel, made, self.updates)
         wanted = list_orderers(self._network)
@@ -367,14 +376,20 @@ class UpdatePlanner:
         departing = [name for name in reversed(present) if owner_of(name) not in self._remaining]
         if self._has_one_operator:
             removed += [name for name in departing if owner_of(name) in self._leaving]
+        abrupt = [name for name in departing if name not in removed]
+        # peers that restart for another change do so after these removals too, and then need no test
+        removal = Update(channel, 0, "", False, (), restarts_peers=True)
+        if not added and not removed:
+            removal = Update(channel, 0, "", False, (), endpoints=())
+        if self._has_one_operator:
             # a lost orderer would raise the quorum of every addition
-            self._remove_consenters(channel, [name for name in departing if name not in removed], made, is_abrupt=True)
+            self._remove_consenters(removal, abrupt, made)
             self._add_consenters(channel, added, made, members)
         else:
             self._add_consenters(channel, added, made, members)
-            self._remove_consenters(channel, departing, made, is_abrupt=True)
+            self._remove_consenters(removal, abrupt, made)
         self._plan_endpoints(channel, removed, made)
-        self._remove_consenters(channel, removed, made, is_abrupt=False)
+        self._remove_consenters(Update(channel, 0, "", False, ()), removed, made)
         self._remove_empty_groups(channel, made)
 
     def require_block_sources(self, made: NamesByChannel) -> None:
@@ -427,13 +442,13 @@ class UpdatePlanner:
                 self._require([owner], f"only it can change the endpoints of its orderers in channel {channel}")
                 self._record(Update(channel, 0, owner, False, (owner,), endpoints=names, restarts_peers=True))
 
-    def _remove_consenters(self, channel: str, names: Iterable[str], made: NamesByChannel, *, is_abrupt: bool) -> None:
-        """Plan the removals. `is_abrupt` means that the orderers' owner cannot withdraw their endpoints first."""
+    def _remove_consenters(self, removal: Update, names: Iterable[str], made: NamesByChannel) -> None:
+        """Plan an update like `removal` for each of the orderers."""
         for name in names:
             owner, _, orderer = name.partition("/")
             # the owner signs first, so that it never submits its own removal
-            update = Update(channel, 0, owner, False, (), orderer, restarts_peers=is_abrupt)
-            self._add(update, [owner, *self._list_voters(channel, made, without=owner)])
+            update = replace(removal, organization=owner, orderer=orderer)
+            self._add(update, [owner, *self._list_voters(removal.channel, made, without=owner)])
 
     def _remove_empty_groups(self, channel: str, made: NamesByChannel) -> None:
         """Undo the admission of each organization that never got its consenter, and no longer wants one."""
@@ -484,7 +499,7 @@ class UpdatePlanner:
         if not signers.is_enough and (with_absent := self._choose_signers(update, voters, ())).is_enough:
             signers = with_absent
             self._require(signers.names, signers.describe_need(update.channel))
-        update = replace(update, signers=signers.names)
+        update = replace(update, signers=self._order_signers(update, signers.names))
         removed = self._manual_changes.get(name_list(update.channel, "Application"), ManualChanges()).removed
         is_removed_already = bool(update.partner and update.signers) and update.organization in removed
         if not (signers.is_enough or is_removed_already):
@@ -492,6 +507,14 @@ class UpdatePlanner:
             if not update.joins or not update.signers:
                 return
         self._record(update)
+
+    def _order_signers(self, update: Update, names: tuple[str, ...]) -> tuple[str, ...]:
+        """Let the operator that submits the previous update begin a departure's next one, which saves a round."""
+        earlier = [one for one in self.updates if one.channel == update.channel]
+        if not update.tests_peers or self._has_one_operator or not earlier:
+            return names
+        submitter = max(earlier, key=lambda one: one.number).signers[-1:]
+        return tuple(sorted(names, key=lambda name: name not in submitter))
 
     def choose_batch_signers(self, channel: str) -> tuple[str, ...]:
         """Return a majority of the preset's ordering organizations, if possible of those that are present."""
@@ -507,6 +530,19 @@ class UpdatePlanner:
         if earlier is not None:
             self.updates.remove(earlier)
         self.updates.append(update)
+
+    def _keep_last_restart(self, removal: Update) -> None:
+        """Keep the number of the addition that a removal replaces, if the peers last restarted for that one.
+
+        Their pods would otherwise change. It stays as a finished change of endpoints, without signers or Jobs.
+        """
+        addition = removal.replaces
+        if addition is None or not (removal.tests_peers and addition.restarts_peers):
+            return
+        restarts = (one for one in self.updates if one.channel == addition.channel and one.restarts_peers)
+        if all(one.number < addition.number for one in restarts):
+            kept = replace(addition, signers=(), orderer="", endpoints=(addition.orderer,), state="done", replaces=None)
+            self.updates = [*(one for one in self.updates if one.subject != kept.subject), kept]
 
     def _choose_number(self, update: Update) -> int:
         """Return the number for an update.

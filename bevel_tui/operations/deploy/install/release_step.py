@@ -20,6 +20,7 @@ from bevel_tui.operations.deploy.install.apply_release import apply_release
 from bevel_tui.operations.deploy.install.begin_catch_up import begin_catch_up
 from bevel_tui.operations.deploy.install.check_branches import check_branches
 from bevel_tui.operations.deploy.install.image_pulls import require_images_of
+from bevel_tui.operations.deploy.install.outdated_peers import restart_outdated_peers
 from bevel_tui.operations.deploy.install.pin_images import choose_digest
 from bevel_tui.operations.deploy.install.release_milestones import ReleaseMilestones
 from bevel_tui.operations.deploy.install.reset_round_timers import resume_ledger
@@ -80,7 +81,7 @@ async def _apply_decision(ctx: RunContext, step: ReleaseStep, hold: TaskHold, bu
         return _describe_refusal(ctx, step, decision)
     if not await _wait_for_nodes(ctx, step, hold):
         return Result("cancelled", "stopped while waiting for nodes to catch up")
-    failure = await check_branches(ctx, step, hold)
+    failure = await check_branches(ctx, step, hold) or await restart_outdated_peers(ctx, step, hold)
     if failure:
         return failure
     first_joins = select_first_joins(ctx, step)

@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.certificates.enrolment_records import EnrolmentModule
     from bevel_tui.platforms.common.membership import Departure, Membership
     from bevel_tui.platforms.common.naming import NamedRelease
+    from bevel_tui.platforms.common.node_questions import QuestionSession
     from bevel_tui.platforms.common.peer_lists import ConnectedPeer, PeerListDrift
     from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
     from bevel_tui.platforms.common.quorums import LedgerNode, Service
@@ -97,6 +98,10 @@ class ChangeMembers(PlatformNaming):
     def peer_reader(self) -> PeerReader | None:
         """Return the module that reads the keys of the nodes' peers, or None if the platform has none."""
         return cast("PeerReader | None", import_optional(self.modules.get("peer_reader")))
+
+    def orderer_trial(self) -> OrdererTrial | None:
+        """Return the module that tests which orderers a peer uses, or None if the platform has none."""
+        return cast("OrdererTrial | None", import_optional(self.modules.get("orderer_trial")))
 
     def peer_lists(self) -> PeerLists | None:
         """Return the `peer_lists` module, if the platform has one."""
@@ -203,6 +208,14 @@ class MemberReader(Protocol):
 
         Raises LedgerUnreadable or BevelError on failure.
         """
+        ...
+
+
+class OrdererTrial(Protocol):
+    """The `orderer_trial` module, for ledgers whose peers forward their clients' transactions to orderers."""
+
+    async def uses_only_consenters(self, session: QuestionSession) -> bool:
+        """Return whether the peer was seen to reach only orderers that still serve its channels."""
         ...
 
 

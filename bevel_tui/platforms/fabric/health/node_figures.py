@@ -26,6 +26,8 @@ _TRANSACTIONS = "ledger_transaction_count"
 #: A peer only creates a channel's metadata database if it has no state of that channel, and then commits all its blocks
 #: again [core/ledger/kvledger/txmgmt/statedb/statecouchdb/couchdb.go, statecouchdb.go]
 _COUCHDB_CALLS = "couchdb_processing_time_count"
+#: the blocks that the current process has stored, including block 0 if it has joined [common/ledger/blkstorage/metrics.go]
+_STORED = "ledger_blockstorage_commit_time_count"
 _RAFT = tuple(f"consensus_etcdraft_{name}" for name in ("is_leader", "active_nodes", "cluster_size"))
 #: an orderer that has become a follower still reports its last Raft metrics [orderer/common/multichannel/metrics.go]
 _RELATION = "participation_consensus_relation"
@@ -52,7 +54,7 @@ _CONFLICTS = frozenset({"MVCC_READ_CONFLICT", "PHANTOM_READ_CONFLICT", "DUPLICAT
 def read_page(page: str, node: LedgerMetrics = UNNAMED) -> list[LedgerMetrics]:
     """Parse a peer's or orderer's metrics page into one record per channel."""
     by_channel: dict[str, dict[str, int]] = {}
-    for sample in read_samples(page, _LENGTH, _PEERS, _RELATION, *_RAFT):
+    for sample in read_samples(page, _LENGTH, _STORED, _PEERS, _RELATION, *_RAFT):
         by_channel.setdefault(sample.labels.get("channel", ""), {})[sample.name] = sample.value
     committed = {channel: 0 for channel, numbers in by_channel.items() if _PEERS in numbers}
     for sample in read_samples(page, _TRANSACTIONS):
@@ -69,7 +71,9 @@ def read_page(page: str, node: LedgerMetrics = UNNAMED) -> list[LedgerMetrics]:
         if _LENGTH in numbers or raft:
             figures = build_channel_metrics(node, channel, numbers.get(_LENGTH), numbers.get(_PEERS), raft)
             has_new_state = f"{channel.replace('.', '$')}_" in new_databases
-            all_figures.append(replace(figures, committed=committed.get(channel), has_new_state=has_new_state))
+            figures = replace(figures, committed=committed.get(channel), has_new_state=has_new_state)
+            has_joined = _PEERS in numbers and _STORED in numbers and numbers[_STORED] == numbers.get(_LENGTH)
+            all_figures.append(replace(figures, has_joined_since_start=has_joined))
     return all_figures
 
 

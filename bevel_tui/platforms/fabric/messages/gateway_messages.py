@@ -20,6 +20,7 @@ from bevel_tui.reachability.protocols.protobuf import encode, read_bytes, read_f
 EVALUATE, ENDORSE, SUBMIT, COMMIT_STATUS = (
     f"/gateway.Gateway/{name}" for name in ("Evaluate", "Endorse", "Submit", "CommitStatus")
 )
+CONFIG_TRANSACTION = 1
 _ENDORSER_TRANSACTION = 3
 #: the group order of each elliptic curve that Fabric supports (FIPS 186-4)
 _ORDERS = {
@@ -144,6 +145,13 @@ def make_submit_request(transaction: str, channel: str, endorsed: Endorsed, sign
     return encode(
         (1, transaction), (2, channel), (3, encode((1, endorsed.payload), (2, signer.sign(endorsed.payload))))
     )
+
+
+def make_trial_submit_request(channel: str, signer: Signer) -> bytes:
+    """Build a `SUBMIT` request that is never ordered: it is empty, and only orderers may create its type."""
+    channel_header = encode((1, CONFIG_TRANSACTION), (4, channel))
+    payload = encode((1, encode((1, channel_header), (2, encode((1, signer.identity))))))
+    return encode((1, "bevel-tui-orderer-trial"), (2, channel), (3, encode((1, payload), (2, signer.sign(payload)))))
 
 
 def make_status_request(transaction: str, channel: str, signer: Signer) -> bytes:

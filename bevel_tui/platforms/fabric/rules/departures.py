@@ -112,9 +112,17 @@ def _list_groups(recorded_state: PermanentFacts, history: ChannelHistory, *, is_
         listed = recorded_state.listed.members.get(name_list(channel, "Orderer"))
         if listed is not None:
             recorded = _find_ids(history, read_facts(recorded_state).list_ordering_organizations(channel))
+            recorded |= _find_ids(history, _list_open_removals(history, channel) if is_edit else ())
             owners = (set(listed) - (recorded - owners)) | (owners - recorded)
         changes = "its orderers or batch settings"
         yield _Group(channel, "ordering organizations", changes, owners, DEFAULT_POLICIES["Admins"])
+
+
+def _list_open_removals(planned: ChannelHistory, channel: str) -> list[str]:
+    """Return the organizations whose removal from the Orderer group an earlier run may have left unfinished."""
+    removals = (one for one in planned.updates if one.channel == channel and one.is_awaited and not one.joins)
+    staying = planned.list_ordering_organizations(channel)
+    return [update.organization for update in removals if update.organization not in staying]
 
 
 def _can_sign(group: _Group, signers: Collection[str]) -> bool:

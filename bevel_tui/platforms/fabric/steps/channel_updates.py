@@ -468,8 +468,8 @@ def describe_update(update: Update) -> str:
     if isinstance(update, AddressUpdate):
         return f"channel {update.channel} lists {', '.join(update.addresses)} again, signed by {signers}"
     verb = "joins" if update.joins else "leaves"
-    if update.endpoints is not None:
-        names = ", ".join(update.endpoints) or "none"
+    if update.kind == "endpoints":
+        names = ", ".join(update.endpoints or ()) or "none"
         return f"of the orderers of {update.organization}, channel {update.channel} sends clients to {names}"
     if update.group:
         return f"{update.organization} {verb} the ordering organizations of {update.channel}, signed by {signers}"

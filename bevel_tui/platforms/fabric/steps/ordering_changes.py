@@ -7,6 +7,8 @@ happens between them:
 - Its peers' Jobs use its own first orderer, so they wait until that is a consenter.
 - The peers restart after the endpoints have changed, and before any consenter is removed. A peer that has ever restarted
   keeps the orderers that it first read [fabric: internal/peer/node/start.go].
+- If the only change is that an organization leaves without signing, a peer only restarts if it fails a test afterwards
+  (see `restart_reports`).
 
 Only unfinished updates are waited for (see `Update.is_awaited`).
 
@@ -66,6 +68,18 @@ def follow_ordering_updates(network: Network, recorded_state: PermanentFacts, st
     return [order.adapt(step) if isinstance(step, ReleaseStep) else step for step in steps]
 
 
+def find_submissions(steps: Iterable[Step], updates: Iterable[Update]) -> tuple[str, ...]:
+    """Return the IDs of the steps that submit the updates."""
+    places = {(update.signers[-1], update.release) for update in updates if update.signers}
+    releases = (step for step in steps if isinstance(step, ReleaseStep))
+    return tuple(step.id for step in releases if (step.organization, step.release) in places)
+
+
+def _follows_restarts(update: Update) -> bool:
+    """Return whether an update removes a consenter whose endpoint was withdrawn before."""
+    return not (update.joins or update.restarts_peers or update.tests_peers)
+
+
 @dataclass(frozen=True, slots=True)
 class _UpdateOrder(FabricView):
     history: ChannelHistory
@@ -83,10 +97,6 @@ class _UpdateOrder(FabricView):
             step = replace(step, needs=tuple(need for need in step.needs if need not in self.gated))
         return replace(step, needs=tuple(dict.fromkeys((*step.needs, *self._list_needs(step)))))
 
-    def _find_submissions(self, updates: Iterable[Update]) -> tuple[str, ...]:
-        places = {(update.signers[-1], update.release) for update in updates if update.signers}
-        return tuple(step.id for step in self.releases if (step.organization, step.release) in places)
-
     def _restart_peer(self, step: ReleaseStep) -> ReleaseStep:
         updates = sorted((one for one in self.history.updates if one.restarts_peers), key=lambda one: one.number)
         if not updates or self._is_adopted(step):
@@ -94,7 +104,7 @@ class _UpdateOrder(FabricView):
         numbers = {update.channel: update.number for update in updates}
         value = " ".join(f"{channel}={number}" for channel, number in sorted(numbers.items()))
         step = change_containers(step, {step.release: ContainerChange(env={RESTART_VARIABLE: value})})
-        awaited = self._find_submissions(update for update in updates if update.is_awaited)
+        awaited = find_submissions(self.releases, (update for update in updates if update.is_awaited))
         return replace(step, upgrades_after=awaited)
 
     def _is_adopted(self, step: ReleaseStep) -> bool:
@@ -103,7 +113,7 @@ class _UpdateOrder(FabricView):
     def _list_needs(self, step: ReleaseStep) -> list[str]:
         needs: list[str] = []
         if step.id in self.gated:
-            needs += self._find_submissions([self.gated[step.id]])
+            needs += find_submissions(self.releases, [self.gated[step.id]])
         for update in self.history.updates:
             if update.kind != "consenter":
                 continue
@@ -112,8 +122,8 @@ class _UpdateOrder(FabricView):
                 needs += self._list_ids(update.organization, update.orderer)
             elif step.release == update.release and update.joins and step.organization == update.organization:
                 needs += self._list_ids(update.organization, update.channel)
-            elif step.release == update.release and update.is_awaited and not update.restarts_peers:
-                needs += (peer.id for peer in self.releases if peer.chart == chart_names.PEER and not update.joins)
+            elif step.release == update.release and update.is_awaited and _follows_restarts(update):
+                needs += (peer.id for peer in self.releases if peer.chart == chart_names.PEER)
         return needs
 
     def _list_ids(self, organization: str, release: str) -> list[str]:

@@ -21,13 +21,13 @@ from bevel_tui.platforms.common.certificates.revocation_lists import read_serial
 from bevel_tui.platforms.fabric.messages import gateway_messages as messages
 from bevel_tui.platforms.fabric.messages.block_format import VALIDATION_CODES
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
-from bevel_tui.reachability.protocols.protobuf import encode, read_bytes, read_fields, read_text
+from bevel_tui.reachability.protocols.protobuf import encode, read_bytes, read_fields, read_number, read_text
 from bevel_tui.sandbox.ledgers.fabric import blocks, lost_state, replication, unloaded_channels
 from bevel_tui.sandbox.ledgers.fabric.chaincode_calls import find_launch_problem, find_package, is_endorsed
 from bevel_tui.sandbox.ledgers.fabric.config_messages import encode_config, encode_definitions
 from bevel_tui.sandbox.ledgers.fabric.config_queries import query_committed
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, SimulatedDefinition, digest
-from bevel_tui.sandbox.ledgers.fabric.submission import check_endpoints
+from bevel_tui.sandbox.ledgers.fabric.submission import check_endpoints, reject_config_transaction
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import add_block, describe_call, identify_node, make_creator
 from bevel_tui.sandbox.workloads.connections import ADDRESS, are_separated, can_connect
 from bevel_tui.sandbox.workloads.fake_probe_pod import InClusterFaults
@@ -240,9 +240,12 @@ def endorse(world: World, component: Component, request: bytes) -> bytes:
 def submit(world: World, component: Component, request: bytes) -> bytes:
     """Handle a Gateway.Submit request. The transaction is included in a block immediately."""
     envelope = read_bytes(request, 3)
+    orderers = blocks.running_nodes(world, blocks.ORDERER_PORT)
+    if read_number(envelope, 1, 1, 1, 1) == messages.CONFIG_TRANSACTION:
+        channel = open_channel(world, component, read_text(request, 2), read_bytes(envelope, 1, 1, 2, 1), envelope)
+        reject_config_transaction(channel, digest(component.certificate or b""), component.site, orderers)
     action = read_bytes(envelope, 1, 2, 1, 2)
     call = _read_call(world, component, envelope, read_bytes(action, 1))
-    orderers = blocks.running_nodes(world, blocks.ORDERER_PORT)
     channel = world.ledger(Ledgers).channels[call.channel_name]
     replication.synchronize(world, channel, ends_election=True)
     leader = blocks.find_leader(world, channel, orderers)

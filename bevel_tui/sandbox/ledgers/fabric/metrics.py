@@ -82,8 +82,11 @@ def _generate_channel_metrics(
     if peer in channel.peers:
         copy = replication.read_copy(world, channel, peer)
         validated = lost_state.list_validated_blocks(world, name, peer)
-        yield from _count_transactions(name, validated[find_baseline(world, component, len(copy.blocks), name) :])
+        baseline = find_baseline(world, component, len(copy.blocks), name)
+        yield from _count_transactions(name, validated[baseline:])
         yield f'ledger_blockchain_height{{channel="{name}"}} {copy.height}'
+        stored = len(copy.blocks) - baseline if peer in channel.cached_endpoints else copy.height
+        yield f'ledger_blockstorage_commit_time_count{{channel="{name}"}} {stored}'
         known_count = _count_known_peers(world, channel, RunningNode(site, pod))
         yield f'gossip_membership_total_peers_known{{channel="{name}"}} {known_count}'
     for node in channel.outsiders.keys() & {peer, orderer}:

@@ -8,6 +8,7 @@ and gives up at a follower's BAD_REQUEST [internal/pkg/gateway/submit.go]. The s
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import NoReturn
 
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
 from bevel_tui.sandbox.ledgers.fabric.blocks import RunningNode
@@ -29,10 +30,18 @@ def check_endpoints(channel: SimulatedChannel, peer: str, site: Site, orderers: 
     known = [channel.known_orderers[address] for address in endpoints if address in channel.known_orderers]
     reached = [one for one in known if one in orderers and can_connect(site, orderers[one].site)]
     if channel.evicted.intersection(reached):
-        raise GrpcError(
-            Status.ABORTED,
-            "received unsuccessful response from orderer: status=BAD_REQUEST, info=channel creation request not allowed "
-            "because the orderer system channel is not defined",
-        )
+        raise _make_rejection("channel creation request not allowed because the orderer system channel is not defined")
     if known and not any(map(channel.is_served_by, reached)):
         raise GrpcError(Status.UNAVAILABLE, "no orderers could successfully process transaction")
+
+
+def reject_config_transaction(
+    channel: SimulatedChannel, peer: str, site: Site, orderers: Mapping[str, RunningNode]
+) -> NoReturn:
+    """Raise the error for an envelope that only orderers may create [orderer/common/multichannel/registrar.go]."""
+    check_endpoints(channel, peer, site, orderers)
+    raise _make_rejection("message is of type that cannot be processed directly")
+
+
+def _make_rejection(reason: str) -> GrpcError:
+    return GrpcError(Status.ABORTED, f"received unsuccessful response from orderer: status=BAD_REQUEST, info={reason}")
