@@ -1,7 +1,7 @@
 """Tell a ledger or channel that cannot start until other operators have deployed from one that has an outage.
 
-Only what has never had a block counts as not started, and only the findings about the ledger as a whole follow from that.
-A fault in a pod, a volume or a gateway is reported as always.
+Only what has never had a block counts as not started. During a first deployment, it is also normal that peers have yet to
+join. A fault in a pod, a volume or a gateway is reported as always.
 """
 
 from __future__ import annotations
@@ -16,12 +16,14 @@ from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 #: what a node shows while it is alone on a channel
 _WITHOUT_QUORUM = frozenset({"LEDGER-OUTAGE", "LEDGER-CHECK"})
-#: and while the others do not run yet, or have not admitted it
-_WITHOUT_PARTNERS = _WITHOUT_QUORUM | {"LEDGER-CHANNEL", "LEDGER-ISOLATED", "LEDGER-PEERS", "LEDGER-VOTERS"}
+#: what differs from the preset until every operator has finished its first deployment
+_BEFORE_JOINING = frozenset({"LEDGER-CHANGED", "LEDGER-CHANNEL"})
+#: what a node shows while the others do not run yet, or have not admitted it
+_WITHOUT_PARTNERS = frozenset({"LEDGER-ISOLATED", "LEDGER-PEERS", "LEDGER-VOTERS"})
 
 
 def is_start_awaited(snapshot: Snapshot, network: NetworkFacts) -> bool:
-    """Return whether everything that accepts no transactions is new, and the deployment waits for other operators."""
+    """Return whether the wait for other operators explains an outage for which the diagnosis has no error."""
     return bool(_find_expected_codes(snapshot, network))
 
 
@@ -46,7 +48,9 @@ def _find_expected_codes(snapshot: Snapshot, network: NetworkFacts) -> frozenset
         return frozenset()
     readings = (figures for figures in snapshot.ledgers if figures.network in ("", network.name))
     started = {figures.channel for figures in readings if figures.height}
+    is_first = is_first_deployment_open(snapshot, network)
+    codes = _BEFORE_JOINING if is_first else frozenset()
     if not started:  # the nodes of a network that has worked may just not respond
-        return _WITHOUT_PARTNERS if is_first_deployment_open(snapshot, network) else frozenset()
+        return codes | _WITHOUT_QUORUM | _WITHOUT_PARTNERS if is_first else codes
     stopped = {count.service.channel for count in evaluate_health(snapshot, network).quorums if count.answer == "no"}
-    return _WITHOUT_QUORUM if stopped and stopped.isdisjoint(started) else frozenset()
+    return codes | _WITHOUT_QUORUM if stopped and stopped.isdisjoint(started) else codes

@@ -32,5 +32,7 @@ def has_exchange(network: NetworkFacts) -> bool:
 
 def is_first_deployment_open(snapshot: Snapshot, network: NetworkFacts) -> bool:
     """Return whether this operator has yet to complete a deployment of the network."""
-    records = (cluster.find("ConfigMap", HOME, inventory_name(network.name)) for cluster in snapshot.clusters)
+    own_names = {step.cluster for step in network.steps if step.managed and step.release}
+    own_clusters = (cluster for cluster in snapshot.clusters if cluster.cluster in own_names)
+    records = (cluster.find("ConfigMap", HOME, inventory_name(network.name)) for cluster in own_clusters)
     return any(record is not None and record.annotations.get(UNFINISHED) == FIRST_DEPLOYMENT for record in records)
