@@ -17,11 +17,6 @@ from bevel_tui.text.display.text_width import Canvas, command, wrap
 from bevel_tui.text.display.time_formats import format_period
 from bevel_tui.text.enumerations import join_names
 from bevel_tui.text.shell import quoted
-from bevel_tui.views.board.model import Cell
-
-_AWAITED_CELL = Cell(words="(awaited)")
-_AHEAD_CELL = Cell(words="(ahead)")
-_THEIR_CELL = Cell(words="(theirs)")
 
 
 class BundleTask(NamedTuple):
@@ -90,11 +85,11 @@ def draw_bundle_tasks(tasks: Iterable[BundleTask], canvas: Canvas) -> list[Line]
     return lines
 
 
-def label_external_row(organization: str, waits: Sequence[OperatorWait]) -> Cell:
-    """Return the last cell of another operator's row on a board."""
+def label_external_row(organization: str, waits: Sequence[OperatorWait]) -> str:
+    """Return the words in the last cell of another operator's row on a board."""
     if organization in list_parties_ahead(waits):
-        return _AHEAD_CELL
-    return _AWAITED_CELL if any(organization in wait.organizations for wait in waits) else _THEIR_CELL
+        return "(ahead)"
+    return "(awaited)" if any(organization in wait.organizations for wait in waits) else "(theirs)"
 
 
 def _spell_handoff(network: str, words: str) -> str:

@@ -17,6 +17,7 @@ from bevel_tui.views.board.model import (
     ORGANIZATION,
     Board,
     BoardColumn,
+    Cell,
     CellAddress,
     Mark,
     MarkState,
@@ -105,7 +106,7 @@ def _list_owners(view: RunView, network: Network | None) -> list[tuple[str, str,
 
 
 def _add_label(view: RunView, row: Row, title: str) -> Row:
-    label = label_external_row(row.organization, view.list_operator_waits())
+    label = Cell(words=label_external_row(row.organization, view.list_operator_waits()))
     return Row(row.cluster, row.organization, {**row.cells, title: label}, is_external=True)
 
 

@@ -32,7 +32,7 @@ def build_result_board(view: RunView, finished: RunFinished, network: Network | 
     for row in board.rows:
         nodes = tuple(mark for cell in row.cells.values() for mark in cell.marks if mark.release)
         faulty.update(title for title, cell in row.cells.items() if any(m.cause and not m.release for m in cell.marks))
-        label = label_external_row(row.organization, finished.waits)
+        label = Cell(words=label_external_row(row.organization, finished.waits))
         cells = {NODES: label if row.is_external else Cell(nodes)}
         cells[ADDRESS] = Cell(words=addresses.get(row.organization, ""))
         rows.append(replace(row, cells={**row.cells, **cells}))

@@ -86,7 +86,7 @@ def build_board(snapshot: Snapshot, situation: Situation, *, keeps_untested: boo
             cells[title] = Cell(tuple(marks))
         is_external = marker.is_external(organization)
         if is_external:
-            cells[CLIENTS] = label_external_row(organization, waits)
+            cells[CLIENTS] = Cell(words=label_external_row(organization, waits))
         elif organization in situation.clients:
             cells[CLIENTS] = _CLIENT_CELLS[situation.clients[organization]]
         rows.append(Row(cluster, organization, cells, is_external))
