@@ -83,7 +83,7 @@ async def test_an_operator_abandons_an_upgrade_that_the_others_have_not_approved
         second = with_version(deployed.network, "2")
         events = await clients.deploy(second, "carrier", until=is_waiting_for_approvals)
         assert (events[-1].outcome, clients.read_votes()) == ("interrupted", {"carrier": "2"})
-        assert (await clients.read_status(second, "carrier"))[0].name == "unfinished"
+        assert (await clients.read_status(second, "carrier"))[0].name == "awaiting"
         await deploy_together(clients, deployed.network, "carrier")
         assert (clients.read_definition(), clients.read_votes()) == (("1", 1, EVERYONE), {"carrier": "1"})
         assert clients.list_servers() == {name: {"cc-assets"} for name in EVERYONE}
