@@ -130,6 +130,9 @@ def _plan_further_networks() -> Iterator[tuple[str, list[ReleaseStep]]]:
     second = {"name": "mill", "cluster": "east", "fabric": {"orderers": 2, "peers": 0}}
     spread = fabric(organizations=[organization, second, shop], clusters=CLUSTERS[:1])
     yield "member that can lose its orderer", list_releases(spread)
+    batched = {"channels": [{"name": "orders", "batch": {"timeout": "500ms", "max_messages": 500}}]}
+    shared = fabric(platform=batched, organizations=[organization, {**shop, "managed": False}], clusters=CLUSTERS[:1])
+    yield "batch settings in the genesis", list_releases(shared)
     own_policy = {"name": "assets", "external": {"image": "a.test/a"}, "endorsement": "OR('northMSP.peer')"}
     minority = {"chaincodes": [{**own_policy, "organizations": ["north"]}]}
     network = fabric(platform=minority, organizations=[organization, shop], clusters=CLUSTERS[:1])
