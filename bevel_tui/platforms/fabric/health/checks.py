@@ -18,7 +18,6 @@ from bevel_tui.platforms.fabric.chart_names import OPERATIONS_PORT
 from bevel_tui.platforms.fabric.health.client_trials import ask_as_client
 from bevel_tui.platforms.fabric.health.find_exposures import find_exposures, probe_log_level
 from bevel_tui.platforms.fabric.health.issued_certificates import check_certificates
-from bevel_tui.platforms.fabric.health.node_client import connect_node
 from bevel_tui.platforms.fabric.health.node_figures import read_page, read_requests
 from bevel_tui.platforms.fabric.health.probes import fabric_operations, probe_ca, probe_grpc, read_channel_facts
 from bevel_tui.platforms.fabric.health.read_configuration import read_configurations
@@ -36,6 +35,7 @@ from bevel_tui.platforms.fabric.names import (
     releases,
     split_by_channel,
 )
+from bevel_tui.platforms.fabric.queries.node_client import connect_node
 from bevel_tui.platforms.fabric.queries.operator_steps import find_question, list_awaited_ids, read_job_wait
 from bevel_tui.reachability.ledger_comparison import compare_nodes, describe_channels, is_synchronized
 from bevel_tui.reachability.ledger_probes import ProtocolProbe

@@ -11,9 +11,9 @@ from contextlib import suppress
 from cryptography import x509
 
 from bevel_tui.platforms.common.node_questions import NotAskedError, QuestionSession
-from bevel_tui.platforms.fabric.health.node_client import ADMIN, read_signer
 from bevel_tui.platforms.fabric.messages.gateway_messages import Signer
 from bevel_tui.platforms.fabric.names import fabric_roles
+from bevel_tui.platforms.fabric.queries.node_client import ADMIN, read_signer
 
 #: each user that cannot be used costs a request
 _MAX_USERS = 3

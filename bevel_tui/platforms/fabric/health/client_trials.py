@@ -20,7 +20,6 @@ from bevel_tui.platforms.fabric.health.client_identities import (
     list_client_names,
     read_valid_signer,
 )
-from bevel_tui.platforms.fabric.health.node_client import connect_node, query_peer
 from bevel_tui.platforms.fabric.messages import discovery_messages
 from bevel_tui.platforms.fabric.messages.gateway_messages import Signer
 from bevel_tui.platforms.fabric.names import (
@@ -31,6 +30,7 @@ from bevel_tui.platforms.fabric.names import (
     list_custom_msp_ids,
     split_by_channel,
 )
+from bevel_tui.platforms.fabric.queries.node_client import connect_node, query_peer
 from bevel_tui.reachability.protocols.client_certificate import hash_client_certificate
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
 from bevel_tui.reachability.protocols.protobuf import read_number

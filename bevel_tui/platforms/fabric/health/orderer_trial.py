@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from bevel_tui.platforms.common.node_questions import NotAskedError, QuestionSession
 from bevel_tui.platforms.fabric.channel_members import list_orderers
-from bevel_tui.platforms.fabric.health.node_client import connect_node, read_signer
 from bevel_tui.platforms.fabric.messages.gateway_messages import SUBMIT, make_trial_submit_request
 from bevel_tui.platforms.fabric.names import channels
+from bevel_tui.platforms.fabric.queries.node_client import connect_node, read_signer
 from bevel_tui.reachability.protocols.grpc_call import GrpcError
 from bevel_tui.reachability.protocols.streams import ProbeError
 

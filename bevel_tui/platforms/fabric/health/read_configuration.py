@@ -34,10 +34,10 @@ from bevel_tui.platforms.fabric.definitions.ledger_messages import (
     read_approved_definition,
     read_committed_definition,
 )
-from bevel_tui.platforms.fabric.health.node_client import ADMIN, connect_node, query_peer, read_signer
 from bevel_tui.platforms.fabric.messages.deliver_messages import DELIVER, make_seek_request
 from bevel_tui.platforms.fabric.messages.gateway_messages import Signer
 from bevel_tui.platforms.fabric.names import channels
+from bevel_tui.platforms.fabric.queries.node_client import ADMIN, connect_node, query_peer, read_signer
 from bevel_tui.platforms.fabric.settings import Chaincode
 from bevel_tui.reachability.protocols.grpc_call import GrpcError
 from bevel_tui.reachability.protocols.protobuf import encode, read_bytes, read_number

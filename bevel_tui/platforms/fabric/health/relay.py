@@ -16,9 +16,9 @@ from functools import partial
 
 from bevel_tui.platforms.common.node_metrics import ReadOutcome, Relay, RelayedRead
 from bevel_tui.platforms.common.node_questions import QuestionSession
-from bevel_tui.platforms.fabric.health.node_client import connect_node, read_signer
 from bevel_tui.platforms.fabric.messages import gateway_messages as messages
 from bevel_tui.platforms.fabric.names import channels, find_msp_id, has_system_channel, list_custom_msp_ids
+from bevel_tui.platforms.fabric.queries.node_client import connect_node, read_signer
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
 from bevel_tui.records.network import Network
 

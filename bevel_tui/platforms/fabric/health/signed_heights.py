@@ -16,10 +16,10 @@ from bevel_tui.platforms.common.node_questions import NotAskedError, QuestionSes
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.fabric.charts.chart_facts import ORDERER_TLS
 from bevel_tui.platforms.fabric.charts.orderer_roots import ROOT_PREFIX
-from bevel_tui.platforms.fabric.health.node_client import query_peer, read_signer
 from bevel_tui.platforms.fabric.messages.block_format import find_certificates
 from bevel_tui.platforms.fabric.messages.deliver_messages import DELIVER, make_seek_request
 from bevel_tui.platforms.fabric.names import channels
+from bevel_tui.platforms.fabric.queries.node_client import query_peer, read_signer
 from bevel_tui.platforms.fabric.settings import Channel
 from bevel_tui.reachability.ledger_facts import UNNAMED
 from bevel_tui.reachability.protocols.client_certificate import create_client_context

@@ -12,9 +12,9 @@ from collections.abc import Mapping, Sequence
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.platforms.common.definition.recovery import BlockDigest, BlockDigests
 from bevel_tui.platforms.common.node_questions import QuestionSession
-from bevel_tui.platforms.fabric.health.node_client import connect_node, read_signer
 from bevel_tui.platforms.fabric.messages.block_format import hash_header
 from bevel_tui.platforms.fabric.messages.deliver_messages import DELIVER, make_seek_request
+from bevel_tui.platforms.fabric.queries.node_client import connect_node, read_signer
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
 from bevel_tui.reachability.protocols.protobuf import read_bytes, read_fields, read_number
 from bevel_tui.records.network import Network

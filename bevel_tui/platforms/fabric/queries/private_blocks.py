@@ -20,9 +20,9 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from bevel_tui.platforms.common.node_questions import QuestionSession
 from bevel_tui.platforms.common.private_stores import PrivateBlock, PrivateWrite
-from bevel_tui.platforms.fabric.health.node_client import connect_node, read_signer
 from bevel_tui.platforms.fabric.messages.deliver_messages import make_seek_request
 from bevel_tui.platforms.fabric.names import find_msp_owner, list_custom_msp_ids
+from bevel_tui.platforms.fabric.queries.node_client import connect_node, read_signer
 from bevel_tui.reachability.protocols.protobuf import read_bytes, read_fields, read_number, read_text
 
 WAIT_VARIABLE = "CORE_PEER_GOSSIP_PVTDATA_PULLRETRYTHRESHOLD"
