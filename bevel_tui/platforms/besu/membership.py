@@ -113,12 +113,7 @@ class _AdmissionRound:
             voting_ids = [step.id for step in others if step.organization not in self.absent]
             return [*map(without_wait, others), replace(first, needs=(*first.needs, *voting_ids))]
         # Other operators vote whenever they deploy. `confirm_departures` keeps a validator until it is voted out.
-        # It cannot read Clique's signers, so there the Job itself has to finish.
-        is_clique = read_settings(self.network).consensus == "clique"
-        return [
-            admission if is_clique and self._list_removed_validators(organization) else without_wait(admission)
-            for organization, admission in zip(organizations, admissions, strict=True)
-        ]
+        return list(map(without_wait, admissions))
 
     def _list_nodes(self, organization: Organization) -> list[NamedRelease]:
         return list(releases(self.network, organization)[1:])

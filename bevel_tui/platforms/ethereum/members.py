@@ -59,7 +59,6 @@ def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterato
         needed=count_needed(len(nodes)),
         list_name=VALIDATORS,
         count_needed=count_needed,
-        readers=_list_readers(recorded_state),
         removed=tuple(voter for voter in voters if voter.node not in nodes),
         former=list_validator_sets(recorded_state),
         is_former_presumed=not has_recorded_sets(recorded_state),
@@ -106,13 +105,6 @@ def _describe_joined_validators(consensus: str) -> Membership:
         advice="first ask the chain's operators to vote your nodes out",
         keeps_departed_members=False,
     )
-
-
-def _list_readers(recorded_state: PermanentFacts) -> tuple[str, ...] | None:
-    """Return `Membership.readers`. Clique lists its signers through an API that closed organizations do not expose."""
-    if read_settings(recorded_state.founding).consensus != "clique":
-        return None
-    return tuple(one.name for one in recorded_state.applied.organizations if not recorded_state.is_closed(one))
 
 
 def list_voters(recorded_state: PermanentFacts, staying: set[str]) -> Iterator[Member]:

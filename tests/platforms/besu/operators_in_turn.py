@@ -15,7 +15,7 @@ from bevel_tui.network.ownership import seen_by
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.events import RunFinished
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
-from bevel_tui.sandbox.process import ClusterSpec, serve
+from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from tests.deployed import HELM_PROCESSES
 from tests.network.documents import build_network
 
@@ -46,10 +46,21 @@ def make_network(ledger: str = "besu", consensus: str = "qbft", **nodes: tuple[i
 @dataclass
 class OperatorsInTurn:
     kubeconfig: str
-    ledger: Ledger
+    sandbox: RunningSandbox
+
+    @property
+    def ledger(self) -> Ledger:
+        return self.sandbox.runtime.world.ledger(Ledger)
 
     async def deploy(self, network: Network, name: str, **options: object) -> RunFinished:
         """Run one operator's deployment, which must not fail, and deliver its bundles."""
+        run = await self.deploy_alone(network, name, **options)
+        for other in network.organizations:
+            if other.name != name:
+                await self._deliver_bundle(network, name, other.name)
+        return run
+
+    async def deploy_alone(self, network: Network, name: str, **options: object) -> RunFinished:
         settings = RunOptions(
             kubeconfig=self.kubeconfig,
             journal=False,
@@ -59,9 +70,6 @@ class OperatorsInTurn:
         )
         events = [event async for event in api.deploy(seen_by(network, [name]), settings)]
         assert events[-1].exit_code in (ExitCode.OK, ExitCode.WAITING), events[-1].error
-        for other in network.organizations:
-            if other.name != name:
-                await self._deliver_bundle(network, name, other.name)
         return events[-1]
 
     async def _deliver_bundle(self, network: Network, sender: str, receiver: str) -> None:
@@ -104,4 +112,4 @@ async def start_operators(folder: Path, count: int = 3) -> AsyncIterator[Operato
     names = list(CLUSTERS.values())[:count]
     domains = [f"{name}.example.test" for name in names]
     async with serve([ClusterSpec(name) for name in names], speed=50, state_dir=folder, domains=domains) as sandbox:
-        yield OperatorsInTurn(str(sandbox.kubeconfig), sandbox.runtime.world.ledger(Ledger))
+        yield OperatorsInTurn(str(sandbox.kubeconfig), sandbox)

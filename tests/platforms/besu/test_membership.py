@@ -92,12 +92,6 @@ def test_early_announcement_is_no_edit_of_a_running_network() -> None:
     assert digest_plan(early) == digest_plan(alone)
 
 
-@pytest.mark.parametrize("consensus", ["qbft", "clique"])
-def test_operator_waits_for_the_job_that_removes_a_validator_only_if_the_list_cannot_be_read(consensus: str) -> None:
-    before, after = (seen_by(consortium(2, count, platform={"consensus": consensus}), ["buyer"]) for count in (2, 1))
-    assert is_awaited(find_jobs(after, RecordedState.of(before))["buyer/admit-validators"]) == (consensus == "clique")
-
-
 def test_former_validators_keep_voting_after_a_restart_of_bevel_tui() -> None:
     shrunk = consortium(2, 0)
     recorded_state = RecordedState.of(consortium(2, 2)).after(shrunk)

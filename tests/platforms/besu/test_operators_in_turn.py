@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import asyncio
 from itertools import permutations
 
 import pytest
 
 from bevel_tui.records.events import RunFinished
+from bevel_tui.sandbox.faults.outage import cut_off_cluster
+from bevel_tui.sandbox.ledgers.common.download_speed import DownloadSpeed
 from tests.platforms.besu.operators_in_turn import make_network, start_operators
 from tests.virtual_clock import in_virtual_time
 
@@ -58,7 +61,8 @@ async def test_an_organization_joins_and_another_leaves(tmp_path):
         assert (await operators.deploy(without_validator, "audit", **consent)).outcome == "ok"
         assert len(list(operators.ledger.nodes())) == 4
 
-        await operators.deploy_all(make_network(bank=(1, 0), shop=(1, 0), post=(1, 0)), ("post", "shop", "bank"))
+        without_audit = make_network(bank=(1, 0), shop=(1, 0), post=(1, 0))
+        await operators.deploy_all(without_audit, ("post", "shop", "bank"), allow_destructive=("audit",))
         assert operators.list_validators() == {"validator-1", "validator-shop-1", "validator-post-1"}
 
 
@@ -70,6 +74,47 @@ async def test_an_organization_without_validators_waits_to_be_admitted(tmp_path)
         assert list_waits(runs["shop"][0]) == [(("bank",), "ledger")]
         await operators.deploy_all(make_network(bank=(1, 0), shop=(1, 2)), ("shop", "bank"))
         await operators.wait_for_validators("validator-1", "validator-shop-1")
+
+
+@in_virtual_time
+async def test_a_validator_is_voted_in_only_when_it_has_the_ledger(tmp_path):
+    network = make_network(bank=(1, 0), shop=(1, 0))
+    async with start_operators(tmp_path, 2) as operators:
+        await operators.deploy(network, "bank")
+        await operators.deploy(network, "shop")
+        speed = operators.sandbox.runtime.world.ledger(DownloadSpeed)
+        speed.blocks_per_second = 0.0
+        assert (await operators.deploy(network, "bank")).outcome == "ok"
+        await asyncio.sleep(10)
+        assert operators.list_validators() == {"validator-1"}
+        speed.blocks_per_second = None
+        await operators.wait_for_validators("validator-1", "validator-shop-1")
+
+
+@pytest.mark.repeated
+@in_virtual_time
+async def test_a_finished_network_does_not_wait_for_a_founder_that_is_down(tmp_path):
+    network = make_network(bank=(1, 0), shop=(3, 0))
+    async with start_operators(tmp_path, 2) as operators:
+        await operators.deploy_all(network, ("bank", "shop"))
+        await operators.wait_for_validators("validator-1", *(f"validator-shop-{number}" for number in (1, 2, 3)))
+        await cut_off_cluster(operators.sandbox.runtime.world, operators.sandbox.clusters, "east")
+        assert (await operators.deploy_alone(network, "shop")).outcome == "ok"
+
+
+@pytest.mark.parametrize("consensus", ["qbft", pytest.param("clique", marks=pytest.mark.repeated)])
+@in_virtual_time
+async def test_a_validator_keeps_its_key_until_the_others_have_voted_it_out(tmp_path, consensus):
+    smaller = make_network(consensus=consensus, bank=(1, 0), shop=(0, 1))
+    consent = {"allow_destructive": ("validator-shop-1",)}
+    async with start_operators(tmp_path, 2) as operators:
+        await operators.deploy_all(make_network(consensus=consensus, bank=(1, 0), shop=(1, 1)), ("bank", "shop"))
+        await operators.wait_for_validators("validator-1", "validator-shop-1")
+        assert list_waits(await operators.deploy(smaller, "shop", **consent)) == [(("bank",), "ledger")]
+        assert operators.list_validators() == {"validator-1", "validator-shop-1"}
+        await operators.deploy(smaller, "bank")
+        assert (await operators.deploy(smaller, "shop", **consent)).outcome == "ok"
+        assert (operators.list_validators(), len(list(operators.ledger.nodes()))) == ({"validator-1"}, 2)
 
 
 @pytest.mark.repeated
