@@ -52,7 +52,7 @@ class Operator:
         """Whether the run waits for a bundle now."""
         waiting = set()
         for event in self.events:
-            if event["type"] == "step-waiting" and "handoff import" in event["waiting_for"][0]:
+            if event["type"] == "step-waiting" and (event["operators"] or {}).get("source") == "bundle":
                 waiting.add(event["step"])
             if event["type"] == "step-finished":
                 waiting.discard(event["step"])

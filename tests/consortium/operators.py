@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import copy
 import subprocess
@@ -15,8 +16,10 @@ from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.load import parse
 from bevel_tui.network.ownership import seen_by
+from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from tests.deployed import HELM_PROCESSES, SPEED
+from tests.sequences.shell import Shell
 
 ID = "0b9f3c52-7d41-4e8a-9c16-5a2e7f80d3b4"
 CLUSTERS = ("east", "west", "north", "south")
@@ -67,13 +70,16 @@ def create_repository(path):
 
 @dataclass
 class Consortium:
-    """`agreed` is the newest preset, without keys and exchange. `events` are those of the last run."""
+    """`agreed` is the newest preset, without keys and exchange. `events` are those of the last run.
+
+    Without `keys`, the preset has no ``consortium``.
+    """
 
     sandbox: RunningSandbox
     folder: Path
     agreed: dict
     exchange: dict | None
-    keys: dict = field(default_factory=dict)
+    keys: dict | None = field(default_factory=dict)
     events: list = field(default_factory=list)
 
     def edit(self):
@@ -81,17 +87,34 @@ class Consortium:
         self.agreed = copy.deepcopy(self.agreed)
         return self.agreed
 
+    @property
+    def channels(self):
+        return self.sandbox.runtime.world.ledger(Ledgers).channels
+
     def load(self, name, document=None):
-        """Return an operator's view of a preset, with the only context that it knows."""
+        return seen_by(parse(self.dump_copy(name, document)), [name])
+
+    def dump_copy(self, name, document=None):
+        """Return an operator's copy of a preset, with the only context that it knows."""
         own = copy.deepcopy(document or self.agreed)
-        own["consortium"] = {"id": ID, **({"exchange": self.exchange} if self.exchange else {})}
+        if self.keys is not None:
+            own["consortium"] = {"id": ID, **({"exchange": self.exchange} if self.exchange else {})}
         for organization in own["organizations"]:
-            if organization["name"] in self.keys:
+            if organization["name"] in (self.keys or ()):
                 organization["signing_key"] = self.keys[organization["name"]]
             if organization["name"] == name:
                 cluster = next(one for one in own["clusters"] if one["name"] == organization["cluster"])
                 cluster["context"] = f"own-{cluster['name']}"
-        return seen_by(parse(yaml.safe_dump(own)), [name])
+        return yaml.safe_dump(own)
+
+    async def run(self, name, line, *, prefix=""):
+        """Run a command as an operator, and return its `Result`. ``PRESET`` stands for that operator's copy."""
+        path = self.folder / f"{name}.yaml"
+        path.write_text(self.dump_copy(name))
+        options = f"--as {name} --kubeconfig {self.sandbox.kubeconfig}"
+        return await Shell(asyncio.get_running_loop()).run(
+            f"{prefix} bevel-tui {line.replace('PRESET', str(path))} {options}"
+        )
 
     def build_options(self, **options):
         defaults = {"journal": False, "helm_processes": HELM_PROCESSES, "waits_for_others": False}
@@ -130,12 +153,17 @@ class Consortium:
         """Return the releases that the last run has installed or upgraded."""
         return [event.step.rpartition("/")[2] for event in self.events if event.type == "release-applied"]
 
+    def list_pods(self):
+        """Return the UIDs of the pods of all StatefulSets and Deployments."""
+        pods = (pod for site in self.sandbox.runtime.world.sites.values() for pod in site.view.all("Pod"))
+        return {pod["metadata"]["uid"] for pod in pods if "job-name" not in pod["metadata"].get("labels", {})}
+
     def locate_bundle(self, name):
         return Path(self.exchange["folder"], f"{name}.{ID}.yaml")
 
 
 @contextlib.asynccontextmanager
-async def start_consortium(folder, document, place="folder", *, clusters=None):
+async def start_consortium(folder, document, place="folder", *, clusters=None, is_signed=True):
     """Start the clusters, and let the operators agree on their keys. `place` is ``folder``, ``git`` or None."""
     names = clusters or [one["name"] for one in document["clusters"]]
     exchange = None
@@ -147,7 +175,7 @@ async def start_consortium(folder, document, place="folder", *, clusters=None):
     specs = [ClusterSpec(f"own-{name}") for name in names]
     domains = [f"{name}.example.test" for name in names]
     async with serve(specs, speed=SPEED, state_dir=folder / "sandbox", domains=domains) as sandbox:
-        consortium = Consortium(sandbox, folder, document, exchange)
-        for organization in document["organizations"]:
+        consortium = Consortium(sandbox, folder, document, exchange, {} if is_signed else None)
+        for organization in document["organizations"] if is_signed else ():
             await consortium.create_key(organization["name"])
         yield consortium

@@ -1,0 +1,103 @@
+"""A consortium changes and restores its keys, works without its exchange, and starts to use one."""
+
+from pathlib import Path
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.records.errors import Code
+from tests.consortium.operators import MEMBERS, describe_besu, describe_fabric, start_consortium
+from tests.faults.besu_scenarios import delete_namespaces
+from tests.virtual_clock import in_virtual_time
+
+pytestmark = pytest.mark.timeout(1200)
+
+PAIR = MEMBERS[:2]
+
+
+def add_node(consortium):
+    consortium.edit()["organizations"][0]["besu"]["members"] += 1
+
+
+async def carry_bundles_until_done(consortium):
+    """Deploy in turns, and carry one bundle for all the receivers that a run names."""
+    names = [one["name"] for one in consortium.agreed["organizations"]]
+    for _ in range(3):
+        outcomes = set()
+        for name in names:
+            finished = await consortium.deploy(name)
+            outcomes.add(finished.outcome)
+            if finished.unsent:
+                bundle = await api.hand_over(consortium.load(name), finished.unsent, consortium.build_options())
+                for receiver in finished.unsent:
+                    await api.take_over(consortium.load(receiver), bundle, consortium.build_options())
+    assert outcomes == {"ok"}
+
+
+@in_virtual_time
+async def test_keys_are_rotated_restored_and_replaced(tmp_path):
+    async with start_consortium(tmp_path, describe_besu(PAIR)) as consortium:
+        await consortium.take_turns()
+        await consortium.create_key("maker", "rotate")
+        add_node(consortium)
+        await consortium.take_turns()
+        assert consortium.list_notices("bundle-rejected") == []
+
+        kubeconfig = str(consortium.sandbox.kubeconfig)
+        (backup,) = await api.take_backup(consortium.load("carrier"), kubeconfig=kubeconfig)
+        async with await KubeClient.connect("own-west", kubeconfig) as client:
+            await delete_namespaces(client, "carrier-bes", "bevel-tui")
+        assert (await consortium.deploy("carrier")).code == Code.SIGNING_KEY
+        await api.restore_backup(backup, "own-west", kubeconfig=kubeconfig)
+        assert (await consortium.deploy("carrier")).outcome == "ok"
+
+        agreed = dict(consortium.keys)
+        await consortium.create_key("maker", "replace")
+        await consortium.deploy("maker")
+        consortium.keys, replaced = agreed, consortium.keys
+        await consortium.deploy("carrier")
+        assert len(consortium.list_notices("bundle-rejected")) == 1
+        consortium.keys = replaced
+        await consortium.take_turns(PAIR[::-1])
+        assert consortium.list_notices("bundle-rejected") == []
+
+
+@pytest.mark.repeated
+@in_virtual_time
+async def test_an_exchange_that_is_down_delays_an_edit_and_loses_nothing(tmp_path):
+    async with start_consortium(tmp_path, describe_besu(PAIR), "git") as consortium:
+        await consortium.take_turns()
+        repository = Path(consortium.exchange["git"])
+        away = repository.rename(tmp_path / "away.git")
+        pods = consortium.list_pods()
+        assert (await consortium.deploy("maker")).code == Code.EXCHANGE_UNAVAILABLE
+        add_node(consortium)
+        assert ((await consortium.deploy("maker")).code, consortium.list_pods()) == (Code.EXCHANGE_UNAVAILABLE, pods)
+
+        away.rename(repository)
+        await consortium.take_turns()
+        assert len(consortium.list_pods() - pods) == 1
+
+
+@pytest.mark.parametrize("describe", [describe_besu, pytest.param(describe_fabric, marks=pytest.mark.repeated)])
+@in_virtual_time
+async def test_a_running_network_starts_to_use_an_exchange_without_a_restart(tmp_path, describe):
+    async with start_consortium(tmp_path, describe(PAIR), is_signed=False) as consortium:
+        await carry_bundles_until_done(consortium)
+        pods = consortium.list_pods()
+        consortium.keys = {}
+        for name in PAIR:
+            await consortium.create_key(name)
+        for name in PAIR:
+            assert (await consortium.deploy(name)).outcome == "ok"
+            assert (consortium.list_applied(), consortium.locate_bundle(name).exists()) == ([], True)
+        assert consortium.list_pods() == pods
+
+
+@pytest.mark.repeated
+@in_virtual_time
+async def test_signed_bundles_are_carried_by_hand(tmp_path):
+    async with start_consortium(tmp_path, describe_fabric(), None) as consortium:
+        await carry_bundles_until_done(consortium)
+        assert len(consortium.channels["orders"].peers) == 3
