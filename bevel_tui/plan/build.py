@@ -258,7 +258,7 @@ def plan_checks(network: Network, steps: Iterable[Step], endpoints: dict[str, li
     A check depends on all steps of its cluster, including DNS. It does not wait for other clusters, because a probe
     connects to one component at a time, and each component responds as soon as its release is ready. The exception is
     the allowlist of a founder that has another operator, because new nodes get no blocks until they are on it,
-    and what `Checks.list_awaited_ids` names.
+    and what `Checks.list_awaited_ids` names. Operators who share a cluster each check their own nodes.
     """
     # an outgoing handoff only affects the cluster that receives it
     local_steps = [step for step in steps if not isinstance(step, HandoffStep)]
@@ -266,6 +266,11 @@ def plan_checks(network: Network, steps: Iterable[Step], endpoints: dict[str, li
     awaited_ids = _list_awaited_admissions(network, local_steps)
     if not all(organization.managed for organization in network.organizations):
         awaited_ids += platform(network.platform.type).checks().list_awaited_ids(network, local_steps)
+    neighbours = {one.name for one in network.organizations if not one.managed and one.cluster in own_clusters}
+    local_steps = [step for step in local_steps if step.organization not in neighbours]
+    endpoints = {
+        name: [one for one in found if one.organization not in neighbours] for name, found in endpoints.items()
+    }
     return [
         CheckStep(
             id=check_step_id(cluster.name),

@@ -34,7 +34,7 @@ class OperatorWait(BaseModel):
 
 
 class OpenWork(BaseModel):
-    """What an organization's last deployment has left to do. `time` is when it ended, in seconds since the epoch.
+    """What an organization's last deployment has left to do. `time` is when it noted that, in seconds since the epoch.
 
     `unsent` lists the organizations that need a bundle from this one. It is empty if an exchange delivers them.
     """

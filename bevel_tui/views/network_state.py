@@ -207,7 +207,10 @@ def _evaluate_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bo
     network = snapshot.networks[0]
     if is_run_active(snapshot, network.name) and not evaluate_health(snapshot, network).is_down:
         domains = _list_manual_domains(network, _list_clusters_awaiting_dns(snapshot, network))
-        return replace(_describe_awaited_records(domains), has_waiting_run=True) if domains else _DEPLOYING
+        if domains:
+            return replace(_describe_awaited_records(domains), has_waiting_run=True)
+        waits = find_open_work(snapshot, network).waits
+        return NetworkState("deploying", describe_waits("A bevel-tui run", waits)) if waits else _DEPLOYING
     if is_stopped(snapshot, network):
         return _describe_stopped(snapshot, network)
     if not may_be_deployed(snapshot, network):

@@ -125,13 +125,12 @@ class Consortium:
         if change != "rotate":
             self.keys[name] = key.public_key
 
-    async def deploy(self, name, document=None, *, cancel=None, on_event=lambda event: None, **options):
+    async def deploy(self, name, document=None, **options):
         """Run one deployment, and return its last event."""
-        self.events = []
-        async for event in api.deploy(self.load(name, document), self.build_options(**options), cancel=cancel):
-            self.events.append(event)
-            on_event(event)
-        return self.events[-1]
+        events = self.events = []
+        async for event in api.deploy(self.load(name, document), self.build_options(**options)):
+            events.append(event)
+        return events[-1]
 
     async def take_turns(self, names=None, *, most=6, **options):
         """Deploy in turn until everybody is done, and return how many runs each has needed."""

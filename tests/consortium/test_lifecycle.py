@@ -65,9 +65,9 @@ async def test_besu_is_founded_with_an_allowlist_of_all_operators_nodes(tmp_path
 @in_virtual_time
 async def test_runs_that_wait_pick_up_each_others_bundles(tmp_path):
     async with start_consortium(tmp_path, describe_besu(MEMBERS[:2]), "git", clusters=CLUSTERS[:2]) as consortium:
-
-        async def deploy(name, delay):
-            await asyncio.sleep(delay)
-            return (await consortium.deploy(name, waits_for_others=True)).outcome
-
-        assert await asyncio.gather(deploy("carrier", 0), deploy("maker", 900)) == ["ok", "ok"]
+        early = asyncio.create_task(consortium.deploy("carrier", waits_for_others=True))
+        await asyncio.sleep(300)
+        status = await consortium.run("carrier", "status --preset PRESET")
+        assert "A bevel-tui run waits for maker (genesis" in " ".join(status.output.split()), str(status)
+        late = await consortium.deploy("maker", waits_for_others=True)
+        assert (late.outcome, (await early).outcome) == ("ok", "ok")

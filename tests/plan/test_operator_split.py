@@ -6,10 +6,11 @@ from itertools import product
 from pathlib import Path
 
 import pytest
+import yaml
 
 from bevel_tui.cli.common.effects_prompt import spell_notes
 from bevel_tui.network.changes.history import RecordedState
-from bevel_tui.network.load import load
+from bevel_tui.network.load import load, parse
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.ownership import managed_organizations, seen_by, with_all_managed
 from bevel_tui.plan.build import build
@@ -29,6 +30,7 @@ from bevel_tui.platforms.fabric.settings import Channel, FabricRoles
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.invocation import Invocation, set_invocation
 from bevel_tui.records.steps import HandoffStep
+from tests.consortium.operators import add_member, describe_fabric
 
 HERE = Path(__file__).parent
 PRESETS = sorted((Path(__file__).parents[2] / "presets").glob("*-two-clusters.yaml"))
@@ -186,3 +188,13 @@ def test_a_name_that_no_organization_has_is_told() -> None:
         seen_by(load("besu-two-clusters"), ["carrier", "nobody"])
     assert caught.value.code is Code.USAGE
     assert "supplychain" in caught.value.remedy
+
+
+def test_operators_who_share_a_cluster_do_not_wait_for_each_others_nodes():
+    document = describe_fabric()
+    add_member(document, "insurer", "north", {"peers": 1, "orderers": 0})
+    network = seen_by(parse(yaml.safe_dump(document)), ["bank"])
+    plan = build(network)
+    (check,) = (step for step in plan.steps if step.id == "north/check")
+    assert {endpoint.organization for endpoint in check.endpoints} == {"bank"}
+    assert [step_id for step_id in awaited_steps(plan.steps) if "insurer" in step_id] == []

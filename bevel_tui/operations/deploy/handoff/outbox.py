@@ -22,7 +22,7 @@ from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.records.commands import next_command
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import BUNDLE_PUBLISHED, BUNDLE_READY, Notice
-from bevel_tui.records.operator_waits import OpenWork, merge_waits
+from bevel_tui.records.operator_waits import OpenWork, OperatorWait, merge_waits
 from bevel_tui.text.enumerations import join_names
 
 #: Steps tend to finish together, and the others should not wait for one push after another.
@@ -50,6 +50,7 @@ class Outbox:
         self._ready = ReadyMaterial()
         self._signer: Signer | None = None
         self._rounds: list[tuple[str, frozenset[str]]] = []
+        self._recorded_waits: tuple[OperatorWait, ...] | None = None
         self._is_open = False
 
     async def open(self) -> None:
@@ -82,6 +83,7 @@ class Outbox:
             count = len(progress.results)
             self._run.emit_notices(self._inbox.rejections)
             with contextlib.suppress(ApiError, BevelError):  # `close` reports a failure that lasts
+                await self._record_waits()
                 await self._deliver()
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(_RETRY_SECONDS):
@@ -97,6 +99,13 @@ class Outbox:
             await self._deliver()
         finally:
             await self._inbox.store(self._note_open_work)
+
+    async def _record_waits(self) -> None:
+        """Let `status` tell whom the run waits for. A run that does not wait is about to end anyway."""
+        waits = merge_waits(self._ctx.progress.waits.values())
+        if self._is_open and self._ctx.options.waits_for_others and waits != self._recorded_waits:
+            await self._inbox.store(self._note_open_work)
+            self._recorded_waits = waits
 
     async def _deliver(self) -> None:
         if not self._is_open:
