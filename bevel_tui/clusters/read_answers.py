@@ -145,5 +145,5 @@ async def _query_kubernetes(question: Question[Any], clusters: Mapping[str, Conn
             return await find_missing_permissions(clusters[cluster].client, needs)
         case ImportedBundles(network):
             received = await received_bundles.read((access.client for access in clusters.values()), network)
-            return received.summarize()
+            return replace(received, signed={}).summarize()  # only an `Inbox` knows whose signatures count
     raise LookupError(f"there is no reader for {question}")

@@ -24,11 +24,12 @@ from bevel_tui.text.enumerations import join_names
 _PEM = re.compile(rb"-----BEGIN [A-Z0-9 ]*PRIVATE KEY")
 #: a secp256k1 node key in the format of Besu and Quorum: 32 bytes in hexadecimal and nothing else
 _NODE_KEY = re.compile(rb"\s*(0x)?[0-9a-fA-F]{64}\s*")
-#: Ethereum keystore (v3), Tessera key file, JSON Web Key; Indy's seed and keys
+#: Ethereum keystore (v3), Tessera key file, JSON Web Key; Indy's seed and keys. Anybody can put a file into an
+#: exchange, so every pattern must take linear time.
 _JSON_KEYS = (
-    re.compile(rb'"(?i:crypto)"\s*:\s*\{[^}]*"ciphertext"'),
+    re.compile(rb'"(?i:crypto)"\s*:\s*\{[^}]{0,1000}"ciphertext"'),
     re.compile(rb'"type"\s*:\s*"(un)?locked"'),
-    re.compile(rb'"kty"\s*:.*"d"\s*:', re.DOTALL),
+    re.compile(rb'\A(?>.*?"kty"\s*:).*"d"\s*:', re.DOTALL),
     re.compile(rb'"(seed|bls_sk)"\s*:'),
     re.compile(rb'secret-key\s*=\s*\\?"'),
     # Substrate account and node key files
@@ -37,7 +38,7 @@ _JSON_KEYS = (
 )
 #: BIP-39 phrase, from which Substrate derives keys
 _PHRASE = re.compile(rb"\s*([a-z]{3,8} ){11,23}[a-z]{3,8}\s*")
-_BASE64 = re.compile(rb"\s*[A-Za-z0-9+/\s]{16,}={0,2}\s*")
+_BASE64 = re.compile(rb"[A-Za-z0-9+/\s]{16,}+={0,2}\s*+")
 _DEPTH = 3
 
 

@@ -65,8 +65,8 @@ async def test_two_edits_are_a_disagreement_until_one_is_chosen(tmp_path):
         refusal = await consortium.deploy("carrier", carriers)
         assert refusal.code == Code.TERMS_DIFFER
         assert tuple(refusal.error.splitlines()[1:]) == (
-            "organizations[carrier].besu.members: 1 in yours, but 0 for maker",
-            "organizations[maker].besu.members: 0 in yours, but 1 for maker",
+            "organizations.carrier.besu.members: the default in yours, but 0 for maker",
+            "organizations.maker.besu.members: 0 in yours, but the default for maker",
         )
         assert list_waits(await consortium.deploy("carrier", first)) == {(("maker",), "preset")}
         assert consortium.list_pods() == pods

@@ -50,7 +50,7 @@ async def test_keys_are_rotated_restored_and_replaced(tmp_path):
             await delete_namespaces(client, "carrier-bes", "bevel-tui")
         assert (await consortium.deploy("carrier")).code == Code.SIGNING_KEY
         await api.restore_backup(backup, "own-west", kubeconfig=kubeconfig)
-        assert (await consortium.deploy("carrier")).outcome == "ok"
+        assert await consortium.take_turns(["carrier"]) == {"carrier": 1}
 
         agreed = dict(consortium.keys)
         await consortium.create_key("maker", "replace")

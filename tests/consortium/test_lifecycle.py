@@ -68,6 +68,6 @@ async def test_runs_that_wait_pick_up_each_others_bundles(tmp_path):
         early = asyncio.create_task(consortium.deploy("carrier", waits_for_others=True))
         await asyncio.sleep(300)
         status = await consortium.run("carrier", "status --preset PRESET")
-        assert "A bevel-tui run waits for maker (genesis" in " ".join(status.output.split()), str(status)
+        assert "trade: a bevel-tui run waits for maker (node addresses and genesis)" in status.output, str(status)
         late = await consortium.deploy("maker", waits_for_others=True)
         assert (late.outcome, (await early).outcome) == ("ok", "ok")

@@ -108,3 +108,21 @@ async def test_a_refused_push_shows_the_reason_of_the_server(tmp_path):
     with pytest.raises(BevelError) as raised:
         await GitRepository(str(shared), "bevel-tui", tmp_path / "own").write_files({"a.yaml": "a"}, "a")
     assert (raised.value.code, raised.value.details[0]) == (Code.EXCHANGE_UNAVAILABLE, "remote: read-only")
+
+
+async def test_a_folder_in_place_of_a_file_does_not_block_its_owner(tmp_path):
+    (tmp_path / "a.yaml" / "inner").mkdir(parents=True)
+    await SharedFolder(tmp_path).write_files({"a.yaml": "one"}, "a")
+    assert await SharedFolder(tmp_path).read_files(".yaml", NAMES) == {"a.yaml": b"one"}
+
+
+async def test_a_name_that_windows_forbids_does_not_block_the_repository(tmp_path):
+    shared, work = create_repository(tmp_path / "shared"), tmp_path / "work"
+    git(tmp_path, "init", "work")
+    (work / "git~1").write_text("odd")
+    git(work, "-c", "core.protectNTFS=false", "add", ".")
+    git(work, "-c", "core.protectNTFS=false", "commit", "-m", "Add a file")
+    git(work, "push", str(shared), "HEAD:refs/heads/bevel-tui")
+    (tmp_path / "own").mkdir()
+    await GitRepository(str(shared), "bevel-tui", tmp_path / "own").write_files({"a.yaml": "one"}, "a")
+    assert git(shared, "ls-tree", "--name-only", "bevel-tui").split() == [b"a.yaml", b"git~1"]

@@ -54,6 +54,9 @@ def test_an_operator_who_has_skipped_a_preset_plans_what_the_others_have():
         Update("orders", 9, "bank", False, ("maker", "carrier"), group=True),
         Update("orders", 9, "carrier", False, ("carrier",), endpoints=()),
         Update("orders", 9, "stranger", True, ("maker", "carrier"), partner="0123"),
+        Update("orders", 9, "bank", False, ("maker", "carrier"), orderer="orderer-bank-1.bank-net"),
+        Update("orders", 9, "stranger", False, ("maker", "carrier"), orderer="orderer-bank-1"),
+        Update("orders", 9, "bank", False, ("maker", "carrier"), group=True, endpoints=("orderer-bank-1",)),
     ],
 )
 def test_an_update_that_the_preset_does_not_ask_for_is_never_signed(forged):
@@ -61,6 +64,22 @@ def test_an_update_that_the_preset_does_not_ask_for_is_never_signed(forged):
     assert deploy("carrier", FIRST, shared={"maker": history}).updates == ()
     (kept,) = limit_to_preset(history, view(FIRST, "carrier")).updates
     assert "carrier" not in kept.signers
+
+
+def test_a_newcomer_signs_nothing_under_another_name_or_in_an_earlier_update():
+    removal = Update("orders", 8, "bank", False, ("maker", "carrier"))
+    disguised = Update("orders", 9, "ghost", False, ("maker", "carrier"), replaces=removal)
+    history = replace(deploy("maker"), updates=(disguised,), msp_ids={"ghost": "bankMSP"})
+    (kept,) = limit_to_preset(history, view(FIRST, "carrier")).updates
+    assert (kept.signers, kept.replaces.signers) == (("maker",), ("maker",))
+
+
+def test_an_operator_learns_the_batch_settings_of_a_genesis_block_that_it_has_missed():
+    created, edited = copy.deepcopy(SECOND), copy.deepcopy(SECOND)
+    created["platform"]["channels"][1]["batch"] = {"timeout": "1s"}
+    edited["platform"]["channels"][1]["batch"] = {"timeout": "3s"}
+    founders = deploy("maker", created, edited)
+    assert deploy("bank", edited, shared={"maker": founders}).genesis_batches == founders.genesis_batches
 
 
 def test_the_founder_creates_a_channel_from_its_own_preset():

@@ -11,13 +11,17 @@ from bevel_tui.clusters.exchange.inbox import Inbox
 from bevel_tui.clusters.exchange.shared_folder import SharedFolder
 from bevel_tui.clusters.state.bundle_file import Bundle, Item, creation_time, dump, pack_items
 from bevel_tui.clusters.state.received_bundles import parse_config_map
+from bevel_tui.network.changes.history import RecordedState
 from bevel_tui.network.consortium.agreement import TermsRevision
 from bevel_tui.network.consortium.signatures import SigningKey
+from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.load import parse
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.operations.deploy.handoff.bundle_content import Signer
+from bevel_tui.operations.deploy.handoff.bundle_export import share_record
+from bevel_tui.plan.observed.recorded_state_loader import read_bundled_state
 from bevel_tui.records.steps import HandoffStep, ObjectRef
-from tests.consortium.operators import ID, MEMBERS, describe_fabric
+from tests.consortium.operators import ID, MEMBERS, describe_besu, describe_fabric
 
 OTHER_ID = ID[:-1] + "0"
 START = creation_time()
@@ -48,13 +52,15 @@ class Receiver:
     keys: dict
     cluster: OneConfigMap
 
-    def sign(self, text="ca", *, sender="maker", key=None, seconds=0, consortium=ID, source=SOURCE, **fields):
+    def sign(self, text="ca", *, sender="maker", key=None, seconds=0, consortium=ID, source=SOURCE, number=1, **fields):
         items = pack_items([(Item.of(HANDOFF.id, source, {"cacert": text.encode()}), ["bank"])])
         content = {"network": "trade", "platform": "fabric", "plan": "-", "from": [sender], "for": ["bank", "carrier"]}
         bundle = Bundle.model_validate(
             content | {"created": START + timedelta(seconds=seconds), "items": items} | fields
         )
-        signer = Signer(consortium, TermsRevision(terms={"founder": "maker"}), {sender: key or self.keys[sender]})
+        signer = Signer(
+            consortium, TermsRevision(number=number, terms={"founder": "maker"}), {sender: key or self.keys[sender]}
+        )
         return signer.sign(bundle)
 
     async def receive(self, content, name="maker", members=MEMBERS):
@@ -96,6 +102,9 @@ BAD_FILES = {
     "another organization's cluster": lambda bank: bank.sign(seconds=1, addresses={"west": "192.0.2.1"}),
     "recorded state in the handoff bundle cannot be read": lambda bank: bank.sign(seconds=1, memory={"running.yaml": "["}),
     "not a YAML document": lambda bank: "",
+    "a YAML document": lambda bank: "\n" * 100_000 + "#" + '"kty":"crypto":{' * 30_000,
+    "does not fit into the cluster's record": lambda bank: bank.sign("\u00e9" * 200_000, seconds=1),
+    "impossible number": lambda bank: bank.sign(seconds=1, number=10**17),
     "is not a YAML document": lambda bank: "<<<<<<< HEAD\na: [\n",
 }  # fmt: skip
 
@@ -153,3 +162,26 @@ async def test_a_removed_member_stops_counting_and_a_stranger_is_named(bank):
     assert await bank.receive(bank.sign("later", seconds=1), members=("carrier", "bank")) == (None, [])
     _, (warning,) = await bank.receive("anything", "stranger", members=("carrier", "bank"))
     assert warning.startswith(f"Ignored stranger.{ID}.yaml in the exchange.")
+
+
+async def test_an_operator_does_not_build_on_its_own_replayed_bundle(bank):
+    own = {"sender": "bank", "source": replace(SOURCE, namespace="bank-net")}
+    assert await bank.receive(bank.sign(seconds=2, **own), "bank") == ("first", [])
+    _, (warning,) = await bank.receive(bank.sign(seconds=1, **own), "bank")
+    assert "it is older than the one that bank created" in warning
+
+
+async def test_too_many_deliveries_of_one_item_erase_nothing(bank):
+    item = Item.of("handoff/0", replace(SOURCE, namespace="carrier-net"), {"cacert": b"ca"})
+    many = item.model_copy(update={"receivers": {"bank": tuple(f"handoff/{number}" for number in range(2001))}})
+    material, warnings = await bank.receive(bank.sign(sender="carrier", items=[many]), "carrier")
+    assert (material, len(warnings), list(parse_config_map(bank.cluster.stored).signed)) == ("first", 1, ["maker"])
+
+
+def test_a_bundle_does_not_open_a_newcomers_nodes():
+    document = describe_besu() | {"consortium": {"id": ID}}
+    senders = resolve_defaults(parse(yaml.safe_dump(document | {"access": "public"})))
+    own = seen_by(parse(yaml.safe_dump(document)), ["bank"])
+    state = read_bundled_state(share_record(RecordedState.of(senders)), own)
+    resolved = resolve_defaults(own, state.applied)
+    assert (resolved.access, resolved.exposure.rpc) == ("members", "token")

@@ -66,9 +66,9 @@ def test_the_shared_record_of_every_ledger_can_be_read(name):
 @pytest.mark.parametrize(
     ("edit", "difference"),
     [
-        (lambda one: one["organizations"][2]["fabric"].update(peers=2), ("organizations.bank.fabric.peers", "not set", "2")),
+        (lambda one: one["organizations"][2]["fabric"].update(peers=2), ("organizations.bank.fabric.peers", "the default", "2")),
         (lambda one: one["clusters"][2].update(domain="b.test"), ("organizations.bank.domain", "north.example.test", "b.test")),
-        (lambda one: one["platform"]["chaincodes"][0].update(version="2"), ("platform.chaincodes.assets.version", "not set", "2")),
+        (lambda one: one["platform"]["chaincodes"][0].update(version="2"), ("platform.chaincodes.assets.version", "the default", "2")),
         (lambda one: one["platform"]["channels"].append({"name": "pay"}), ("platform.channels.pay", "missing", "listed")),
         (lambda one: one["organizations"].reverse(), ("founder", "maker", "bank")),
     ],

@@ -25,6 +25,8 @@ _PUSH_ATTEMPTS = 12
 _LOCAL_VARIABLES = frozenset(
     {"GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_COMMON_DIR", "GIT_OBJECT_DIRECTORY", "GIT_NAMESPACE"}
 )
+#: Without a checkout, no name is dangerous, and git would otherwise refuse to commit next to a file such as ``git~1``.
+_ACCEPT_ANY_NAME = ("-c", "core.protectNTFS=false", "-c", "core.protectHFS=false")
 
 
 class GitRepository:
@@ -100,7 +102,7 @@ class GitRepository:
     async def _run(self, *arguments: str, variables: Mapping[str, str] | None = None) -> str:
         inherited = {name: value for name, value in os.environ.items() if name not in _LOCAL_VARIABLES}
         environ = {**(variables or {}), **inherited, "GIT_TERMINAL_PROMPT": "0"}
-        command = ("git", f"--git-dir={self._folder}", *arguments)
+        command = ("git", f"--git-dir={self._folder}", *_ACCEPT_ANY_NAME, *arguments)
         try:
             code, output, errors = await run_child(command, environ, limit=_COMMAND_SECONDS)
         except TimeoutError:

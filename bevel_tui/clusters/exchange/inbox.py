@@ -21,6 +21,7 @@ from bevel_tui.clusters.state.received_bundles import ReceivedContent
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.plan.observed.questions import BundleReports
+from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import BUNDLE_REJECTED, Notice
 from bevel_tui.system.locations import expand_home
@@ -94,7 +95,7 @@ class Inbox:
     async def summarize(self) -> BundleReports:
         """Return what the rules need to know."""
         await self.read()
-        reports = self.received.summarize()
+        reports = self.received.summarize(founder(self._network).name)
         return reports._replace(rejections=tuple(self.rejections), exchange_failure=self.failure)
 
     async def store(self, change: Callable[[ReceivedContent], None] = lambda content: None) -> None:
@@ -166,10 +167,8 @@ class Inbox:
         bundle = parse_bundle(content, "The file")
         if bundle.senders != (sender,):
             raise bundle_error(f"The file is not the bundle of {sender}")
-        is_own = sender in managed_organizations(self._network)
-        # Our own file is older than our record if the last attempt to publish has failed.
-        accepted = verify_bundle(self._network, bundle, ReceivedContent() if is_own else self.received, self._allowed)
-        if is_own:
+        accepted = verify_bundle(self._network, bundle, self.received, self._allowed)
+        if sender in managed_organizations(self._network):
             self.published[sender] = bundle
         self._accepted[sender] = accepted
         self.received.add(accepted)

@@ -6,6 +6,7 @@ import asyncio
 import os
 import stat
 import tempfile
+import uuid
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
@@ -47,7 +48,10 @@ class SharedFolder:
                 file.flush()
                 os.fsync(file.fileno())
                 os.fchmod(file.fileno(), 0o644)  # the other operators may be other users
-            partial.replace(self.path / name)
+            target = self.path / name
+            if target.is_dir() and not target.is_symlink():  # a file cannot replace it
+                target.rename(self.path / f"{name}.{uuid.uuid4().hex}")
+            partial.replace(target)
 
     def _describe_failure(self, verb: str, error: OSError) -> BevelError:
         message = f"The exchange folder {self.path} cannot be {verb}: {error.strerror or error}."

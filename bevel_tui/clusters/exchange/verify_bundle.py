@@ -6,10 +6,12 @@ it is filtered when it is used (`ReceivedContent.source`). This module does no I
 
 from __future__ import annotations
 
+import time
 from collections.abc import Collection, Iterator
+from dataclasses import replace
 
-from bevel_tui.clusters.state.bundle_file import Bundle, bundle_error
-from bevel_tui.clusters.state.received_bundles import ReceivedContent, read_chain_id
+from bevel_tui.clusters.state.bundle_file import MAX_ITEMS, Bundle, bundle_error
+from bevel_tui.clusters.state.received_bundles import MAX_STORED, ReceivedContent, read_chain_id
 from bevel_tui.network.consortium import signatures
 from bevel_tui.network.consortium.signatures import Signature
 from bevel_tui.network.model import Network, Organization
@@ -24,6 +26,8 @@ from bevel_tui.text.address_names import is_ipv4
 from bevel_tui.text.printable import printable
 
 _ASK_FOR_BUNDLE = "Ask the sender to deploy again, or to export a new bundle."
+#: the part of the record that is kept free for what this operator notes itself
+_RESERVED_BYTES = 150_000
 
 
 def verify_bundle(network: Network, bundle: Bundle, received: ReceivedContent, allowed: Collection[str] = ()) -> Bundle:
@@ -44,6 +48,7 @@ def verify_bundle(network: Network, bundle: Bundle, received: ReceivedContent, a
     for reason in _list_foreign_claims(network, bundle, senders):
         raise _reject(reason)
     content = bundle.select_for(managed_organizations(network)).model_copy(update={"signatures": verified})
+    _refuse_excess(content, received)
     read_bundled_state(content.memory, network)
     refuse_other_ledger(network, content, received, allowed)
     return content
@@ -75,6 +80,17 @@ def _verify_signature(bundle: Bundle, sender: Organization, received: ReceivedCo
     if earlier is not None and bundle.created < earlier.created and signature.keys == earlier.signatures[name].keys:
         raise _reject(f"it is older than the one that {name} created at {earlier.created:%Y-%m-%d %H:%M:%S} UTC")
     return signature
+
+
+def _refuse_excess(content: Bundle, received: ReceivedContent) -> None:
+    """Raise BevelError for a bundle that would keep this operator from storing or numbering its own."""
+    afterwards = replace(received, signed=dict(received.signed))
+    afterwards.add(content)
+    if len(content.items) > MAX_ITEMS or afterwards.count_bytes() > MAX_STORED - _RESERVED_BYTES:
+        raise _reject("it does not fit into the cluster's record, together with the other bundles")
+    # Successors need higher numbers. This limit leaves room for them, because it rises faster than presets change.
+    if content.revision is not None and content.revision.number > time.time():
+        raise _reject("its preset has an impossible number")
 
 
 def _list_foreign_claims(network: Network, bundle: Bundle, senders: Collection[Organization]) -> Iterator[str]:

@@ -78,10 +78,10 @@ class ReceivedContent:
         }
         return replace(self, signed=trusted, former_senders=frozenset(self.signed.keys() - trusted.keys()))
 
-    def summarize(self) -> BundleReports:
-        """Return what the rules need to know."""
-        founders = (bundle for name, bundle in self.signed.items() if _is_from_founder(name, bundle))
-        items = (*(item for bundle in founders for item in bundle.items), *(item for _, item in self.items.values()))
+    def summarize(self, founder: str = "") -> BundleReports:
+        """Return what the rules need to know. Of the signed bundles, only the `founder`'s can tell the chain ID."""
+        founders_items = self.signed[founder].items if founder in self.signed else ()
+        items = (*founders_items, *(item for _, item in self.items.values()))
         senders = {
             name: SenderReport(bundle.revision, bundle.memory, bundle.signatures[name].keys[-1])
             for name, bundle in self.signed.items()
@@ -169,6 +169,10 @@ class ReceivedContent:
         }
         return {key: json.dumps(part, sort_keys=True) for key, part in parts.items() if part}
 
+    def count_bytes(self) -> int:
+        """Return how much of the ConfigMap this content takes."""
+        return sum(map(len, self.to_data().values()))
+
     def _dump_signed(self) -> dict[str, object]:
         def rank(name: str) -> tuple[bool, int, str]:
             bundle = self.signed[name]
@@ -206,8 +210,10 @@ def parse_config_map(obj: Object | None) -> ReceivedContent:
             entry = json.loads(data["memory.json"])
             received.memory = (str(entry["created"]), {key: str(text) for key, text in entry["memory"].items()})
     with suppress(ValueError, TypeError, AttributeError):
-        bundles = ((name, Bundle.model_validate(entry)) for name, entry in read_entries("signed.json"))
-        received.signed = {name: bundle for name, bundle in bundles if name in bundle.signatures}
+        for name, entry in read_entries("signed.json"):
+            with suppress(ValueError):
+                if name in (bundle := Bundle.model_validate(entry)).signatures:
+                    received.signed[name] = bundle
         received.unexported = {name: list(map(str, step_ids)) for name, step_ids in read_entries("unexported.json")}
     return received
 
@@ -233,7 +239,7 @@ async def update(client: ClusterClient, network: str, change: Callable[[Received
         data = received.to_data()
         if data == stored_data:
             return False
-        if sum(map(len, data.values())) > MAX_STORED:
+        if received.count_bytes() > MAX_STORED:
             raise bundle_error(f"the received material for network {network} would exceed the ConfigMap size limit")
         try:
             if await _write_data(client, network, config_map, data):

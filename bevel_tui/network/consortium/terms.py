@@ -116,7 +116,7 @@ def list_differences(ours: Terms, theirs: Terms) -> list[tuple[str, str, str]]:
     for path in paths:
         entry = next((entry for entry in entries if path.startswith(entry)), None)
         if entry is None:
-            differences.append((path, ours.get(path, "not set"), theirs.get(path, "not set")))
+            differences.append((path, ours.get(path, "the default"), theirs.get(path, "the default")))
         elif path == f"{entry}name":
             differences.append((entry[:-1], *(("listed", "missing") if path in ours else ("missing", "listed"))))
     return differences

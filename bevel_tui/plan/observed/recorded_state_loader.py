@@ -404,12 +404,15 @@ def read_bundled_state(memory: Mapping[str, str], network: Network) -> RecordedS
     if not memory:
         return None
     FOUNDING_RECORD.refuse_newer(memory.get(FORMAT_KEY), "The recorded state in the handoff bundle")
+    if network.consortium is not None and network.access is None and not network.has_resolved_access:
+        network = network.model_copy(update={"access": "members"})  # no bundle may open a newcomer's nodes
     try:
         memory = add_own_settings(memory, network)
         if RUNNING_PRESET in memory:  # the other operators may have upgraded since the network was founded
             network = resolve_defaults(network, parse_stored(memory[RUNNING_PRESET], source="the handoff bundle"))
         recorded_state = of_data(memory, network)
-    except stored_records.UNREADABLE as error:
+        ledger = platform(network.platform.type).history_hooks().limit_to_preset(recorded_state.ledger, network)
+    except (*stored_records.UNREADABLE, RecursionError) as error:
         raise BevelError(
             Code.HANDOFF_REFUSED, "The recorded state in the handoff bundle cannot be read.", details=(str(error),)
         ) from None
@@ -430,7 +433,7 @@ def read_bundled_state(memory: Mapping[str, str], network: Network) -> RecordedS
     return replace(
         recorded_state,
         founding=founding.model_copy(update={"organizations": organizations}),
-        ledger=platform(network.platform.type).history_hooks().limit_to_preset(recorded_state.ledger, network),
+        ledger=ledger,
         created=created,
         has_created=True,
     )

@@ -273,19 +273,22 @@ def _add_shared(recorded_state: PermanentFacts, facts: ChannelHistory, network: 
     if not recorded_state.shared:
         return facts
     participants, consenters, updates = shared_history.select_shared_facts(facts, recorded_state.shared, network)
-    return replace(facts, participants=participants, consenters=consenters, updates=updates)
+    batches = dict(facts.genesis_batches)
+    for history in reversed(list(recorded_state.shared.values())):  # the founder's comes first, and so counts
+        batches |= {name: one for name, one in history.genesis_batches.items() if name not in facts.participants}
+    return replace(facts, participants=participants, consenters=consenters, updates=updates, genesis_batches=batches)
 
 
 def limit_to_preset(ledger: ChannelHistory, network: Network) -> ChannelHistory:
     """Return another operator's history without our signature on any update that does not follow from the preset."""
     others = {organization.name for organization in network.organizations if not organization.managed}
-    updates = (
-        update
-        if shared_history.follows_from(network, update)
-        else replace(update, signers=tuple(name for name in update.signers if name in others))
-        for update in ledger.updates
-    )
-    return replace(ledger, updates=tuple(updates))
+
+    def limit(update: Update) -> Update:
+        is_wanted = shared_history.follows_from(network, update, ledger.msp_ids)
+        signers = tuple(name for name in update.signers if is_wanted or name in others)
+        return replace(update, signers=signers, replaces=update.replaces and limit(update.replaces))
+
+    return replace(ledger, updates=tuple(map(limit, ledger.updates)))
 
 
 def list_established_channels(recorded_state: PermanentFacts) -> set[str]:
@@ -640,7 +643,8 @@ def _dump_update(update: Update) -> dict[str, object]:
 
 def _load_update(data: Mapping[str, Any]) -> Update:
     nested = {
-        "signers": tuple(data["signers"]),
+        "number": int(data["number"]),
+        "signers": tuple(map(str, data["signers"])),
         "replaces": data["replaces"] and _load_update(data["replaces"]),
         "endpoints": None if data["endpoints"] is None else tuple(data["endpoints"]),
     }
@@ -668,7 +672,7 @@ def of_data(data: Mapping[str, str], founding: Network) -> ChannelHistory:
 
 
 def _load_names(data: Mapping[str, Iterable[str]]) -> NamesByChannel:
-    return {channel: tuple(names) for channel, names in data.items()}
+    return {channel: tuple(map(str, names)) for channel, names in data.items()}
 
 
 def _to_json(value: object) -> str:

@@ -13,7 +13,7 @@ from typing import Protocol, TypeVar
 
 from bevel_tui.platforms.common.organizations import founder
 from bevel_tui.platforms.fabric.channel_members import NamesByChannel, Update, list_orderers, owner_of
-from bevel_tui.platforms.fabric.names import channels
+from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_custom_msp_ids, list_partners
 from bevel_tui.records.network import Network
 
 
@@ -24,6 +24,8 @@ class _History(Protocol):
     def consenters(self) -> NamesByChannel: ...
     @property
     def updates(self) -> tuple[Update, ...]: ...
+    @property
+    def msp_ids(self) -> Mapping[str, str]: ...
 
 
 History = TypeVar("History", bound=_History)
@@ -53,7 +55,7 @@ def select_shared_facts(
         offered = (
             one for one in history.updates if history.participants.get(one.channel) == participants.get(one.channel)
         )
-        updates = _add_updates(updates, (one for one in offered if follows_from(network, one)), network)
+        updates = _add_updates(updates, (one for one in offered if follows_from(network, one, own.msp_ids)), network)
     return participants, consenters, tuple(updates)
 
 
@@ -72,10 +74,12 @@ def _add_updates(known: list[Update], offered: Iterable[Update], network: Networ
     return updates
 
 
-def follows_from(network: Network, update: Update) -> bool:
-    """Return whether an update leads to what the preset asks for."""
+def follows_from(network: Network, update: Update, msp_ids: Mapping[str, str]) -> bool:
+    """Return whether an update leads to what the preset asks for. `msp_ids` are those of the update's history."""
     channel = next((one for one in channels(network) if one.name == update.channel), None)
-    if channel is None or update.partner:
+    if channel is None or update.partner or (update.group and update.kind != "group"):
+        return False
+    if _uses_alias(network, update, msp_ids):
         return False
     orderers = [name.partition("/")[2] for name in list_orderers(network) if owner_of(name) == update.organization]
     match update.kind:
@@ -87,3 +91,18 @@ def follows_from(network: Network, update: Update) -> bool:
             return update.joins == (update.orderer in orderers)
         case "endpoints":
             return set(update.endpoints or ()) <= set(orderers) and bool(update.endpoints) == bool(orderers)
+
+
+def _uses_alias(network: Network, update: Update, msp_ids: Mapping[str, str]) -> bool:
+    """Return whether the Job would find another organization or orderer than the update seems to name.
+
+    It finds an organization by its MSP ID, and a consenter by the beginning of its hostname.
+    """
+    stated_ids = list_custom_msp_ids(network)
+    names = {organization.name for organization in network.organizations} | list_partners(network).keys()
+    msp_id = find_msp_id(stated_ids if update.organization in names else msp_ids, update.organization)
+    other_ids = {find_msp_id(stated_ids, name) for name in names - {update.organization}}
+    other_orderers = {
+        name.partition("/")[2] for name in list_orderers(network) if owner_of(name) != update.organization
+    }
+    return msp_id in other_ids or "." in update.orderer or update.orderer in other_orderers
