@@ -7,8 +7,9 @@ import pytest
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.records.errors import Code
+from bevel_tui.records.labels import SIGNING_KEY_SECRET
+from bevel_tui.records.steps import ObjectRef
 from tests.consortium.operators import MEMBERS, describe_besu, describe_fabric, start_consortium
-from tests.faults.besu_scenarios import delete_namespaces
 from tests.virtual_clock import in_virtual_time
 
 pytestmark = pytest.mark.timeout(1200)
@@ -47,7 +48,7 @@ async def test_keys_are_rotated_restored_and_replaced(tmp_path):
         kubeconfig = str(consortium.sandbox.kubeconfig)
         (backup,) = await api.take_backup(consortium.load("carrier"), kubeconfig=kubeconfig)
         async with await KubeClient.connect("own-west", kubeconfig) as client:
-            await delete_namespaces(client, "carrier-bes", "bevel-tui")
+            assert await client.delete(ObjectRef("v1", "Secret", SIGNING_KEY_SECRET, "carrier-bes"))
         assert (await consortium.deploy("carrier")).code == Code.SIGNING_KEY
         await api.restore_backup(backup, "own-west", kubeconfig=kubeconfig)
         assert await consortium.take_turns(["carrier"]) == {"carrier": 1}

@@ -26,6 +26,7 @@ from bevel_tui.operations.deploy.run.stall_watch import StallWatch
 from bevel_tui.operations.deploy.run.step_results import Progress
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.operations.deploy.run.task_scheduler import Result
+from bevel_tui.plan.decide.consortium import find_preset_wait
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.graph import Plan
@@ -205,6 +206,9 @@ class RunContext:
 
     def await_operators(self, step: Step, wait: OperatorWait) -> Result | None:
         """Report that a step needs other operators. Return its result if the run leaves it for later."""
+        preset_wait = self.proposal.agreement and find_preset_wait(self.proposal.agreement)
+        if preset_wait and set(wait.organizations) <= set(preset_wait.organizations):
+            wait = preset_wait  # they will never act on this preset
         self.progress.waits[step.id] = wait
         if not self.options.waits_for_others or wait.source == "preset":
             return Result("skipped", f"waits for {wait}", code=OPERATOR_AWAITED)
