@@ -10,6 +10,7 @@ from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import seen_by
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import AnyEvent, CheckDone, Notice, StepFinished
 from tests.deployed import HELM_PROCESSES
 from tests.gateways.pairs import make_pair
@@ -27,7 +28,11 @@ async def operate(network: Network, kubeconfig: str, name: str, other: str) -> l
     async for event in api.deploy(own_side, options):
         events.append(event)
         if isinstance(event, StepFinished) and event.step.startswith("handoff/") and f"/{name}->" in event.step:
-            await api.take_over(other_side, await api.hand_over(own_side, [other], options), options)
+            try:
+                await api.take_over(other_side, await api.hand_over(own_side, [other], options), options)
+            except BevelError as error:  # an unchanged handoff can finish before its node has been updated
+                if error.code != Code.HANDOFF_EMPTY:
+                    raise
     assert events[-1].exit_code == 0, events[-1]
     return events
 
