@@ -83,4 +83,5 @@ async def test_the_preset_changes_before_the_first_deployment_is_complete(tmp_pa
         assert (await consortium.deploy("carrier")).outcome == "waiting"
         consortium.agreed = describe()
         await consortium.create_key("bank")
-        assert max((await consortium.take_turns()).values()) <= 3
+        assert (await consortium.deploy("maker")).code == Code.TERMS_DIFFER  # it cannot know which one is newer
+        assert max((await consortium.take_turns(["carrier", "maker", "bank"])).values()) <= 3

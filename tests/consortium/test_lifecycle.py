@@ -46,6 +46,19 @@ async def test_fabric_is_founded_upgraded_grown_and_shrunk(tmp_path):
         assert (len(orders.consenters), "carrierMSP" in orders.members) == (2, False)
 
 
+@pytest.mark.repeated
+@pytest.mark.parametrize("order", [("insurer", *MEMBERS), (*MEMBERS[::-1], "insurer")], ids=["first", "last"])
+@in_virtual_time
+async def test_an_organization_joins_with_an_orderer(tmp_path, order):
+    async with start_consortium(tmp_path, describe_fabric(), clusters=CLUSTERS) as consortium:
+        await consortium.take_turns()
+        add_member(consortium.edit(), "insurer", "south", {"peers": 1, "orderers": 1})
+        consortium.agreed["platform"]["channels"][0]["participants"].append("insurer")
+        await consortium.create_key("insurer")
+        await consortium.take_turns(order)
+        assert (len(consortium.channels["orders"].consenters), len(consortium.channels["orders"].peers)) == (4, 4)
+
+
 @in_virtual_time
 async def test_besu_is_founded_with_an_allowlist_of_all_operators_nodes(tmp_path):
     document = describe_besu()

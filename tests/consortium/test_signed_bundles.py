@@ -185,3 +185,10 @@ def test_a_bundle_does_not_open_a_newcomers_nodes():
     state = read_bundled_state(share_record(RecordedState.of(senders)), own)
     resolved = resolve_defaults(own, state.applied)
     assert (resolved.access, resolved.exposure.rpc) == ("members", "token")
+
+
+async def test_an_object_that_was_sent_once_serves_later_handoffs(bank):
+    received = parse_config_map(bank.cluster.stored)
+    later = replace(HANDOFF, id="handoff/orderer-ca/maker->bank/peer1")
+    assert received.source(later)["data"] == {"cacert": "first"}
+    assert received.source(replace(later, source=replace(SOURCE, name="other"))) is None

@@ -248,6 +248,14 @@ def test_a_validator_that_was_voted_out_differs_from_the_preset():
     assert difference.change.new == "do not include mill/validator-mill-2"
 
 
+def test_a_validator_that_other_operators_are_voting_in_is_no_manual_change():
+    snapshot = observe(make_blocks(OURS[:5]), lambda node: {"open_votes": (ValidatorVote(OURS[0], OURS[5], True),)})
+    assert len(describe_chain(snapshot, snapshot.networks[0].name).differences) == 1
+    shared = seen_by(describe_network(*NETWORK), ["mill"])
+    snapshot = replace(snapshot, networks=(replace(snapshot.networks[0], document=dump(shared)),))
+    assert describe_chain(snapshot, snapshot.networks[0].name).differences == ()
+
+
 def list_suspects(peers, **fields):
     snapshot = take_snapshot(describe_network(*NETWORK), besu_pages(per_cluster(8, 8, 8), per_cluster(1, 1, 1)))
     ledgers = [replace(one, waiting=5, waited=6.0, **fields) for one in snapshot.ledgers]

@@ -97,9 +97,15 @@ class ReceivedContent:
         return next((item for item in offered if item.handoff == handoff), unsigned)
 
     def source(self, step: HandoffStep) -> MutableObject | None:
-        """Return the received part of a handoff's source object, or None if no bundle has what the step transfers."""
-        item = self.find_item(step.id, [str(step.organization)])
-        return None if item is None or explain_item_mismatch(step, item) else item.as_object()
+        """Return the received part of a handoff's source object, or None if no bundle has what the step transfers.
+
+        A signed bundle has its sender's current objects, so one that was sent for another handoff serves as well. For
+        example, a new channel then needs nothing from an organization whose orderers are already known.
+        """
+        sender = str(step.organization)
+        addressed = self.find_item(step.id, [sender])
+        items = self.signed[sender].items if addressed is None and sender in self.signed else (addressed,)
+        return next((item.as_object() for item in items if item and not explain_item_mismatch(step, item)), None)
 
     def is_done(self, step_id: str, owners: Iterable[str]) -> bool:
         """Return whether a step's `owners` have reported it as done."""

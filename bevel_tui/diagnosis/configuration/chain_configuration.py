@@ -52,6 +52,10 @@ def describe_chain(snapshot: Snapshot, network: str) -> LedgerConfiguration | No
     idle = {*validators} - {*names, *(block.proposer for block in newest.blocks)} if is_ours else set()
     changes = [*_describe_open_votes(newest, names)]
     changes += [_describe_change(change, names, {*unlisted, *idle}) for change in list_validator_changes(activities)]
+    if not all(organization.managed for organization in shape.network.organizations):
+        # Their deployments end before the vote does, which is listed among the changes.
+        candidates = {vote.subject for vote in newest.open_votes or () if vote.is_addition}
+        unlisted = {address: name for address, name in unlisted.items() if address not in candidates}
     differences = (_describe_difference(shape.network, unlisted),) if unlisted else ()
     return LedgerConfiguration(settings=settings, changes=tuple(changes), differences=differences)
 
