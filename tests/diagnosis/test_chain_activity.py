@@ -13,6 +13,7 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.peer_counts import list_suspect_pools
 from bevel_tui.diagnosis.health.stop_states import find_stop_objection
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states, read_shape
+from bevel_tui.network.load import parse
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.network.save import dump
 from bevel_tui.plan.network_facts import build_network_facts
@@ -251,7 +252,7 @@ def test_a_validator_that_was_voted_out_differs_from_the_preset():
 def test_a_validator_that_other_operators_are_voting_in_is_no_manual_change():
     snapshot = observe(make_blocks(OURS[:5]), lambda node: {"open_votes": (ValidatorVote(OURS[0], OURS[5], True),)})
     assert len(describe_chain(snapshot, snapshot.networks[0].name).differences) == 1
-    shared = seen_by(describe_network(*NETWORK), ["mill"])
+    shared = seen_by(parse(snapshot.networks[0].document), ["mill"])
     snapshot = replace(snapshot, networks=(replace(snapshot.networks[0], document=dump(shared)),))
     assert describe_chain(snapshot, snapshot.networks[0].name).differences == ()
 

@@ -551,7 +551,10 @@ def _find_missing_keys(proposal: DraftProposal, organization: Organization, step
     """
     running = proposal.running
     namespace = proposal.namespace_of(organization)
-    known_secrets = None if running.has_finished_deployment else _list_known_secrets(proposal, organization)
+    # In a shared cluster, the deployment that has finished may be the other operator's.
+    is_shared = any(one.cluster == organization.cluster and not one.managed for one in proposal.network.organizations)
+    is_finished = running.has_finished_deployment and not is_shared
+    known_secrets = None if is_finished else _list_known_secrets(proposal, organization)
     record = platform(proposal.network.platform.type)
     installed = namespace.releases
     secret_data = read_secret_data(namespace.secrets)
