@@ -24,9 +24,10 @@ def set_timeout(document, timeout):
 @pytest.mark.repeated
 @in_virtual_time
 async def test_an_operator_is_left_behind_and_catches_up_after_skipping_a_preset(tmp_path):
-    async with start_consortium(tmp_path, describe_fabric()) as consortium:
+    first = describe_fabric()
+    first["organizations"][2]["fabric"]["orderers"] = 0  # a new channel waits for all that have orderers
+    async with start_consortium(tmp_path, first) as consortium:
         await consortium.take_turns()
-        first = consortium.agreed
         platform = consortium.edit()["platform"]
         platform["chaincodes"][0]["channel"] = "orders"
         platform["channels"].append({"name": "finance", "participants": ["maker", "carrier"]})
@@ -47,7 +48,7 @@ async def test_an_operator_is_left_behind_and_catches_up_after_skipping_a_preset
         consortium.agreed["organizations"][2]["fabric"]["users"] = [{"name": "audit"}]
         await consortium.take_turns(MEMBERS[::-1])
         finance = consortium.channels["finance"]
-        assert (len(finance.orderers), len(finance.peers)) == (3, 3)
+        assert (len(finance.orderers), len(finance.peers)) == (2, 3)
         assert consortium.channels["orders"].batch["timeout"] == "1s"
 
 

@@ -100,7 +100,7 @@ class ReceivedContent:
         """Return the received part of a handoff's source object, or None if no bundle has what the step transfers.
 
         A signed bundle has its sender's current objects, so one that was sent for another handoff serves as well. For
-        example, a new channel then needs nothing from an organization whose orderers are already known.
+        example, a new peer then needs no bundle for the orderers' CA.
         """
         sender = str(step.organization)
         addressed = self.find_item(step.id, [sender])

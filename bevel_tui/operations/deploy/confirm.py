@@ -5,15 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from bevel_tui.operations.deploy.propose import make_proposal
+from bevel_tui.clusters.observe import observe
 from bevel_tui.operations.deploy.readers.decide_again import decide_steps_again
+from bevel_tui.operations.deploy.readers.plan_readers import list_readers
 from bevel_tui.operations.deploy.readers.step_readers import list_step_readers
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.consent import require_consent
+from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.effects.permanence.way_back import announce_permanent_changes
 from bevel_tui.plan.decide.effects.step_effects import describe_steps
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.observed.questions import ImportedBundles
 from bevel_tui.plan.observed.stored_records import NETWORK_KEY
 from bevel_tui.records.errors import BevelError, Code
 
@@ -23,7 +26,10 @@ async def confirm_proposal(run: Run, locked: Iterable[str]) -> None:
 
     `locked` lists the clusters whose Lease the run holds. Raises BevelError in the same cases as `merge_decisions`.
     """
-    fresh = await make_proposal(run.preset, run.clusters, replace(run.command, scope="plan"), run.options, run.backends)
+    command = replace(run.command, scope="plan")
+    readers = dict(list_readers(run.clusters, run.options, run.backends))
+    readers[ImportedBundles] = lambda _question: run.tools.inbox.summarize()
+    fresh = decide(run.preset, await observe(run.preset, run.clusters, command, readers), command)
     run.proposal = merge_decisions(run.proposal, fresh, locked)
 
 

@@ -306,6 +306,10 @@ def name_compared_lists(recorded_state: PermanentFacts) -> dict[str, str]:
     own_names = {organization.name for organization in recorded_state.applied.organizations if organization.managed}
     joined = {one.name for one in channels(recorded_state.applied) if not own_names.isdisjoint(one.participants)}
     readable = joined & list_established_channels(recorded_state)
+    if len(own_names) < len(
+        recorded_state.applied.organizations
+    ):  # a newer channel may still be waiting for the others
+        readable &= {one.name for one in channels(deployed)}
     names = {name_list(channel, "settings"): f"channel {channel}" for channel in sorted(readable)}
     for _, chaincode in committed.list_places(deployed):
         if chaincode.channel in readable:

@@ -172,6 +172,8 @@ def _plan_leader_reset(proposal: ReviewedProposal, returning_ids: Container[str]
     returning = [step for step in own if step.id in returning_ids or step in crashed]
     # another tool may have restored the volume of an orderer that has no release
     uninstalled = select_each(lambda step: step not in returning and not running.revisions(step), own)
+    if not running.has_records:  # a newcomer's former steps are from the other operators' record
+        uninstalled = select_each(lambda step: bool(list_ledger_claims(running, step)), uninstalled)
     if (len(returning) + len(uninstalled)) * 2 < len(orderers):
         returning += uninstalled
     others = tuple(step for step in orderers if step not in returning)
