@@ -55,7 +55,7 @@ async def test_an_organization_joins_with_an_orderer(tmp_path, order):
         add_member(consortium.edit(), "insurer", "south", {"peers": 1, "orderers": 1})
         consortium.agreed["platform"]["channels"][0]["participants"].append("insurer")
         await consortium.create_key("insurer")
-        await consortium.take_turns(order)
+        await consortium.take_turns(order, most=7)  # three updates, each of which needs the previous one
         assert (len(consortium.channels["orders"].consenters), len(consortium.channels["orders"].peers)) == (4, 4)
 
 

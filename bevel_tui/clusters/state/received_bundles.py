@@ -164,11 +164,11 @@ class ReceivedContent:
 
     def to_data(self) -> dict[str, str]:
         """Return the data of the ConfigMap that stores this content. Empty parts are left out."""
-        parts = {
+        parts: dict[str, object] = {
             "items.json": {k: {"created": stamp, "item": item.plain()} for k, (stamp, item) in self.items.items()},
             "done.json": self.done,
             "addresses.json": {k: {"created": stamp, "address": a} for k, (stamp, a) in self.addresses.items()},
-            "memory.json": self.memory[1] and {"created": self.memory[0], "memory": self.memory[1]},
+            "memory.json": {"created": self.memory[0], "memory": self.memory[1]} if self.memory[1] else {},
             "signed.json": self._dump_signed(),
             "unexported.json": self.unexported,
             OPEN_WORK_KEY: {name: work.model_dump(mode="json") for name, work in self.open_work.items()},

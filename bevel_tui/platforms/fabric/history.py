@@ -538,7 +538,8 @@ def _settle_update(recorded_state: PermanentFacts, releases: Releases, update: U
         if name in organizations and organizations[name].managed
     }
     submitter = organizations.get(update.signers[-1]) if update.signers else None
-    if update.kind != "member" and submitter is not None and not submitter.managed:
+    is_admission = update.kind == "member" and update.joins
+    if not is_admission and submitter is not None and not submitter.managed:
         return (replace(update, state="unknown"),)  # our nodes keep waiting for the other operator's confirmation
     is_submitted = bool(update.signers) and progress.get(update.signers[-1]) == "done"
     has_every_signer = organizations.keys() >= set(update.signers) or get_channel_history(recorded_state).is_presumed

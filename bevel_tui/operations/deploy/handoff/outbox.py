@@ -151,7 +151,8 @@ class Outbox:
         proposal = self._ctx.proposal
         bundle = build_bundle(proposal.network, self._needed[name], ready, share_record(proposal.new_record))
         statement = self._inbox.received.signed.get(name)
-        return bundle if self._signer is None else self._signer.sign(bundle, after=statement and statement.created)
+        after = statement.created if statement else None
+        return bundle if self._signer is None else self._signer.sign(bundle, after=after)
 
     async def _record_statements(self) -> None:
         """Store the terms that this run deploys, so that they count as deployed even if no bundle gets out."""

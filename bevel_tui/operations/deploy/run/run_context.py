@@ -206,7 +206,7 @@ class RunContext:
 
     def await_operators(self, step: Step, wait: OperatorWait) -> Result | None:
         """Report that a step needs other operators. Return its result if the run leaves it for later."""
-        preset_wait = self.proposal.agreement and find_preset_wait(self.proposal.agreement)
+        preset_wait = find_preset_wait(self.proposal.agreement) if self.proposal.agreement else None
         if preset_wait and set(wait.organizations) <= set(preset_wait.organizations):
             wait = preset_wait  # they will never act on this preset
         self.progress.waits[step.id] = wait
